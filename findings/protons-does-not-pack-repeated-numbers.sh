@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # protons 9.0.2, libp2p's generator of protobuf codecs, writes a repeated number of proto3 one element at a time, even with
 # `[packed = true]`. It does not read the packed form either, which is proto3's default and what protobufjs writes: it raises an error.
-# We had expected it to read both forms, as the protobuf encoding guide requires. It is one reason for protocols/table-codec.ts.
+# We had expected it to read both forms, as the protobuf encoding guide requires. It is one reason for protocols/generator.
 # Needs node and npm.
 set -euo pipefail
 work=$(mktemp -d)

@@ -3,43 +3,9 @@
  * `DecodeError`, which the receiver handles. The functions of protocols/types (`toTerm`, `toPeerId`) are not used for
  * input. They check with assertions, so invalid input from a peer would crash this process.
  */
-import {
-  assert,
-  BUCKET_COUNT,
-  DecodeError,
-  decodeUtf8,
-  isClusterId,
-  isNodeName,
-  isPeerId,
-  PARTITION_ID_MAX,
-  toBucket
-} from './types/index.js'
-import type {
-  BatchNumber,
-  Bucket,
-  ClusterId,
-  Epoch,
-  Generation,
-  Incarnation,
-  LogIndex,
-  MemberId,
-  Multiaddr,
-  NodeName,
-  PartitionId,
-  PeerId,
-  Reader,
-  Revision,
-  Term,
-  Writer
-} from './types/index.js'
-import {
-  CLUSTER_ID_SIZE_BYTES,
-  HTTP_SIZE_BYTES_MAX,
-  MULTIADDR_COUNT_MAX,
-  MULTIADDR_SIZE_BYTES_MAX,
-  NODE_NAME_SIZE_BYTES_MAX,
-  PEER_ID_SIZE_BYTES_MAX
-} from './limits.js'
+import { HTTP_SIZE_BYTES_MAX, MULTIADDR_SIZE_BYTES_MAX, PEER_ID_SIZE_BYTES_MAX } from './limits.js'
+import { BUCKET_COUNT, DecodeError, decodeUtf8, isPeerId, PARTITION_ID_MAX, toBucket } from './types/index.js'
+import type { Bucket, LogIndex, MemberId, PartitionId, PeerId, Reader, Term, Writer } from './types/index.js'
 
 /**
  * Adds a field number to the bit set `seen`, and returns the new set. Each message decoder tracks its non-`repeated`
@@ -57,41 +23,10 @@ export function fieldSet(...fields: readonly number[]): number {
   return fields.reduce((set, field) => set | (1 << field), 0)
 }
 
-/** @throws {DecodeError} if a field of `required` was not seen */
+/** @throws {DecodeError} if a field of `required` was not seen; it names the lowest one */
 export function requireFields(message: string, seen: number, required: number): void {
   const missing = required & ~seen
-  if (missing !== 0) throw new DecodeError(`${message} lacks field ${31 - Math.clz32(missing)}`)
-}
-
-/** A tuple of `Count` numbers. */
-type Numbers<Count extends number, Held extends number[] = []> = Held['length'] extends Count
-  ? Held
-  : Numbers<Count, [...Held, number]>
-
-/**
- * Reads a message whose known fields are 1 to `count`, all varints. Fields numbered above `required` are optional and
- * default to 0.
- * @throws {DecodeError}
- */
-export function readUints<const Count extends number>(
-  message: string,
-  reader: Reader,
-  count: Count,
-  required: number = count
-): Numbers<Count> {
-  const values: number[] = []
-  for (let i = 0; i < count; i++) values.push(0)
-  let seen = 0
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field > count) {
-      reader.skip()
-      continue
-    }
-    values[field - 1] = reader.uint()
-    seen = markSeen(seen, field)
-  }
-  requireFields(message, seen, (2 << required) - 2)
-  return values as Numbers<Count>
+  if (missing !== 0) throw new DecodeError(`${message} lacks field ${31 - Math.clz32(missing & -missing)}`)
 }
 
 /**
@@ -100,11 +35,6 @@ export function readUints<const Count extends number>(
  */
 export const termFrom = (uint: number): Term => uint as Term
 export const indexFrom = (uint: number): LogIndex => uint as LogIndex
-export const epochFrom = (uint: number): Epoch => uint as Epoch
-export const revisionFrom = (uint: number): Revision => uint as Revision
-export const generationFrom = (uint: number): Generation => uint as Generation
-export const incarnationFrom = (uint: number): Incarnation => uint as Incarnation
-export const batchNumberFrom = (uint: number): BatchNumber => uint as BatchNumber
 
 export function bucketFrom(uint: number): Bucket {
   if (uint >= BUCKET_COUNT) throw new DecodeError(`bucket out of range: ${uint}`)
@@ -115,14 +45,6 @@ export function partitionFrom(uint: number): PartitionId {
   if (uint > PARTITION_ID_MAX) throw new DecodeError(`partition id out of range: ${uint}`)
   return uint as PartitionId
 }
-
-export function memberFrom(uint: number): MemberId {
-  if (uint === 0 || uint > 0xffffffff) throw new DecodeError(`member id out of range: ${uint}`)
-  return uint as MemberId
-}
-
-/** Like `memberFrom`, but returns undefined for 0, which stands for no member. */
-export const optionalMemberFrom = (uint: number): MemberId | undefined => (uint === 0 ? undefined : memberFrom(uint))
 
 /**
  * Caches the last decoded peer id. Nearly every log entry and forwarded request has one, usually the same as before.
@@ -144,18 +66,6 @@ function matchesText(bytes: Uint8Array, ascii: string): boolean {
   return true
 }
 
-export function readNodeName(reader: Reader): NodeName {
-  const text = reader.string(NODE_NAME_SIZE_BYTES_MAX)
-  if (!isNodeName(text)) throw new DecodeError('malformed node name')
-  return text as NodeName
-}
-
-export function readClusterId(reader: Reader): ClusterId {
-  const text = reader.string(CLUSTER_ID_SIZE_BYTES)
-  if (!isClusterId(text)) throw new DecodeError('malformed cluster id')
-  return text as ClusterId
-}
-
 /**
  * Whether a text is printable ASCII that begins with `/`. Only the transport can tell whether it is an address that can
  * be dialled.
@@ -163,33 +73,6 @@ export function readClusterId(reader: Reader): ClusterId {
 export const isMultiaddrText = (text: string): boolean =>
   text.length <= MULTIADDR_SIZE_BYTES_MAX && /^\/[\x21-\x7e]+$/.test(text)
 export const isHttpText = (text: string): boolean => text.length <= HTTP_SIZE_BYTES_MAX && /^[\x21-\x7e]*$/.test(text)
-
-/** Reads an address and adds it to `into`. */
-export function readMultiaddr(reader: Reader, into: Multiaddr[]): void {
-  if (into.length === MULTIADDR_COUNT_MAX) throw new DecodeError(`more than ${MULTIADDR_COUNT_MAX} multiaddrs`)
-  const text = reader.string(MULTIADDR_SIZE_BYTES_MAX)
-  if (!isMultiaddrText(text)) throw new DecodeError('malformed multiaddr')
-  into.push(text as Multiaddr)
-}
-
-export function writeMultiaddrs(writer: Writer, field: number, multiaddrs: readonly Multiaddr[]): void {
-  assert(multiaddrs.length <= MULTIADDR_COUNT_MAX, 'a member announces more multiaddrs than a receiver accepts')
-  for (const multiaddr of multiaddrs) {
-    assert(isMultiaddrText(multiaddr), 'a member announces a multiaddr that a receiver rejects')
-    writer.string(field, multiaddr)
-  }
-}
-
-export function readHttp(reader: Reader): string {
-  const text = reader.string(HTTP_SIZE_BYTES_MAX)
-  if (!isHttpText(text)) throw new DecodeError('malformed HTTP address')
-  return text
-}
-
-export function writeHttp(writer: Writer, field: number, http: string): void {
-  assert(isHttpText(http), 'a member announces an HTTP address that a receiver rejects')
-  writer.string(field, http)
-}
 
 /** Writes text of any length. If it has more than `sizeBytesMax` bytes, it is cut, but never within a character. */
 export function writeTruncatedString(writer: Writer, field: number, text: string, sizeBytesMax: number): void {
@@ -214,3 +97,8 @@ export function namesByNumber<Name extends string>(
   for (const name of Object.keys(numbers) as Name[]) names[numbers[name]] = name
   return names
 }
+
+export const sortMembers = (members: readonly MemberId[]): MemberId[] => members.toSorted((a, b) => a - b)
+
+export const areMembersSorted = (members: readonly MemberId[]): boolean =>
+  sortMembers(members).every((member, at) => member === members[at])

@@ -1,6 +1,6 @@
 /**
  * GoKeyDB's wire protocols. Each has its own folder with an `index.ts`. The `.proto` files in these folders are the
- * authoritative schemas, and the types and codecs of infrequent messages are generated from them (`options.proto`).
+ * authoritative schemas, and the types and codecs are generated from them (`options.proto`).
  */
 export * from './cluster/index.js'
 export { readRevokedEpoch } from './frames.js'

@@ -163,12 +163,6 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('redis/against-redis/main'),
     'a million random commands here and in a real Redis (needs redis-server)'
   ),
-  messages: row(
-    'tool',
-    1,
-    'node dist/test/protocols/generator/main.js',
-    'generates types and codecs from the .proto files'
-  ),
   traces: row('tool', 1, 'node dist/test/core/replication/trace-runner/main.js', 'regenerates the Raft traces'),
   'record-costs': row('tool', 5, 'node dist/test/costs/record.js', 'records what each kind of operation costs now'),
   api: row('tool', 5, acceptance('package/write-reference'), 'generates the API reference from the docstrings'),

@@ -1,19 +1,15 @@
 import { decodeFrame, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
-import { decode, encode } from '../table-codec.js'
-import { DecodeError } from '../types/index.js'
-import type { Reader, Writer } from '../types/index.js'
+import { decode, encode } from '../message-codec.js'
 import {
   clusterMapCodec,
   clusterMessageCodec,
   inviteCodec,
   mapCommandCodec,
-  mapEntryRequestsCodec,
-  settingEditCodec
+  mapEntryRequestsCodec
 } from './codecs.generated.js'
 import { CLUSTER_FRAME_SIZE_BYTES_MAX, CLUSTER_FRAME_SIZE_BYTES_TARGET } from './limits.js'
-import type { ClusterMap, ClusterMessage, Invite, MapCommand, MapEntry, SettingEdit } from './messages.js'
-import { validateEdits } from './rules.js'
+import type { ClusterMap, ClusterMessage, Invite, MapCommand, MapEntry } from './messages.js'
 
 const codec: FrameCodec<ClusterMessage> = {
   frameSizeBytesMax: CLUSTER_FRAME_SIZE_BYTES_MAX,
@@ -58,18 +54,3 @@ export const encodeInvite = (invite: Invite): Buffer => encode(inviteCodec, invi
 
 /** Decodes an invite, without verifying its signature. @throws {DecodeError} */
 export const decodeInvite = (bytes: Uint8Array): Invite => decode(inviteCodec, bytes)
-
-export function writeSettingEdits(writer: Writer, field: number, edits: readonly SettingEdit[]): void {
-  for (const edit of edits) settingEditCodec.write(writer, field, edit)
-}
-
-/**
- * Reads the fields of an edit, and adds it to `into`, unless only a newer version knows its setting.
- * @throws {DecodeError}
- */
-export function readSettingEdit(reader: Reader, into: SettingEdit[]): void {
-  const edit = settingEditCodec.readFields(reader)
-  if (edit !== undefined) into.push(edit)
-  const error = validateEdits({ edits: into })
-  if (error !== undefined) throw new DecodeError(error)
-}

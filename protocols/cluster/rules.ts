@@ -4,7 +4,7 @@
  */
 import { partitionFrom } from '../fields.js'
 import { DATABASE_MAX } from '../kv/index.js'
-import type { Conversion } from '../table-codec.js'
+import type { Conversion } from '../message-codec.js'
 import { BUCKET_COUNT, DecodeError, toBucket, toMemberId } from '../types/index.js'
 import {
   MAP_GROUP_COUNT_MAX,

@@ -1,4 +1,4 @@
-// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
+// Generated from the .proto files of this folder by `npm run generate`. Do not edit.
 import type {
   BatchNumber,
   Bucket,

@@ -4,10 +4,9 @@
  *
  *     slot(2) ‖ sequence(6) ‖ deadline(6) ‖ mode(1: 0 keep, 1 replace) ‖ size of the keys(4) ‖ keys (`saved-keys.ts`)
  */
+import { bucketFrom } from '../fields.js'
 import { DecodeError } from '../types/index.js'
-import type { Bucket, Reader, Revision, Writer } from '../types/index.js'
-import { bucketFrom, fieldSet, markSeen, requireFields } from '../fields.js'
-import { readTimeMs } from './keys-and-values.js'
+import type { Bucket, Revision } from '../types/index.js'
 import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from './limits.js'
 import { SavedKeyCursor } from './saved-keys.js'
 
@@ -205,32 +204,14 @@ export function compareBytes(
 /** An upper bound on the bytes that `writeBlock` writes. */
 export const blockSizeGuess = ({ slot, keys }: Block): number => 40 + slot.length + keys.length
 
-export function writeBlock(writer: Writer, { slot, sequence, deadlineMs, mode, keys }: Block): void {
-  writer.bytes(1, slot).uint(2, sequence).uint(3, deadlineMs).uint(4, MODES.indexOf(mode)).bytes(5, keys)
-}
-
-const BLOCK_REQUIRED = fieldSet(1, 2, 3, 4, 5)
-
-/** @throws {DecodeError} */
-export function readBlock(reader: Reader): Block {
-  let seen = 0
-  let slot: Uint8Array | undefined
-  let keys: Uint8Array | undefined
-  let mode: Block['mode'] | undefined
-  let sequence = 0
-  let deadlineMs = 0
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field === 1) slot = reader.bytes(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)
-    else if (field === 2) sequence = reader.uint()
-    else if (field === 3) deadlineMs = readTimeMs(reader)
-    else if (field === 4) mode = MODES[reader.uint()]
-    else if (field === 5) keys = reader.bytes(BLOCKS_BODY_BYTES_MAX)
-    else throw new DecodeError(`a block with the unknown field ${field}`)
-    seen = markSeen(seen, field)
-  }
-  requireFields('block', seen, BLOCK_REQUIRED)
-  if (slot === undefined || keys === undefined || mode === undefined)
-    throw new DecodeError('an unknown mode of a block')
+/** Builds a block of its decoded fields. @throws {DecodeError} */
+export function buildBlock(
+  slot: Uint8Array,
+  sequence: number,
+  deadlineMs: number,
+  mode: Block['mode'],
+  keys: Uint8Array
+): Block {
   const block = { slot, sequence, deadlineMs, mode, keys }
   checkBlock(block)
   return block

@@ -1,27 +1,59 @@
-import { decode, encode } from '../table-codec.js'
-import { unreachable } from '../types/index.js'
-import type { Bytes, Reader, Writer } from '../types/index.js'
 import { decodeFrame, encodeFrame, encodeFrameParts, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
+import { decode, encode } from '../message-codec.js'
+import { Reader, unreachable } from '../types/index.js'
+import type { Bytes, Writer } from '../types/index.js'
 import { spanBytes } from './changes.js'
-import { keepHistoryCodec, sideMessageCodec, sliceCommandCodec } from './codecs.generated.js'
-import { commandSizeGuess } from './commands.js'
-import { KV_FRAME_SIZE_BYTES_MAX, KV_FRAME_SIZE_BYTES_TARGET } from './limits.js'
-import type { KvMessage, SideMessage, SliceCommand, WatchedRange } from './messages.js'
-import { queryResultSizeGuess, querySizeGuess } from './queries.js'
-import { readGet, readQueryRequest, readWrite, writeRequest } from './requests.js'
 import {
-  readDeleteResult,
-  readExpired,
-  readFailed,
-  readMissing,
+  commandEntryCodec,
+  keepHistoryCodec,
+  readCommandEntry,
+  readDeleteResponse,
+  readExpiredResponse,
+  readFailedResponse,
+  readGetRequest,
+  readMissingResponse,
+  readQueryRequest,
   readQueryResponse,
-  readSetResult,
+  readSetResponse,
   readStoreResponse,
+  readStoreResult,
   readValueResponse,
-  writeResponse
-} from './responses.js'
+  readWriteRequest,
+  sideMessageCodec,
+  sliceCommandCodec,
+  storeResultCodec,
+  transactionCodec,
+  writeDeleteResponse,
+  writeExpiredResponse,
+  writeFailedResponse,
+  writeGetRequest,
+  writeMissingResponse,
+  writeQueryRequest,
+  writeQueryResponse,
+  writeSetResponse,
+  writeStoreResponse,
+  writeValueResponse,
+  writeWriteRequest
+} from './codecs.generated.js'
+import { commandSizeGuess, originSizeGuess } from './commands.js'
+import { KV_FRAME_SIZE_BYTES_MAX, KV_FRAME_SIZE_BYTES_TARGET } from './limits.js'
+import type { KvMessage, KvRequestMessage, KvResponseMessage } from './messages.js'
+import { queryResultSizeGuess, querySizeGuess } from './queries.js'
 import { resultSizeGuess } from './result-codec.js'
+import { transactionSizeGuess } from './transaction-codec.js'
+import type { StoreResult } from './transaction.js'
+import type {
+  CommandEntry,
+  DeleteResponse,
+  ExpiredResponse,
+  SetResponse,
+  SideMessage,
+  SliceCommand,
+  StoreResponse,
+  Transaction,
+  WatchedRange
+} from './types.generated.js'
 
 const GET = 1
 const WRITE = 2
@@ -121,6 +153,27 @@ function sideMessageSizeGuess(message: SideMessage): number {
   }
 }
 
+function writeRequest(writer: Writer, request: KvRequestMessage): void {
+  if (request.op === 'get') writeGetRequest(writer, request)
+  else if (request.op === 'write') writeWriteRequest(writer, request)
+  else writeQueryRequest(writer, request)
+}
+
+function writeResponse(writer: Writer, response: KvResponseMessage): void {
+  if (response.kind === 'value') writeValueResponse(writer, response)
+  else if (response.kind === 'missing') writeMissingResponse(writer, response)
+  else if (response.kind === 'query') writeQueryResponse(writer, response)
+  else if (response.kind === 'failed') writeFailedResponse(writer, response)
+  // TypeScript does not narrow a response by the kind of its result.
+  else if (response.result.kind === 'set') writeSetResponse(writer, response as SetResponse)
+  else if (response.result.kind === 'delete') writeDeleteResponse(writer, response as DeleteResponse)
+  else if (response.result.kind === 'expired') writeExpiredResponse(writer, response as ExpiredResponse)
+  else writeStoreResponse(writer, response as StoreResponse)
+}
+
+const wrapRequest = (request?: KvRequestMessage): KvMessage | undefined => request && { kind: 'request', request }
+const wrapResponse = (response?: KvResponseMessage): KvMessage | undefined => response && { kind: 'response', response }
+
 const codec: FrameCodec<KvMessage> = {
   frameSizeBytesMax: KV_FRAME_SIZE_BYTES_MAX,
   frameSizeBytesTarget: KV_FRAME_SIZE_BYTES_TARGET,
@@ -133,17 +186,17 @@ const codec: FrameCodec<KvMessage> = {
   kindField,
   decoders: [
     undefined,
-    readGet,
-    readWrite,
-    readSetResult,
-    readDeleteResult,
-    readExpired,
-    readValueResponse,
-    readMissing,
-    readFailed,
-    readStoreResponse,
-    readQueryRequest,
-    readQueryResponse,
+    (reader) => wrapRequest(readGetRequest(reader)),
+    (reader) => wrapRequest(readWriteRequest(reader)),
+    (reader) => wrapResponse(readSetResponse(reader)),
+    (reader) => wrapResponse(readDeleteResponse(reader)),
+    (reader) => wrapResponse(readExpiredResponse(reader)),
+    (reader) => wrapResponse(readValueResponse(reader)),
+    (reader) => wrapResponse(readMissingResponse(reader)),
+    (reader) => wrapResponse(readFailedResponse(reader)),
+    (reader) => wrapResponse(readStoreResponse(reader)),
+    (reader) => wrapRequest(readQueryRequest(reader)),
+    (reader) => wrapResponse(readQueryResponse(reader)),
     ...sideMessageCodec.kinds.decoders.slice(QUERY_RESULT + 1)
   ]
 }
@@ -174,3 +227,31 @@ export const writeWatchedRanges = (writer: Writer, watched: readonly WatchedRang
 /** @throws {DecodeError} */
 export const readWatchedRanges = (reader: Reader): readonly WatchedRange[] =>
   keepHistoryCodec.readFields(reader)?.watched ?? []
+
+/**
+ * Returns the payload of a `commands` log entry. Asserts that there are not too many commands: the caller has to limit
+ * their number.
+ */
+export function encodeCommandEntry(entry: CommandEntry): Buffer {
+  let size = 20
+  for (const origin of entry.origins) size += originSizeGuess(origin)
+  return encode(commandEntryCodec, entry, size)
+}
+
+/**
+ * Decodes the payload of a `commands` log entry. Keys and values are views of the payload.
+ * @throws {DecodeError} if the payload is malformed or contains an unknown operation (a replica must understand its
+ * whole log)
+ */
+export const decodeCommandEntry = (payload: Uint8Array): CommandEntry => readCommandEntry(new Reader(payload))
+
+/** The encoding is canonical: equal transactions give equal bytes. */
+export const encodeTransaction = (transaction: Transaction): Buffer =>
+  encode(transactionCodec, transaction, transactionSizeGuess(transaction))
+
+/** Encodes a result. Equal results give equal bytes. */
+export const encodeStoreResult = (result: StoreResult): Buffer =>
+  encode(storeResultCodec, result, resultSizeGuess(result))
+
+/** Values in the result are views of `bytes`. @throws {DecodeError} */
+export const decodeStoreResult = (bytes: Uint8Array): StoreResult => readStoreResult(new Reader(bytes))

@@ -1,6 +1,8 @@
 import { assert, DecodeError } from '../types/index.js'
 import type { Reader, Writer } from '../types/index.js'
-import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_SIZE_BYTES_MAX } from './limits.js'
+import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, KV_TIMEOUT_MS_MAX, TIME_MS_MAX, VALUE_SIZE_BYTES_MAX } from './limits.js'
+import { collectionTypeOf, VALUE_TYPES } from './stored-value.js'
+import type { CollectionType } from './stored-value.js'
 
 export function writeKey(writer: Writer, field: number, key: Uint8Array): void {
   assert(key.length >= 1 && key.length <= KEY_SIZE_BYTES_MAX, 'a key must have 1 to 1024 bytes')
@@ -49,4 +51,34 @@ export function readInteger(reader: Reader): bigint {
   const bytes = reader.bytes(8)
   if (bytes.length !== 8) throw new DecodeError(`an integer of ${bytes.length} bytes`)
   return new DataView(bytes.buffer, bytes.byteOffset, 8).getBigInt64(0)
+}
+
+/** Rounds down to integer ms, so that the receiver does not wait longer than the client. */
+export function writeTimeoutMs(writer: Writer, field: number, timeoutMs: number): void {
+  writer.uint(field, Math.min(Math.max(Math.floor(timeoutMs), 0), KV_TIMEOUT_MS_MAX))
+}
+
+export function readTimeoutMs(reader: Reader): number {
+  const ms = reader.uint()
+  if (ms > KV_TIMEOUT_MS_MAX) throw new DecodeError(`timeout of ${ms} ms`)
+  return ms
+}
+
+/** Rounds a read's age (how stale its result can be) up, so that no value is reported as fresher than it is. */
+export function writeAgeMs(writer: Writer, field: number, ageMs: number): void {
+  writer.uint(field, Math.min(Math.ceil(ageMs), Number.MAX_SAFE_INTEGER))
+}
+
+export function writeByteString(writer: Writer, field: number, text: string): void {
+  writer.latin1(field, text)
+}
+
+export function writeCollectionType(writer: Writer, field: number, type: CollectionType): void {
+  writer.uint(field, VALUE_TYPES.indexOf(type))
+}
+
+export function readCollectionType(reader: Reader): CollectionType {
+  const type = collectionTypeOf(reader.uint())
+  if (type === undefined) throw new DecodeError('a collection of an unknown type')
+  return type
 }

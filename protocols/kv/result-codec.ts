@@ -2,10 +2,11 @@
  * Encodes the results of transactions and clears: for other nodes, for sessions, and for the records of idempotency
  * keys.
  */
-import { DecodeError, Reader, Writer } from '../types/index.js'
-import { bucketFrom, markSeen, namesByNumber, revisionFrom } from '../fields.js'
-import { readInteger, readValue, writeInteger, writeValue } from './keys-and-values.js'
-import { TRANSACTION_OPERATION_COUNT_MAX, TRANSACTION_SIZE_BYTES_MAX } from './limits.js'
+import { bucketFrom, namesByNumber } from '../fields.js'
+import { DecodeError } from '../types/index.js'
+import type { Revision, Writer } from '../types/index.js'
+import { writeInteger, writeValue } from './keys-and-values.js'
+import { TRANSACTION_SIZE_BYTES_MAX } from './limits.js'
 import { INVALID_REASONS, withExpiry } from './operations.js'
 import type { InvalidReason, OperationResult } from './operations.js'
 import { collectionTypeOf, VALUE_TYPES } from './stored-value.js'
@@ -58,7 +59,12 @@ export function writeStoreResult(writer: Writer, result: StoreResult): void {
     case 'committed':
       writer.uint(2, result.revision)
       if (result.results === undefined) writer.uint(3, 1)
-      else for (const each of result.results) writeOperationResult(writer, each)
+      else
+        for (const each of result.results) {
+          const begun = writer.begin(5, each.kind === 'value' ? each.value.length : 0)
+          writeOperationResult(writer, each)
+          writer.end(begun)
+        }
       return
     case 'conflict':
       writer.uint(2, result.revision).uint(3, result.check)
@@ -87,8 +93,7 @@ export function writeStoreResult(writer: Writer, result: StoreResult): void {
   }
 }
 
-function writeOperationResult(writer: Writer, result: OperationResult): void {
-  const begun = writer.begin(5, result.kind === 'value' ? result.value.length : 0)
+export function writeOperationResult(writer: Writer, result: OperationResult): void {
   writer.uint(1, numberByOperation[result.kind])
   switch (result.kind) {
     case 'value':
@@ -115,36 +120,19 @@ function writeOperationResult(writer: Writer, result: OperationResult): void {
   if ('expiresAtMs' in result) writer.uint(4, result.expiresAtMs)
   if (result.kind === 'value') writeValue(writer, 5, result.value)
   if (result.kind === 'add') writeInteger(writer, 6, result.sum)
-  writer.end(begun)
 }
 
-/** Encodes a result. Equal results give equal bytes. */
-export function encodeStoreResult(result: StoreResult): Buffer {
-  const writer = new Writer(resultSizeGuess(result))
-  writeStoreResult(writer, result)
-  return writer.finish()
-}
-
-/** Values in the result are views of `bytes`. @throws {DecodeError} */
-export const decodeStoreResult = (bytes: Uint8Array): StoreResult => readStoreResult(new Reader(bytes))
-
-/** @throws {DecodeError} */
-export function readStoreResult(reader: Reader): StoreResult {
-  const numbers = [0, 0, 0, 0, 0, 0, 0, 0]
-  const results: OperationResult[] = []
-  let output: Uint8Array | undefined
-  let seen = 0
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field < numbers.length && field !== 5) {
-      numbers[field] = reader.uint()
-      seen = markSeen(seen, field)
-    } else if (field === 8) output = reader.bytes()
-    else if (field !== 5) reader.skip()
-    else if (results.push(readOperationResult(reader.message())) > TRANSACTION_OPERATION_COUNT_MAX)
-      throw new DecodeError('too many results of operations')
-  }
-  const [, kind = 0, second = 0, third = 0, fourth = 0, , expired = 0, deleted = 0] = numbers
-  const revision = revisionFrom(second)
+/** Builds a result of its decoded fields, whose meanings `kv.proto` lists. @throws {DecodeError} */
+export function buildStoreResult(
+  kind: number,
+  revision: Revision,
+  third: number,
+  fourth: number,
+  results: readonly OperationResult[],
+  expired: number,
+  deleted: number,
+  output: Uint8Array | undefined
+): StoreResult {
   switch (known(kindByNumber[kind])) {
     case 'committed': {
       const result = { kind: 'committed', revision, results: third === 0 ? results : undefined } as const
@@ -171,30 +159,20 @@ export function readStoreResult(reader: Reader): StoreResult {
   }
 }
 
-function readOperationResult(reader: Reader): OperationResult {
-  const numbers: Array<number | undefined> = []
-  let value: Uint8Array | undefined
-  let sum: bigint | undefined
-  let seen = 0
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field <= 4) numbers[field] = reader.uint()
-    else if (field === 5) value = readValue(reader)
-    else if (field === 6) sum = readInteger(reader)
-    else {
-      reader.skip()
-      continue
-    }
-    seen = markSeen(seen, field)
-  }
-  const [, kind = 0, revision = 0, third = 0, expiresAtMs] = numbers
+/** Like `buildStoreResult`, for the result of one operation. */
+export function buildOperationResult(
+  kind: number,
+  revision: Revision,
+  third: number,
+  expiresAtMs: number | undefined,
+  value: Uint8Array | undefined,
+  sum: bigint | undefined
+): OperationResult {
   switch (known(operationByNumber[kind])) {
     case 'value':
-      return withExpiry({ kind: 'value', value: known(value), revision: revisionFrom(revision) }, expiresAtMs)
+      return withExpiry({ kind: 'value', value: known(value), revision }, expiresAtMs)
     case 'collection':
-      return withExpiry(
-        { kind: 'collection', type: known(collectionTypeOf(third)), revision: revisionFrom(revision) },
-        expiresAtMs
-      )
+      return withExpiry({ kind: 'collection', type: known(collectionTypeOf(third)), revision }, expiresAtMs)
     case 'missing':
       return { kind: 'missing' }
     case 'set':
@@ -204,7 +182,7 @@ function readOperationResult(reader: Reader): OperationResult {
     case 'add':
       return withExpiry({ kind: 'add', sum: known(sum) }, expiresAtMs)
     case 'expiry':
-      return withExpiry({ kind: 'expiry', revision: revisionFrom(revision), hadExpiry: third !== 0 }, expiresAtMs)
+      return withExpiry({ kind: 'expiry', revision, hadExpiry: third !== 0 }, expiresAtMs)
     case 'invalid':
       return { kind: 'invalid', reason: known(reasonByNumber[third]) }
   }

@@ -1,7 +1,17 @@
 /** What `kv.proto` cannot state: the functions that its options `check` and `conversion` name. */
-import type { Conversion } from '../table-codec.js'
+import type { Conversion } from '../message-codec.js'
 import { DecodeError, SYSTEM_PARTITION } from '../types/index.js'
-import type { EncodedHoldResult, HoldResult, PullRequest, SliceAbsorb, SliceSplit } from './types.generated.js'
+import { ENTRY_COMMAND_COUNT_MAX } from './limits.js'
+import type {
+  CommandEntry,
+  EncodedHoldResult,
+  HoldResult,
+  OriginCommands,
+  PullRequest,
+  SliceAbsorb,
+  SliceSplit,
+  WriteRequest
+} from './types.generated.js'
 
 export const validatePull = ({ bucket, range: { first, last } }: PullRequest): string | undefined =>
   bucket < first || bucket > last ? `a pull for bucket ${bucket} of the buckets ${first} to ${last}` : undefined
@@ -20,4 +30,18 @@ export const holdResultConversion: Conversion<HoldResult, EncodedHoldResult> = {
     if (list.length % 2 !== 0) throw new DecodeError(`a list of databases with ${list.length} bytes`)
     return { ...result, databases: Array.from({ length: list.length / 2 }, (_, at) => list.readUInt16BE(2 * at)) }
   }
+}
+
+export const validateWriteRequest = ({ command }: WriteRequest): string | undefined =>
+  command.write.op === 'effects' ? "a request with a program's effects" : undefined
+
+export function validateLoggedCommands({ commands }: OriginCommands): string | undefined {
+  for (const { write } of commands) if (write.op === 'program') return 'a program in a log entry'
+  return undefined
+}
+
+export function validateCommandCount({ origins }: CommandEntry): string | undefined {
+  let count = 0
+  for (const { commands } of origins) count += commands.length
+  return count > ENTRY_COMMAND_COUNT_MAX ? 'too many commands in a log entry' : undefined
 }

@@ -4,7 +4,8 @@
  *     element = size ‖ string …, where the size is their number;  string = size ‖ bytes;  size = (1) or 0xFF ‖ (3)
  */
 import { DecodeError } from '../types/index.js'
-import type { ByteString, Words } from './programs.js'
+import type { ByteString } from './programs.js'
+import type { Words } from './types.generated.js'
 
 /**
  * An element as Redis commands have it: a value of a list, a member of a set, a field and its value, a member and its

@@ -2,7 +2,8 @@
 import type { Bucket, Revision } from '../types/index.js'
 import type { BlockResult } from './blocks.js'
 import { givenValueBytes, isWriting } from './operations.js'
-import type { InvalidReason, Operation, OperationResult } from './operations.js'
+import type { InvalidReason, OperationResult } from './operations.js'
+import type { Transaction } from './types.generated.js'
 
 /** A condition of a transaction. An expired key counts as absent. */
 export type Check =
@@ -18,32 +19,6 @@ export type Check =
       readonly expiresAtMs?: number | 'never'
     }
   | { readonly kind: 'value'; readonly key: Uint8Array; readonly value: Uint8Array }
-
-/**
- * Checks and operations on keys of one bucket: keys with the same `{tag}` in database 0, or any keys of one other
- * database.
- */
-export interface Transaction {
-  /** 0 to 65,535. */
-  readonly database: number
-  readonly checks: readonly Check[]
-  readonly operations: readonly Operation[]
-  /**
-   * What happens if an operation is invalid. `abort`: nothing changes. `continue`: the other operations take effect.
-   */
-  readonly onFailure: 'abort' | 'continue'
-  /**
-   * Makes retries safe; 1 to 128 bytes. For ten minutes, the same transaction with the same key gets the first result,
-   * through any node, and changes nothing.
-   */
-  readonly idempotencyKey?: Uint8Array
-  /**
-   * Starts at 1. Turns the idempotency key into an idempotency slot, which a client reuses for successive transactions.
-   * A number above the slot's newest is a new transaction, the same number is a retry, and a lower one is rejected.
-   * Each bucket has its own slots, separate from idempotency keys without a sequence number.
-   */
-  readonly idempotencySequence?: number
-}
 
 export type TransactionResult =
   /**

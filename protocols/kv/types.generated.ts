@@ -1,8 +1,10 @@
-// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
+// Generated from the .proto files of this folder by `npm run generate`. Do not edit.
+import type { Block } from './blocks.js'
 import type {
   Bucket,
   BucketRange,
   Epoch,
+  Generation,
   LogIndex,
   MemberId,
   PartitionId,
@@ -10,7 +12,12 @@ import type {
   Revision,
   Term
 } from '../types/index.js'
-import type { ChangeSpan } from './changes.js'
+import type { Change } from './changes.js'
+import type { Check, StoreResult } from './transaction.js'
+import type { CollectionType } from './stored-value.js'
+import type { Command } from './commands.js'
+import type { Operation } from './operations.js'
+import type { ProgramStep, Script } from './programs.js'
 
 /**
  * Requests the changes of `bucket` after a revision, for watches. Any node may have them (src/node/watches/DESIGN.md).
@@ -26,6 +33,20 @@ export interface PullRequest {
   /** If there are no changes yet, a replica may wait for some, but only while it has all of `range`. */
   readonly mayWait: boolean
   /** The buckets that a replica must have in order to wait for changes (`mayWait`). They include `bucket`. */
+  readonly range: BucketRange
+}
+
+export type ChangeKind = 'set' | 'delete' | 'expired' | 'cleared'
+
+/**
+ * The complete list of changes to the buckets in `range` with revisions above `after`, up to and including `upTo`, in
+ * log order.
+ */
+export interface ChangeSpan {
+  readonly after: Revision
+  readonly upTo: Revision
+  /** in the order of the log */
+  readonly changes: readonly Change[]
   readonly range: BucketRange
 }
 
@@ -151,6 +172,193 @@ export type SideMessage =
   | EntriesRequest
   | EntriesReply
 
+export type Consistency = 'linearizable' | 'local'
+
+export interface GetRequest {
+  readonly op: 'get'
+  readonly id: number
+  readonly partition: PartitionId
+  /** The epoch of the cluster map in which the sender looked up the partition. */
+  readonly epoch: Epoch
+  /** The remaining part of the client's timeout. */
+  readonly timeoutMs: number
+  /** 1 to 1024 bytes of UTF-8 */
+  readonly key: Uint8Array
+  readonly consistency: Consistency
+}
+
+export type CommandOp = 'set' | 'delete' | 'transaction' | 'clear' | 'time' | 'block' | 'program' | 'effects'
+
+export type CheckKind = 'absent' | 'present' | 'revision' | 'value'
+
+export type OnFailure = 'abort' | 'continue'
+
+/**
+ * Checks and operations on keys of one bucket: keys with the same `{tag}` in database 0, or any keys of one other
+ * database.
+ */
+export interface Transaction {
+  /** 0 to 65,535. */
+  readonly database: number
+  readonly checks: readonly Check[]
+  readonly operations: readonly Operation[]
+  /**
+   * What happens if an operation is invalid. `abort`: nothing changes. `continue`: the other operations take effect.
+   */
+  readonly onFailure: OnFailure
+  /**
+   * Makes retries safe; 1 to 128 bytes. For ten minutes, the same transaction with the same key gets the first result,
+   * through any node, and changes nothing.
+   */
+  readonly idempotencyKey?: Uint8Array
+  /**
+   * Starts at 1. Turns the idempotency key into an idempotency slot, which a client reuses for successive transactions.
+   * A number above the slot's newest is a new transaction, the same number is a retry, and a lower one is rejected.
+   * Each bucket has its own slots, separate from idempotency keys without a sequence number.
+   */
+  readonly idempotencySequence?: number
+}
+
+/** What a block does with keys that exist. */
+export type BlockMode = 'keep' | 'replace'
+
+/** Byte strings. In a command: its name in lower case, and then its arguments. */
+export type Words = readonly string[]
+
+/**
+ * The origin's reply to a command of a script. A successful `KEYS` or `SCAN` whose `ProgramStop` had a `mark` has a
+ * `scope`: the keys that it covers, so that a replica can bring the listing up to date.
+ */
+export interface OriginReply {
+  readonly command: Words
+  /** in RESP2 */
+  readonly reply: string
+  readonly scope?: ListingScope | undefined
+}
+
+/** The `scope` of `OriginReply`. */
+export interface ListingScope {
+  /** The position in the replica's journal of written keys, from `ProgramStop.mark`. The listing began after it. */
+  readonly mark: string
+  readonly pattern: string
+  /** The range of keys: `after` is excluded, and `last` is included, or undefined for no end. */
+  readonly after: string
+  readonly last: string | undefined
+  readonly type: string | undefined
+  /** For each listed key: its expiry in logged time (ms), or 0 for none. */
+  readonly expiries: readonly number[]
+}
+
+/** Steps on keys of one bucket and database. They run in order, without interleaving. */
+export interface Program {
+  readonly bucket: Bucket
+  readonly database: number
+  /** The version of RESP in which the replies are encoded. */
+  readonly protocol: 2 | 3
+  readonly steps: readonly ProgramStep[]
+  readonly scripts: readonly Script[]
+  /** Identifies a blocking command at its origin. Set only if the command may wait. */
+  readonly ticket?: number | undefined
+  /** The sequence numbers of the origin's programs whose replies need no longer be kept. */
+  readonly received?: readonly number[] | undefined
+  /** Tells the master to garbage-collect about this many records of deleted trees. */
+  readonly collectCount?: number | undefined
+  /**
+   * A block of collections to write, in place of steps. The program's reply is `+` and an encoded result. For a
+   * `BlockRejection`, that is the result of a program whose reply is `-KEY_INDEX large|invalid REASON`.
+   */
+  readonly block?: Block | undefined
+  /** The longest reply for which the origin has memory. The program stops before a step with a longer one. */
+  readonly replyBytesMax?: number | undefined
+  /**
+   * Only if the program batches the calls of several clients: the number of steps in each call. Each call gets its own
+   * revision.
+   */
+  readonly callLengths?: readonly number[] | undefined
+  readonly permissions?: ScriptPermissions | undefined
+}
+
+/** The `permissions` of `Program`. */
+export interface ScriptPermissions {
+  /** The client's name, for messages. An administrator's program has no `permissions`. */
+  readonly who: string
+  /** Keys that the client's scripts may read, or prefixes of them that end with `*`. */
+  readonly read: Words
+  readonly write: Words
+  /**
+   * The channels that scripts may publish to. Channels belong to no database, so this applies even where the client may
+   * access no key.
+   */
+  readonly publish: Words
+}
+
+/**
+ * A program's change to a client's key. Without `patch` the key is deleted, even if the same program has created it.
+ */
+export interface KeyEffect {
+  readonly key: Uint8Array
+  readonly typeTag: number
+  readonly expiresAtMs: number | undefined
+  /** Whether only the expiry has changed. The key then keeps its revision, and watchers are not notified. */
+  readonly keepsRevision: boolean
+  /**
+   * Only in a batch of calls, where a key may have several effects. For each call that is merged into this effect,
+   * oldest first: how far its revision is below the batch's last. Watchers get an event for each.
+   */
+  readonly revisionOffsets?: Uint8Array | undefined
+  readonly patch: Patch | undefined
+}
+
+/** The `patch` of `KeyEffect`. */
+export interface Patch {
+  /** The new record is the old one's first `keptStart` bytes, then `bytes`, then its last `keptEnd` bytes. */
+  readonly bytes: Uint8Array
+  readonly keptStart: number
+  readonly keptEnd: number
+  /**
+   * Single bytes of the record to overwrite, each as offset(2, big-endian) ‖ byte(1). Offsets lie within the first
+   * `keptStart` bytes. Only from `CLUSTER_VERSION_OVERWRITES` on.
+   */
+  readonly overwrites?: Uint8Array | undefined
+}
+
+/** A program's change to one record of a collection's tree. Without `patch` the record is deleted. */
+export interface TreeEffect {
+  readonly id: Uint8Array
+  readonly patch: Patch | undefined
+}
+
+export interface WriteRequest {
+  readonly op: 'write'
+  readonly id: number
+  readonly partition: PartitionId
+  /** version of the cluster map in which the sender looked up the partition */
+  readonly epoch: Epoch
+  readonly timeoutMs: number
+  /** how many times the origin node (see `origin` below) has started */
+  readonly generation: Generation
+  /** the origin never sends a command with a lower sequence number again */
+  readonly floor: number
+  readonly command: Command
+  /**
+   * The origin: the peer that received the write from a client.
+   * - absent: the sender is the origin, and expects the receiver to be the partition's master
+   * - the sender's id: the sender is the origin but cannot reach the master, so the receiver should relay the write to
+   * the master
+   * - another peer's id: that peer is the origin, and the sender is relaying its write
+   */
+  readonly origin?: PeerId | undefined
+  /** requests `trace` in a StoreResponse; absent: false */
+  readonly isTraced?: true
+  /**
+   * only with an idempotency key: twice a hash of the client's name, plus 1 for an administrator; absent: the node
+   * itself
+   */
+  readonly client?: number
+  /** the origin has batched its clients' writes, so the master need not wait for more of them; absent: false */
+  readonly isBatched?: boolean
+}
+
 /** How a replica served a request, for the HTTP header Server-Timing. It is sent if the request has `isTraced`. */
 export interface ReplicaTrace {
   /** Integer µs from the request's arrival at the replica's node to the response. */
@@ -161,6 +369,45 @@ export interface ReplicaTrace {
   /** How many voters the master knew to have the write on their disks. 0 for a read. */
   readonly acknowledgements: number
   readonly voters: number
+}
+
+export interface StoreResponse {
+  readonly kind: 'result'
+  readonly id: number
+  readonly result: StoreResult
+  /** absent unless requested */
+  readonly trace?: ReplicaTrace
+}
+
+export type ScanOrder = 'bytes' | 'any'
+
+/**
+ * Lists the keys in a range of buckets. It is sent to the partition that has first_bucket, which serves as many of the
+ * buckets as it has.
+ */
+export interface ScanQuery {
+  readonly kind: 'scan'
+  readonly database: number
+  /** The maximum number of keys to return: 1 to `SCAN_COUNT_MAX`. */
+  readonly countMax: number
+  /** The result ends after the key with which its keys and values exceed this many bytes. At most `SCAN_BYTES_MAX`. */
+  readonly bytesMax: number
+  readonly reverse: boolean
+  /** `bytes`: the keys of all buckets in one order. `any`: one bucket after the other, from the first on. */
+  readonly order: ScanOrder
+  readonly withValues: boolean
+  /** The scan continues after this key: in all buckets, or with the order `any` in the first one. */
+  readonly after: Uint8Array | undefined
+  readonly buckets: BucketRange
+  readonly span: KeySpan
+}
+
+/** The `span` of `ScanQuery`. */
+export interface KeySpan {
+  /** included; may be empty */
+  readonly from: Uint8Array
+  /** excluded; absent if there is no upper end */
+  readonly to: Uint8Array | undefined
 }
 
 /** Counts a database's keys in a range of buckets. It is routed like `ScanQuery`. */
@@ -242,8 +489,62 @@ export interface WaitQuery {
   readonly isRenewed: boolean
 }
 
-/** Some kinds of `Query`. */
-export type InfrequentQuery = CountQuery | PlaceQuery | HeadQuery | HoldQuery | HeldQuery | WaitQuery
+export type Query =
+  /** only checks and gets */
+  | { readonly kind: 'transaction'; readonly transaction: Transaction }
+  | ScanQuery
+  | CountQuery
+  | PlaceQuery
+  | HeadQuery
+  | HoldQuery
+  | HeldQuery
+  | WaitQuery
+  /** only commands that read */
+  | { readonly kind: 'program'; readonly program: Program }
+
+/** A read other than a plain get. The first four fields are those of GetRequest. */
+export interface QueryRequest {
+  readonly op: 'query'
+  readonly id: number
+  readonly partition: PartitionId
+  readonly epoch: Epoch
+  readonly timeoutMs: number
+  /** a replica that has this bucket serves the query */
+  readonly bucket: Bucket
+  readonly consistency: Consistency
+  readonly query: Query
+  /** requests `trace` in the QueryResponse; absent: false */
+  readonly isTraced?: true
+}
+
+export interface FoundKey {
+  readonly key: Uint8Array
+  readonly revision: Revision
+  /** Absent if the query did not request values, if the value is lost, or if there is `type` or `valueBytes`. */
+  readonly value?: Uint8Array
+  /** absent if the key does not expire */
+  readonly expiresAtMs?: number
+  /**
+   * The size of a large value that was not loaded, because the key may not end up in the client's page. Only in a scan
+   * of several buckets in the order `bytes`.
+   */
+  readonly valueBytes?: number
+  /** Only for a collection. */
+  readonly type?: CollectionType
+}
+
+export interface ScanResult {
+  readonly kind: 'scan'
+  /** The last bucket that the result covers. */
+  readonly last: Bucket
+  /**
+   * The key after which the next query continues: in the same buckets or, with the order `any`, in bucket `last`.
+   * Undefined if these buckets have no more keys.
+   */
+  readonly after: Uint8Array | undefined
+  /** The keys found. They may be fewer than the limits allow, if the replica spent too long skipping expired keys. */
+  readonly keys: readonly FoundKey[]
+}
 
 /** The number of the database's keys in the buckets up to `last`, and the bytes of these keys and their values. */
 export interface CountResult {
@@ -320,8 +621,181 @@ export interface WaitResult {
   readonly isReady: boolean
 }
 
-/** Some kinds of `QueryResult`. */
-export type InfrequentQueryResult = CountResult | PlaceResult | HeadResult | HoldResult | HeldResult | WaitResult
+/** Has the same kind as its query. */
+export type QueryResult =
+  | { readonly kind: 'transaction'; readonly result: StoreResult }
+  | ScanResult
+  | CountResult
+  | PlaceResult
+  | HeadResult
+  | HoldResult
+  | HeldResult
+  | WaitResult
+  | { readonly kind: 'program'; readonly result: StoreResult }
+
+export interface QueryResponse {
+  readonly kind: 'query'
+  readonly id: number
+  /** as in ValueResponse */
+  readonly ageMsMax: number
+  readonly result: QueryResult
+  /** absent unless requested */
+  readonly trace?: ReplicaTrace
+}
+
+export interface SetResponse {
+  readonly kind: 'result'
+  readonly id: number
+  readonly result: PlainSetResult
+}
+
+/** The `result` of `SetResponse`. */
+export interface PlainSetResult {
+  readonly kind: 'set'
+  readonly revision: Revision
+}
+
+export interface DeleteResponse {
+  readonly kind: 'result'
+  readonly id: number
+  readonly result: PlainDeleteResult
+}
+
+/** The `result` of `DeleteResponse`. */
+export interface PlainDeleteResult {
+  readonly kind: 'delete'
+  readonly revision: Revision
+  readonly deleted: boolean
+}
+
+/**
+ * It is unknown whether the write was applied: a replica remembers only each origin's recent writes, and this one is
+ * too old.
+ */
+export interface ExpiredResponse {
+  readonly kind: 'result'
+  readonly id: number
+  readonly result: ExpiredResult
+}
+
+/** The `result` of `ExpiredResponse`. */
+export interface ExpiredResult {
+  readonly kind: 'expired'
+}
+
+export interface ValueResponse {
+  readonly kind: 'value'
+  readonly id: number
+  readonly revision: Revision
+  /** how many ms old the value may be at most; 2^53 - 1: unknown */
+  readonly ageMsMax: number
+  /** at most 1 MiB */
+  readonly value: Uint8Array
+  /** absent: the key does not expire */
+  readonly expiresAtMs?: number
+}
+
+export interface MissingResponse {
+  readonly kind: 'missing'
+  readonly id: number
+  readonly revision: Revision
+  /** as in ValueResponse */
+  readonly ageMsMax: number
+}
+
+/** Why a replica could not serve a forwarded request. */
+export type KvFailureCode =
+  /** Nothing was changed. The sender should retry at `master`, which is undefined if the master is unknown. */
+  | 'not_master'
+  /** Nothing was changed. The sender's map is outdated, or the receiver has no replica of the partition. */
+  | 'misrouted'
+  /**
+   * The master appended the write to its log but then lost its leadership, so the write might be lost. The sender
+   * should retry at the next master, using the same sequence number.
+   */
+  | 'mastership_lost'
+  | 'overloaded'
+  | 'disk_full'
+  | 'storage_failed'
+  | 'read_timeout'
+  | 'stopping'
+  /** The key's value is lost. Nothing was changed. The response's `reason` holds the key, in readable form. */
+  | 'value_lost'
+  /** A plain get has found a collection. The response's `reason` holds the collection's type. */
+  | 'wrong_type'
+
+export interface FailedResponse {
+  readonly kind: 'failed'
+  readonly id: number
+  readonly code: KvFailureCode
+  /** The partition's master, if known. */
+  readonly master: MemberId | undefined
+  /** at most 1 KiB */
+  readonly reason: string
+  /**
+   * Only with misrouted: the time up to which the partition has forgotten sessions. Set if the write's `began_ms` is
+   * not above it, so that its session may be gone.
+   */
+  readonly forgottenMs?: number
+}
+
+/**
+ * The commands of one origin in one log entry. An origin is a process, identified by its node's peer id and generation
+ * (count of starts).
+ */
+export interface OriginCommands {
+  readonly peer: PeerId
+  readonly generation: Generation
+  /**
+   * The origin's lowest unfinished sequence number over all partitions. The origin never sends a command with a lower
+   * number again.
+   */
+  readonly floor: number
+  readonly commands: readonly Command[]
+}
+
+/**
+ * A record that the master has found to have expired, or to belong to a database that was cleared. `record` is its key
+ * in the bucket (src/core/kv).
+ */
+export interface Removal {
+  readonly bucket: Bucket
+  readonly record: Uint8Array
+}
+
+/**
+ * Tells each replica to hash these buckets as they are after the entry (`src/node/scrub/DESIGN.md`). It changes no
+ * state.
+ */
+export interface Comparing {
+  /** Whether the replicas scan at a higher rate than a background scrub. */
+  readonly isExpedited: boolean
+  readonly range: BucketRange
+}
+
+/**
+ * The payload of a `commands` log entry. Its parts take effect in this order: the time, `forgetMs`, the removals, the
+ * commands.
+ */
+export interface CommandEntry {
+  readonly origins: readonly OriginCommands[]
+  /**
+   * Raises the partition's logged time (Unix time in ms). Absent while nothing in the partition depends on the time.
+   */
+  readonly timeMs?: number
+  /**
+   * How far `timeMs` is ahead of the master's estimate of the true time, if it is. Clients' absolute expiry times are
+   * shifted by the same amount.
+   */
+  readonly aheadMs?: number
+  readonly removals?: readonly Removal[]
+  /**
+   * Forgets old sessions: removes those whose commands all have a `beganMs` up to this time, and rejects such commands
+   * from now on.
+   */
+  readonly forgetMs?: number
+  readonly compare?: Comparing
+}
 
 /**
  * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions

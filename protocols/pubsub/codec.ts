@@ -1,4 +1,4 @@
-import { decode } from '../table-codec.js'
+import { decode } from '../message-codec.js'
 import { DecodeError, Writer } from '../types/index.js'
 import { pubSubFrameCodec } from './codecs.generated.js'
 import { PUBSUB_FRAME_SIZE_BYTES_MAX } from './limits.js'

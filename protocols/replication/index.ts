@@ -1,5 +1,5 @@
 export * from './codec.js'
 export { decodeConfiguration, encodeConfiguration, validateConfiguration } from './configuration.js'
 export * from './limits.js'
-export { decodeHardState, decodeLogEntries, encodeHardState, writeLogEntries } from './log.js'
+export { decodeLogEntries, writeLogEntries } from './log.js'
 export * from './messages.js'

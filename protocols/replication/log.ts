@@ -1,17 +1,14 @@
-import { assert, DecodeError, Reader, Writer } from '../types/index.js'
-import type { LogIndex, Term } from '../types/index.js'
-import { indexFrom, optionalMemberFrom, namesByNumber, markSeen, readUints, termFrom } from '../fields.js'
+import { indexFrom, markSeen, namesByNumber, termFrom } from '../fields.js'
+import { assert, DecodeError, Reader } from '../types/index.js'
+import type { LogIndex, Term, Writer } from '../types/index.js'
 import {
   LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX,
   LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
   LOG_RUN_ENTRY_COUNT_MAX
 } from './limits.js'
-import type { EntryKind, HardState, LogEntry } from './messages.js'
+import type { EntryKind, LogEntry } from './log-entry.js'
 
-/**
- * This file encodes and decodes log entries (in messages and on disk) and Raft's hard state (term, vote and commit
- * index).
- */
+/** This file encodes and decodes log entries, in messages and on disk. */
 
 const numberByKind = { noop: 1, commands: 2, map: 3, configuration: 4, slice: 5 } as const satisfies Record<
   EntryKind,
@@ -133,18 +130,4 @@ export function decodeLogEntries(record: Uint8Array): LogEntry[] {
   }
   if (entries.length === 0) throw new DecodeError('a run without log entries')
   return entries
-}
-
-export function encodeHardState(state: HardState): Buffer {
-  return new Writer(32)
-    .uint(1, state.term)
-    .uint(2, state.vote ?? 0)
-    .uint(3, state.commitIndex)
-    .finish()
-}
-
-/** @throws {DecodeError} */
-export function decodeHardState(record: Uint8Array): HardState {
-  const [term, vote, commitIndex] = readUints('hard state', new Reader(record), 3)
-  return { term: termFrom(term), vote: optionalMemberFrom(vote), commitIndex: indexFrom(commitIndex) }
 }

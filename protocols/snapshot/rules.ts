@@ -1,9 +1,10 @@
 /** The validation and conversion functions that the options in `snapshot.proto` name. */
+import { areMembersSorted, sortMembers } from '../fields.js'
+import type { Conversion, FieldCodec } from '../message-codec.js'
 import { validateConfiguration } from '../replication/index.js'
-import type { Conversion, FieldCodec } from '../table-codec.js'
 import { checkCatalog, DecodeError, readCatalog, SYSTEM_PARTITION, writeCatalog } from '../types/index.js'
-import type { Catalog, MemberId } from '../types/index.js'
-import type { EncodedSnapshotHeader, SnapshotHeader } from './types.generated.js'
+import type { Catalog } from '../types/index.js'
+import type { EncodedSnapshotHeader, SnapshotHeader, SnapshotRecord, SnapshotRecords } from './types.generated.js'
 
 export const catalogCodec: FieldCodec<Catalog> = {
   write: writeCatalog,
@@ -17,20 +18,16 @@ export function validateHeader({ partition, slice, configuration }: SnapshotHead
   return error && `a configuration ${error}`
 }
 
-const sorted = (members: readonly MemberId[]): MemberId[] => members.toSorted((a, b) => a - b)
-const isSorted = (members: readonly MemberId[]): boolean =>
-  sorted(members).every((member, at) => member === members[at])
-
 export const headerConversion: Conversion<SnapshotHeader, EncodedSnapshotHeader> = {
   toEncoded: ({ configuration: { index, voters, learners }, ...header }) => ({
     ...header,
-    voters: sorted(voters),
-    learners: sorted(learners),
+    voters: sortMembers(voters),
+    learners: sortMembers(learners),
     configurationIndex: index,
     ...(header.slice?.catalog && { catalog: header.slice.catalog })
   }),
   fromEncoded: ({ voters, learners, configurationIndex: index, slice, catalog, ...header }) => {
-    if (!isSorted(voters) || !isSorted(learners))
+    if (!areMembersSorted(voters) || !areMembersSorted(learners))
       throw new DecodeError('the members of a configuration are out of order')
     if (slice !== undefined && catalog !== undefined) checkCatalog(catalog, slice.range)
     return {
@@ -39,4 +36,17 @@ export const headerConversion: Conversion<SnapshotHeader, EncodedSnapshotHeader>
       slice: slice && catalog ? { ...slice, catalog } : slice
     }
   }
+}
+
+/**
+ * Upper bound on the encoding overhead of one record: a tag and a length each for the record, its key and its value.
+ */
+const RECORD_OVERHEAD_SIZE_BYTES = 12
+
+export const recordSizeGuess = ({ key, value }: SnapshotRecord): number => key.length + value.length + 4
+
+export function chunkSizeGuess({ records }: SnapshotRecords): number {
+  let size = 8
+  for (const { key, value } of records) size += key.length + value.length + RECORD_OVERHEAD_SIZE_BYTES
+  return size
 }

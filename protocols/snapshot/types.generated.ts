@@ -1,4 +1,4 @@
-// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
+// Generated from the .proto files of this folder by `npm run generate`. Do not edit.
 import type {
   BucketRange,
   Catalog,
@@ -62,3 +62,25 @@ export interface EncodedSnapshotHeader {
   readonly catalog?: Catalog
   readonly isVerified?: boolean
 }
+
+export interface SnapshotRecord {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+}
+
+export interface SnapshotRecords {
+  readonly kind: 'records'
+  readonly records: readonly SnapshotRecord[]
+}
+
+export interface SnapshotEnd {
+  readonly kind: 'end'
+  readonly recordCount: number
+}
+
+/** One frame, at most 4.25 MiB. Exactly one kind. */
+export type SnapshotFrame =
+  | { readonly kind: 'header'; readonly header: SnapshotHeader }
+  /** The values are exactly those of the sender's database, including checksums. */
+  | SnapshotRecords
+  | SnapshotEnd

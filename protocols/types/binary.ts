@@ -5,7 +5,7 @@ import { viewOf } from './views.js'
 
 /**
  * The protobuf wire format (protobuf.dev, "Encoding"), hand-written: encoding is three times and decoding seven times
- * as fast as with a generated codec (`docs/internals/measurements.md`, "Protobuf codecs"). Only wire types 0 (varint) and
+ * as fast as with protons (`docs/internals/measurements.md`, "Protobuf codecs"). Only wire types 0 (varint) and
  * 2 (length-delimited) are used. Unknown fields of types 0, 1, 2 and 5 are skipped, so that newer nodes can add fields.
  */
 

@@ -89,6 +89,12 @@ const MODULES = [
  */
 export const RULES: Readonly<Record<string, ModuleRules>> = {
   protocols: { modules: [], packages: PURE_MODULES, pure: true },
+  generator: {
+    modules: [],
+    files: ['protocols/formats.ts'],
+    packages: ['node:fs', 'node:path', 'oxfmt', 'protobufjs'],
+    pure: false
+  },
   base: { modules: [], files: ['protocols/types/index.ts'], packages: PURE_MODULES, pure: true },
   ...Object.fromEntries(CORES.map((name) => [name, core])),
   ports: core,
@@ -306,6 +312,7 @@ export function layerOf(path: string): number | undefined {
 export function moduleOf(path: string): string | undefined {
   const [top = '', second = '', third] = path.split('/')
   if (top === 'src') return third === undefined ? 'app' : GROUPS.includes(second) ? `${second}/${third}` : second
+  if (top === 'protocols' && second === 'generator') return second
   return ['protocols', 'sim', 'test'].includes(top) ? top : undefined
 }
 

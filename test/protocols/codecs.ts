@@ -40,17 +40,7 @@ import {
 } from './arbitraries.js'
 import { encodeLogEntries } from './log-entries.js'
 import { pubSubFrame } from './pubsub-arbitraries.js'
-import {
-  hardStatePlain,
-  kvPlain,
-  logRunPlain,
-  membershipPlain,
-  commandEntryPlain,
-  replicationPlain,
-  schemaDecode,
-  schemaType,
-  snapshotPlain
-} from './schema.js'
+import { logRunPlain, replicationPlain, schemaDecode, schemaType } from './schema.js'
 import type { Plain } from './schema.js'
 
 /** An encoder and its decoder. The type of the value is hidden, so that all of them can be tested alike. */
@@ -110,8 +100,7 @@ export const codecCases: readonly CodecCase[] = [
   codecCase('membership', 'MembershipFrame', {
     arbitrary: several(membershipMessage),
     encode: encodeMembershipFrame,
-    decode: decodeMembershipFrame,
-    plain: membershipPlain
+    decode: decodeMembershipFrame
   }),
   codecCase('replication', 'ReplicationFrame', {
     arbitrary: several(replicationMessage),
@@ -119,12 +108,7 @@ export const codecCases: readonly CodecCase[] = [
     decode: decodeReplicationFrame,
     plain: (messages) => replicationPlain(messages, true)
   }),
-  codecCase('kv', 'KvFrame', {
-    arbitrary: several(kvMessage),
-    encode: encodeKvFrame,
-    decode: decodeKvFrame,
-    plain: kvPlain
-  }),
+  codecCase('kv', 'KvFrame', { arbitrary: several(kvMessage), encode: encodeKvFrame, decode: decodeKvFrame }),
   codecCase('cluster', 'ClusterFrame', {
     arbitrary: several(clusterMessage),
     encode: encodeClusterFrame,
@@ -134,8 +118,7 @@ export const codecCases: readonly CodecCase[] = [
   codecCase('snapshot', 'SnapshotFrame', {
     arbitrary: snapshotFrame,
     encode: encodeSnapshotFrame,
-    decode: decodeSnapshotFrame,
-    plain: snapshotPlain
+    decode: decodeSnapshotFrame
   }),
   codecCase('replication', 'LogRun', {
     arbitrary: logEntries,
@@ -143,18 +126,8 @@ export const codecCases: readonly CodecCase[] = [
     decode: decodeLogEntries,
     plain: logRunPlain
   }),
-  codecCase('replication', 'HardState', {
-    arbitrary: hardState,
-    encode: encodeHardState,
-    decode: decodeHardState,
-    plain: hardStatePlain
-  }),
-  codecCase('kv', 'CommandBatch', {
-    arbitrary: commandEntry,
-    encode: encodeCommandEntry,
-    decode: decodeCommandEntry,
-    plain: commandEntryPlain
-  }),
+  codecCase('replication', 'HardState', { arbitrary: hardState, encode: encodeHardState, decode: decodeHardState }),
+  codecCase('kv', 'CommandEntry', { arbitrary: commandEntry, encode: encodeCommandEntry, decode: decodeCommandEntry }),
   codecCase('kv', 'SliceCommand', { arbitrary: sliceCommand, encode: encodeSliceCommand, decode: decodeSliceCommand }),
   codecCase('cluster', 'ClusterMap', { arbitrary: clusterMap, encode: encodeClusterMap, decode: decodeClusterMap }),
   codecCase('cluster', 'MapCommand', { arbitrary: mapCommand, encode: encodeMapCommand, decode: decodeMapCommand })

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { expect, suite } from '../harness.js'
-import { generatedFiles } from './generator/files.js'
+import { generatedFiles } from '../../protocols/generator/files.js'
 
 suite('the generated files', ({ test }) => {
   test('are what the .proto files give', async () => {
     for (const [path, text] of await generatedFiles())
-      expect.ok(readFileSync(path, 'utf8') === text, `${path} is out of date: run "npm run suite -- messages"`)
+      expect.ok(readFileSync(path, 'utf8') === text, `${path} is out of date: run "npm run generate"`)
   })
 })

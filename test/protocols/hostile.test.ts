@@ -309,9 +309,12 @@ suite('hostile counts', ({ test }) => {
     expect.throws(() => decodeReplicationFrame(frameOf(1, APPEND_HEAD, repeat('3a00', many))), /unknown kind/)
     expect.throws(() => decodeMembershipFrame(frameOf(5, repeat('0a00', many))), /member record lacks/)
     expect.throws(() => decodeMembershipFrame(frameOf(6, hex('0801'), repeat('1200', many))), /member version lacks/)
-    expect.throws(() => decodeOriginCommands(repeat('0a00', many)), /origin lacks/)
+    expect.throws(() => decodeOriginCommands(repeat('0a00', many)), /origin commands lacks/)
     expect.throws(() => decodeLogEntries(Buffer.concat([hex('0801'), repeat('1200', many)])), /unknown kind/)
-    expect.throws(() => decodeSnapshotFrame(new Writer().bytes(2, repeat('0a00', many)).finish()), /without a key/)
+    expect.throws(
+      () => decodeSnapshotFrame(new Writer().bytes(2, repeat('0a00', many)).finish()),
+      /snapshot record lacks/
+    )
     expect.throws(() => decodeClusterFrame(frameOf(6, repeat('2200', many))), /map member lacks/)
     expect.throws(() => decodeClusterFrame(frameOf(6, repeat('22050801120161', many / 4))), /too many members in/)
     expect.throws(() => decodeClusterFrame(frameOf(6, repeat('3200', many))), /too many partitions in/)

@@ -1,5 +1,5 @@
 import { definitionOf, OPERATION_NAMES } from '../../protocols/kv/index.js'
-import { readTransaction } from '../../protocols/kv/transaction-codec.js'
+import { readTransaction } from '../../protocols/kv/codecs.generated.js'
 import { Reader, Writer } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 

@@ -11,9 +11,12 @@ import {
   decodeSliceCommand,
   decodeSnapshotFrame,
   encodeClusterFrame,
-  encodeClusterMap
+  encodeClusterMap,
+  encodeCommandEntry,
+  encodeKvFrame,
+  encodeMembershipFrame,
+  encodeSnapshotFrame
 } from '../../protocols/index.js'
-import type { ClusterMap, ClusterMessage } from '../../protocols/index.js'
 import { decodeOriginCommands } from './origins.js'
 import { expect, suite } from '../harness.js'
 import {
@@ -31,25 +34,24 @@ import {
   scalingMap,
   sync
 } from './samples.js'
-import {
-  kvPlain,
-  membershipPlain,
-  originCommandsPlain,
-  replicationPlain,
-  schemaDecode,
-  schemaEncode,
-  schemaType,
-  snapshotPlain
-} from './schema.js'
+import { replicationPlain, schemaDecode, schemaEncode, schemaType } from './schema.js'
 import type { Plain } from './schema.js'
 
 const TOO_LARGE = 2 ** 53
 const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(0x61)
-const frameType = schemaType('cluster', 'ClusterFrame')
-const mapType = schemaType('cluster', 'ClusterMap')
-const clusterPlain = (messages: readonly ClusterMessage[]): Plain =>
-  schemaDecode(frameType, encodeClusterFrame(messages))
-const clusterMapPlain = (map: ClusterMap): Plain => schemaDecode(mapType, encodeClusterMap(map))
+
+/** Returns a function that converts a value for protobufjs, by way of its encoding. */
+function plainOf<Value>(protocol: string, message: string, encode: (value: Value) => Buffer): (value: Value) => Plain {
+  const type = schemaType(protocol, message)
+  return (value) => schemaDecode(type, encode(value))
+}
+
+const clusterPlain = plainOf('cluster', 'ClusterFrame', encodeClusterFrame)
+const kvPlain = plainOf('kv', 'KvFrame', encodeKvFrame)
+const membershipPlain = plainOf('membership', 'MembershipFrame', encodeMembershipFrame)
+const snapshotPlain = plainOf('snapshot', 'SnapshotFrame', encodeSnapshotFrame)
+const clusterMapPlain = plainOf('cluster', 'ClusterMap', encodeClusterMap)
+const commandEntryPlain = plainOf('kv', 'CommandEntry', encodeCommandEntry)
 
 /** Returns a copy of `plain` with new values at the given dotted paths. The value `undefined` removes a field. */
 function changed(plain: Plain, changes: Readonly<Record<string, unknown>>): Plain {
@@ -216,8 +218,8 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test('kv: the payload of a log entry has only known operations and valid origins', () => {
-    const { rejected, legal } = table('kv', 'CommandBatch', decodeOriginCommands)
-    const plain = originCommandsPlain(origins)
+    const { rejected, legal } = table('kv', 'CommandEntry', decodeOriginCommands)
+    const plain = commandEntryPlain({ origins })
     rejected(plain, [
       ...each('origins.0.commands.0.op', [0, 2, 3, 77]),
       ...each('origins.0.commands.1.op', [0, 1, 3]),

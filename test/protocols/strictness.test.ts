@@ -222,7 +222,7 @@ function codecName(golden: string): string {
     case 'hard state':
       return 'replication HardState'
     case 'origin commands':
-      return 'kv CommandBatch'
+      return 'kv CommandEntry'
     case 'cluster map record':
     case 'cluster map record with a plan':
     case 'cluster map record with a plan that an operator cancelled':

@@ -1,19 +1,5 @@
-import {
-  DecodeError,
-  Reader,
-  Writer,
-  isClusterId,
-  isNodeName,
-  isPeerId,
-  toClusterId,
-  toMemberId,
-  toNodeName,
-  toPeerId,
-  type ClusterId,
-  type MemberId,
-  type NodeName,
-  type PeerId
-} from '../../base/index.js'
+import { DecodeError, Reader, Writer } from '../../base/index.js'
+import { decode, type MessageCodec } from '../../../protocols/disk/index.js'
 import { describeKey } from './key-parser.js'
 import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifiedPayload } from './checksum.js'
 
@@ -52,44 +38,18 @@ export function decodeWithChecksum<Value>(key: Uint8Array, record: Uint8Array, r
   }
 }
 
-/** Checks that a required field was present. */
-export function required<Value>(value: Value | undefined, name: string): Value {
-  if (value === undefined) throw new DecodeError(`${name} is missing`)
-  return value
-}
+/** Encodes a message of `disk.proto` with its checksum. */
+export const encodeRecord = <Value>(key: Uint8Array, codec: MessageCodec<Value>, value: Value): Buffer =>
+  encodeWithChecksum(key, (writer) => codec.writeFields(writer, value))
 
-const TEXT_ID_BYTES_MAX = 128
+/** Checks a record's checksum and decodes a message of `disk.proto`. @throws {DecodeError} which names the key */
+export const decodeRecord = <Value>(key: Uint8Array, codec: MessageCodec<Value>, record: Uint8Array): Value =>
+  decodeAndConvert(key, codec, record, (value) => value)
 
-export function readClusterId(reader: Reader): ClusterId {
-  const text = reader.string(TEXT_ID_BYTES_MAX)
-  if (!isClusterId(text)) throw new DecodeError(`not a cluster id: ${text}`)
-  return toClusterId(text)
-}
-
-export function readPeerId(reader: Reader): PeerId {
-  const text = reader.string(TEXT_ID_BYTES_MAX)
-  if (!isPeerId(text)) throw new DecodeError(`not a peer id: ${text}`)
-  return toPeerId(text)
-}
-
-export function readNodeName(reader: Reader): NodeName {
-  const text = reader.string(TEXT_ID_BYTES_MAX)
-  if (!isNodeName(text)) throw new DecodeError(`not a node name: ${text}`)
-  return toNodeName(text)
-}
-
-export function readMemberId(reader: Reader): MemberId {
-  const number = reader.uint()
-  if (number < 1 || number > 0xffffffff) throw new DecodeError(`member id out of range: ${number}`)
-  return toMemberId(number)
-}
-
-/** Reads a record whose only field is a number. */
-export function readOneNumber(reader: Reader): number {
-  let number: number | undefined
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field === 1) number = reader.uint()
-    else reader.skip()
-  }
-  return required(number, 'number')
-}
+/** Like `decodeRecord`, followed by `convert`. The key is also added to a `DecodeError` of `convert`. */
+export const decodeAndConvert = <Stored, Value>(
+  key: Uint8Array,
+  codec: MessageCodec<Stored>,
+  record: Uint8Array,
+  convert: (stored: Stored) => Value
+): Value => decodeWithChecksum(key, record, () => convert(decode(codec, record.subarray(CHECKSUM_BYTES))))

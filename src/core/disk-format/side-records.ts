@@ -6,8 +6,9 @@ import {
   type BucketRange,
   type PartitionId
 } from '../../base/index.js'
+import { draftRecordCodec, type DraftRecord } from '../../../protocols/disk/index.js'
 import { ALL_BUCKETS, draftKey, sidesKey, type Sides } from './key-layout.js'
-import { decodeWithChecksum, encodeWithChecksum } from './record-codec.js'
+import { decodeRecord, decodeWithChecksum, encodeRecord, encodeWithChecksum } from './record-codec.js'
 
 /**
  * Consecutive hash buckets whose data is on the same side. Each bucket has two storage areas in the database, called
@@ -54,44 +55,18 @@ export function decodeSides(record: Uint8Array): Sides {
 }
 
 /**
- * Marks a range of buckets as using both sides, because an incoming snapshot is replacing their data. Such a snapshot
- * is called a draft.
- */
-export interface DraftRecord {
-  readonly range: BucketRange
-  /**
-   * False while the snapshot is being written to the spare side. True once the snapshot is complete and the spare side
-   * holds the old data.
-   */
-  readonly isReplaced: boolean
-}
-
-/**
  * Written when a snapshot begins to replace a partition's data, and again when it has done so. If the process exits
  * before the spare side has been emptied, the node empties that side after the restart.
  */
-export function encodeDraft(partition: PartitionId, { range, isReplaced }: DraftRecord): Buffer {
-  return encodeWithChecksum(draftKey(partition), (writer) => {
-    writer.uint(1, range.first).uint(2, range.last).uint(3, Number(isReplaced))
-  })
-}
+export const encodeDraft = (partition: PartitionId, record: DraftRecord): Buffer =>
+  encodeRecord(draftKey(partition), draftRecordCodec, record)
 
 /** @throws {DecodeError} */
-export function decodeDraft(partition: PartitionId, record: Uint8Array): DraftRecord {
-  return decodeWithChecksum(draftKey(partition), record, (reader) => {
-    const numbers = [0, 0, 0, 0]
-    for (let field = reader.field(); field !== 0; field = reader.field()) {
-      if (field < numbers.length) numbers[field] = reader.uint()
-      else reader.skip()
-    }
-    const [, first = 0, last = 0, isReplaced] = numbers
-    if (first > last) throw new DecodeError(`an invalid bucket range: ${first} to ${last}`)
-    return { range: { first: bucketFrom(first), last: bucketFrom(last) }, isReplaced: isReplaced === 1 }
-  })
-}
+export const decodeDraft = (partition: PartitionId, record: Uint8Array): DraftRecord =>
+  decodeRecord(draftKey(partition), draftRecordCodec, record)
 
 /** @throws {DecodeError} */
-export function bucketFrom(number: number): Bucket {
+function bucketFrom(number: number): Bucket {
   if (number >= BUCKET_COUNT) throw new DecodeError(`there is no bucket ${number}`)
   return toBucket(number)
 }

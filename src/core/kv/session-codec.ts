@@ -1,7 +1,9 @@
-import { DecodeError, Reader, Writer, toGeneration, type Generation, type PeerId } from '../../base/index.js'
+import { DecodeError, Reader, Writer, type PeerId } from '../../base/index.js'
+import { decode, storedSessionCodec } from '../../../protocols/disk/index.js'
 import { toEncodedResult, SessionResultTable, type OutcomeKind } from './session-result-table.js'
 import { SEQUENCE_MAX, STAMP_MAX, Session } from './session.js'
 
+/** The field numbers of `StoredSession` in `disk.proto`. */
 const FIELD = {
   generation: 1,
   floor: 2,
@@ -103,54 +105,15 @@ function writeRevisions(writer: Writer, outcomes: SessionResultTable): void {
 
 /** Uses memory only in proportion to the payload's size. @throws {DecodeError} if the payload is not a session */
 export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
-  const reader = new Reader(payload)
-  let generation: Generation | undefined
-  let floor: number | undefined
-  let stamp: number | undefined
-  let newestMs = 0
-  let runs = EMPTY
-  let sequences = EMPTY
-  let revisions = EMPTY
-  let encodedResults = EMPTY
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    switch (field) {
-      case FIELD.generation:
-        generation = toGeneration(reader.uint())
-        break
-      case FIELD.floor:
-        floor = reader.uint()
-        break
-      case FIELD.stamp:
-        stamp = reader.uint()
-        break
-      case FIELD.newestMs:
-        newestMs = reader.uint()
-        break
-      case FIELD.runs:
-        runs = reader.message()
-        break
-      case FIELD.sequences:
-        sequences = reader.message()
-        break
-      case FIELD.revisions:
-        revisions = reader.message()
-        break
-      case FIELD.encodedResults:
-        encodedResults = reader.message()
-        break
-      default:
-        reader.skip()
-    }
-  }
-  if (generation === undefined || floor === undefined || stamp === undefined)
-    throw new DecodeError('a session lacks generation, floor or stamp')
+  const { generation, floor, stamp, newestMs, ...columns } = decode(storedSessionCodec, payload)
+  const { runs = EMPTY, sequences = EMPTY, revisions = EMPTY, encodedResults = EMPTY } = columns
   if (stamp > STAMP_MAX) throw new DecodeError('a stamp beyond 2^52')
-  const outcomes = readOutcomes(floor, runs, sequences, revisions)
-  readEncodedResults(encodedResults, outcomes)
+  const outcomes = readOutcomes(floor, new Reader(runs), new Reader(sequences), new Reader(revisions))
+  readEncodedResults(new Reader(encodedResults), outcomes)
   return new Session({ peer, generation, floor, stamp, newestMs, outcomes })
 }
 
-const EMPTY = new Reader(new Uint8Array(0))
+const EMPTY = new Uint8Array(0)
 
 function readOutcomes(floor: number, runs: Reader, sequences: Reader, revisions: Reader): SessionResultTable {
   const outcomes = new SessionResultTable()

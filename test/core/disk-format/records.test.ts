@@ -6,6 +6,7 @@ import {
   DecodeError,
   emptySlice,
   SYSTEM_PARTITION,
+  Writer,
   toBatchNumber,
   toBucket,
   toClusterId,
@@ -22,6 +23,7 @@ import {
   type BucketRange,
   type Multiaddr
 } from '../../../src/base/index.js'
+import { encodeClusterMap } from '../../../protocols/cluster/index.js'
 import {
   KNOWN_ADDRESS_COUNT_MAX,
   batchKey,
@@ -30,6 +32,9 @@ import {
   dataKey,
   decodeBatchNumber,
   decodeBootstrapRecord,
+  decodeClusterVersion,
+  decodeDraft,
+  decodeHistoryLabel,
   decodeInstalling,
   decodeKnownPeer,
   decodeLogStart,
@@ -39,6 +44,9 @@ import {
   decodeValueRecord,
   encodeBatchNumber,
   encodeBootstrapRecord,
+  encodeClusterVersion,
+  encodeDraft,
+  encodeHistoryLabel,
   encodeInstalling,
   encodeKnownPeer,
   encodeLogStart,
@@ -57,6 +65,7 @@ import {
   withChecksum
 } from '../../../src/core/disk-format/index.js'
 import { expect, suite } from '../../harness.js'
+import { map } from '../../protocols/samples.js'
 
 const PEER = toPeerId('12D3KooWBXu3uGPMkjjxViK6autSnFH5QaKJgTwW8CaSxYSD6yYL')
 const OTHER_PEER = toPeerId('12D3KooWBXu3uGPMkjjxViK6autSnFH5QaKJgTwW8CaSxYSD6yYM')
@@ -416,29 +425,29 @@ suite('meta records', ({ test }) => {
     for (const [hex, pattern] of [
       ['022800300138004000' + '4a0102', /1 key counts for buckets 0 to 1/],
       ['032800300138004000' + '4a020101', /do not add up to 3/],
-      ['022801300038004000' + '4a020101', /invalid bucket range: 1 to 0/],
-      ['02280030800838004000' + '4a020101', /invalid bucket range: 0 to 1024/],
-      ['02280038004000' + '4a020101', /invalid bucket range/],
-      ['022800300138004000', /key counts is missing/],
-      ['02280030014000' + '4a020101', /size is missing/],
-      ['02280030013800' + '4a020101', /seal is missing/],
-      [`00280030ff0738004000` + `4a8108${'00'.repeat(1025)}`, /more key counts than buckets/]
+      ['022801300038004000' + '4a020101', /an invalid range/],
+      ['02280030800838004000' + '4a020101', /bucket out of range: 1024/],
+      ['02280038004000' + '4a020101', /lacks field 6/],
+      ['022800300138004000', /lacks field 9/],
+      ['02280030014000' + '4a020101', /lacks field 7/],
+      ['02280030013800' + '4a020101', /lacks field 8/],
+      [`00280030ff0738004000` + `4a8108${'00'.repeat(1025)}`, /too many keyCounts/]
     ] as const)
       expect.throws(() => decodeReplicaState(P3, state(hex)), isDecodeError(pattern), hex.slice(0, 60))
     const installing = (hex: string): Buffer => withChecksum(installingKey(P3), Buffer.from(hex, 'hex'))
     for (const hex of ['0801100118022001', '080110011801', '080110012001', '080110011800208008']) {
       expect.throws(
         () => decodeInstalling(P3, installing(hex)),
-        isDecodeError(/^installing \(partition 3\): an invalid bucket range: .*/),
+        isDecodeError(/^installing \(partition 3\): .*(range|lacks field [34])/),
         hex
       )
       expect.throws(
         () => decodeRetired(P3, withChecksum(retiredKey(P3), Buffer.from(hex, 'hex'))),
-        isDecodeError(/^retired \(partition 3\): an invalid bucket range: .*/),
+        isDecodeError(/^retired \(partition 3\): .*(range|lacks field [34])/),
         hex
       )
     }
-    expect.throws(() => decodeInstalling(P3, installing('0801')), isDecodeError(/term is missing/))
+    expect.throws(() => decodeInstalling(P3, installing('0801')), isDecodeError(/lacks field 2/))
   })
 
   test('are valid only for their partition or peer', () => {
@@ -461,15 +470,15 @@ suite('meta records', ({ test }) => {
 
   test('with a correct checksum but an invalid content are rejected with the name of their key', () => {
     const node = (hex: string): Buffer => withChecksum(nodeKey(), Buffer.from(hex, 'hex'))
-    expect.throws(() => decodeNodeRecord(node('')), isDecodeError(/^node: name is missing/))
-    expect.throws(() => decodeNodeRecord(node('0a022f2e')), isDecodeError(/^node: not a node name/))
+    expect.throws(() => decodeNodeRecord(node('')), isDecodeError(/^node: node record lacks field 1/))
+    expect.throws(() => decodeNodeRecord(node('0a022f2e')), isDecodeError(/^node: malformed node name/))
     expect.throws(() => decodeNodeRecord(node('0a05')), isDecodeError(/^node: length 5 beyond/))
     expect.throws(() => decodeNodeRecord(node('3000')), isDecodeError(/^node: member id out of range/))
-    expect.throws(() => decodeNodeRecord(node('120131')), isDecodeError(/^node: not a peer id/))
-    expect.throws(() => decodeNodeRecord(node('2a0131')), isDecodeError(/^node: not a cluster id/))
+    expect.throws(() => decodeNodeRecord(node('120131')), isDecodeError(/^node: malformed peer id/))
+    expect.throws(() => decodeNodeRecord(node('2a0131')), isDecodeError(/^node: malformed cluster id/))
     expect.throws(
       () => decodeReplicaState(P3, withChecksum(replicaStateKey(P3), Buffer.from('0801', 'hex'))),
-      isDecodeError(/partition 3\): applied term is missing/)
+      isDecodeError(/partition 3\): stored replica state lacks field 2/)
     )
   })
 
@@ -493,4 +502,84 @@ suite('meta records', ({ test }) => {
       { numRuns: 2000 }
     )
   })
+})
+
+suite('golden bytes of meta records', ({ test }) => {
+  function testGolden<Value>(
+    name: string,
+    encode: (value: Value) => Buffer,
+    decode: (record: Buffer) => Value,
+    value: NoInfer<Value>,
+    payloadHex: string
+  ): void {
+    test(name, () => {
+      expect.is(encode(value).toString('hex', 4), payloadHex)
+      expect.equal(decode(encode(value)), value)
+    })
+  }
+  const range = rangeOf(0, 515)
+  const position = { index: toLogIndex(12), term: toTerm(4) }
+  const configuration = { index: toLogIndex(0), voters: [toMemberId(3), toMemberId(1)], learners: [toMemberId(9)] }
+  const promises = [PEER, OTHER_PEER].map((proposer, round) => ({ proposer, round }))
+  const mapField = new Writer().bytes(5, encodeClusterMap(map)).finish().toString('hex')
+
+  testGolden(
+    'node',
+    encodeNodeRecord,
+    decodeNodeRecord,
+    { ...NODE, edits: [{ setting: 'partitions', before: ['2'] }] },
+    '0a056e6f6465311234313244334b6f6f57425875337547504d6b6a6a7856694b36617574536e46483551614b4a6754775738436153785953443679594c180722086e6f6465733a20342a203030313132323333343435353636373738383939616162626363646465656666300238ac024002480548065000580162050801120132'
+  )
+  testGolden('cluster version', encodeClusterVersion, decodeClusterVersion, 2, '0802')
+  testGolden(
+    'bootstrap',
+    encodeBootstrapRecord,
+    decodeBootstrapRecord,
+    { proposed: CLUSTER, accepted: CLUSTER, contender: CLUSTER, round: 0, promised: { map, promises } },
+    '0a203030313132323333343435353636373738383939616162626363646465656666122030303131323233333434353536363737383839396161626263636464656566661a2030303131323233333434353536363737383839396161626263636464656566662000' +
+      mapField +
+      '3234313244334b6f6f57425875337547504d6b6a6a7856694b36617574536e46483551614b4a6754775738436153785953443679594c38003234313244334b6f6f57425875337547504d6b6a6a7856694b36617574536e46483551614b4a6754775738436153785953443679594d3801'
+  )
+  testGolden(
+    'peer',
+    encodeKnownPeer.bind(null, PEER),
+    decodeKnownPeer.bind(null, PEER),
+    { ...KNOWN_PEER, incarnation: toIncarnation(0), left: false },
+    '0a056e6f646532100318632214687474703a2f2f31302e302e302e343a383038302a162f6970342f31302e302e302e342f7463702f393038302a142f646e73342f6e6f6465322f7463702f39303830300038004240090909090909090909090909090909090909090909090909090909090909090909090909090909090909090909090909090909090909090909090909090909094804508080808080802058056080808080808010'
+  )
+  testGolden(
+    'log start',
+    encodeLogStart.bind(null, P3),
+    decodeLogStart.bind(null, P3),
+    { ...position, configuration },
+    '080c10041803180120092800'
+  )
+  testGolden(
+    'installing',
+    encodeInstalling.bind(null, P3),
+    decodeInstalling.bind(null, P3),
+    { ...position, range, hasRemains: true },
+    '080c100418002083042801'
+  )
+  testGolden(
+    'draft',
+    encodeDraft.bind(null, P3),
+    decodeDraft.bind(null, P3),
+    { range, isReplaced: false },
+    '08001083041800'
+  )
+  testGolden(
+    'replica state',
+    encodeReplicaState.bind(null, P3),
+    decodeReplicaState.bind(null, P3),
+    { ...REPLICA_STATE, log: { lastIndex: position.index, configuration }, skippedBuckets: [range.last] },
+    '0809100318808080808080800820bd02600c68007003700178098001830428800430830438808080808020400550064a0500ac021100'
+  )
+  testGolden(
+    'history label',
+    encodeHistoryLabel,
+    decodeHistoryLabel.bind(null, 8),
+    { sequence: 8, recoveryCount: 0, range, after: toRevision(1), upTo: toRevision(5), sizeBytes: 70 },
+    '08001000188304200128053046'
+  )
 })

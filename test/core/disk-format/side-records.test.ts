@@ -51,7 +51,7 @@ suite('the sides of buckets', ({ test }) => {
     const draft = { range: range(5, 9), isReplaced: true }
     expect.equal(decodeDraft(P, encodeDraft(P, draft)), draft)
     const isRejected = (error: unknown): boolean => error instanceof DecodeError
-    expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('08091005', 'hex'))), isRejected)
+    expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('080910051800', 'hex'))), isRejected)
     expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('0809108008', 'hex'))), isRejected)
     expect.throws(() => decodeSides(withChecksum(sidesKey(), Buffer.from('0809108008', 'hex'))), isRejected)
   })

@@ -94,7 +94,7 @@ suite('session records', ({ test }) => {
 
   test('that no node has written are rejected', () => {
     for (const [wrong, pattern] of [
-      [Buffer.alloc(0), /lacks generation/],
+      [Buffer.alloc(0), /lacks field 1/],
       [
         new Writer()
           .uint(1, 7)

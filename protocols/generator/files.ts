@@ -5,8 +5,8 @@ import { format } from 'oxfmt'
 import { declarationsOf } from './declarations.js'
 import { loadSchemas } from './load.js'
 
-const PROTOCOLS = ['cluster', 'kv', 'membership', 'pubsub', 'snapshot']
-const HEADER = '// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.\n'
+const PROTOCOLS = ['cluster', 'kv', 'membership', 'pubsub', 'replication', 'snapshot', 'disk']
+const HEADER = '// Generated from the .proto files of this folder by `npm run generate`. Do not edit.\n'
 
 interface Export {
   readonly name: string
@@ -15,10 +15,10 @@ interface Export {
 }
 
 const exportsOf = (path: string, text: string): Export[] =>
-  [...text.matchAll(/^export (const|function|type|interface) (\w+)/gm)].map(([, word, name = '']) => ({
+  [...text.matchAll(/^export (class|const|function|type|interface) (\w+)/gm)].map(([, word, name = '']) => ({
     name,
     path: path.startsWith('protocols/types/') ? 'protocols/types/index.ts' : path,
-    isType: word === 'type' || word === 'interface'
+    isType: word === 'type' || word === 'interface' || name === 'Reader' || name === 'Writer'
   }))
 
 /**
@@ -29,6 +29,7 @@ function importsFor(path: string, code: string, all: readonly Export[]): string 
   const folder = posix.dirname(path)
   const bare = code.replaceAll(/\/\*\*.*?\*\/|'[^']*'/gs, '')
   const names = new Set(bare.match(/(?<![\w.])\w+\b(?!\??:)|(?<=\.\.\.)\w+/g))
+  for (const [, local = ''] of bare.matchAll(/\b(?:const|let) (\w+)/g)) names.delete(local)
   const namesByStatement = new Map<string, string[]>()
   for (const name of [...names].sort()) {
     const candidates = all.filter((each) => each.name === name)
@@ -45,7 +46,9 @@ function importsFor(path: string, code: string, all: readonly Export[]): string 
 export async function generatedFiles(): Promise<Map<string, string>> {
   const written = readdirSync('protocols', { recursive: true, encoding: 'utf8' })
     .map((path) => `protocols/${path.replaceAll('\\', '/')}`)
-    .filter((path) => path.endsWith('.ts') && !path.endsWith('.generated.ts'))
+    .filter(
+      (path) => path.endsWith('.ts') && !path.endsWith('.generated.ts') && !path.startsWith('protocols/generator/')
+    )
     .sort()
     .flatMap((path) => exportsOf(path, readFileSync(path, 'utf8')))
   const sharedTypes = new Set(written.filter(({ path }) => path.startsWith('protocols/types/')).map(({ name }) => name))

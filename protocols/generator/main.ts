@@ -1,4 +1,4 @@
-/** `npm run suite -- messages`: writes the files that are generated from the `.proto` files. */
+/** `npm run generate`: writes the files that are generated from the `.proto` files. */
 import { writeFileSync } from 'node:fs'
 import { generatedFiles } from './files.js'
 

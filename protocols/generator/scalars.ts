@@ -1,0 +1,25 @@
+/** A field format whose values are read, and possibly written, by hand-written functions. */
+export interface Scalar {
+  readonly type: string
+  /** An expression that reads and validates the value. */
+  readonly read: string
+  /** A function `(writer, field, value)`. Without it, the value is written as it is. */
+  readonly write?: string
+}
+
+/** The scalars, by the name that a field gives in its option `as`. */
+export const SCALARS: Readonly<Record<string, Scalar>> = {
+  PeerId: { type: 'PeerId', read: 'readPeerId(reader)' },
+  Utf8Key: { type: 'Uint8Array', read: 'readKey(reader)', write: 'writeKey' },
+  Key: { type: 'Uint8Array', read: 'readAnyKey(reader)', write: 'writeKey' },
+  Value: { type: 'Uint8Array', read: 'readValue(reader)', write: 'writeValue' },
+  UnlimitedBytes: { type: 'Uint8Array', read: 'reader.bytes()' },
+  ByteString: { type: 'string', read: 'reader.latin1()', write: 'writeByteString' },
+  Integer: { type: 'bigint', read: 'readInteger(reader)', write: 'writeInteger' },
+  Database: { type: 'number', read: 'readDatabase(reader)' },
+  TimeMs: { type: 'number', read: 'readTimeMs(reader)' },
+  TimeoutMs: { type: 'number', read: 'readTimeoutMs(reader)', write: 'writeTimeoutMs' },
+  AgeMs: { type: 'number', read: 'reader.uint()', write: 'writeAgeMs' },
+  RespVersion: { type: '2 | 3', read: 'readRespVersion(reader)' },
+  CollectionType: { type: 'CollectionType', read: 'readCollectionType(reader)', write: 'writeCollectionType' }
+}
