@@ -1,10 +1,10 @@
-import { toEpoch } from '../../base/index.js'
+import { toEpoch, firstIdOf } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
 import { encodePubSubFrame, PUBSUB_FRAME_SIZE_BYTES_MAX } from '../../../protocols/pubsub/index.js'
 import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { CHECK_EVERY_MS, ReliableLink, sessionNumber } from './link.js'
+import { CHECK_EVERY_MS, ReliableLink } from './link.js'
 import type { TopicChange } from './link.js'
 import { OutageTracker } from './outage-tracker.js'
 import { PeerSubscriptionTable } from './peer-table.js'
@@ -314,7 +314,7 @@ export class LinkManager {
   }
 
   #open(peer: PeerId): LinkedPeer {
-    const link = new ReliableLink(sessionNumber(this.#node.boot.generation, ++this.#sessionCount))
+    const link = new ReliableLink(firstIdOf(this.#node.boot.generation) + ++this.#sessionCount)
     const partner = { peer, link, table: new PeerSubscriptionTable(peer, this.#topics), via: undefined }
     this.#partners.set(peer, partner)
     this.#touch()

@@ -1,4 +1,4 @@
-import { keyText } from '../../base/index.js'
+import { keyText, generationOfId } from '../../base/index.js'
 import { BATCH_ITEM_COUNT_MAX, BATCH_SIZE_BYTES_TARGET, itemSizeBytes } from '../../../protocols/pubsub/index.js'
 import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 
@@ -14,12 +14,6 @@ const ABORT_CHECKS = 200
 const CHANGES_MAX = 1024
 /** The send window: how many bytes may be in flight. As large as the transport's largest window. */
 const WINDOW_BYTES = 2 * 1024 * 1024
-
-/**
- * The session number of a new link. A peer forgets a link when its connection ends, so it does no harm that the
- * generation wraps around.
- */
-export const sessionNumber = (generation: number, count: number): number => (generation % 2 ** 20) * 2 ** 32 + count
 
 export type TopicChange = Extract<LinkItem, { kind: 'topic' }>
 
@@ -86,9 +80,9 @@ export class ReliableLink {
     return this.quietChecks >= PROBE_CHECKS
   }
 
-  /** The generation of the peer's process. Undefined until the other end is known. See `sessionNumber`. */
+  /** The generation of the peer's process. Undefined until the other end is known. */
   get peerGeneration(): number | undefined {
-    return this.peerSession === 0 ? undefined : Math.floor(this.peerSession / 2 ** 32)
+    return this.peerSession === 0 ? undefined : generationOfId(this.peerSession)
   }
 
   get isStuck(): boolean {

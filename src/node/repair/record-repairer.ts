@@ -1,4 +1,4 @@
-import { MIB } from '../../base/index.js'
+import { MIB, firstIdOf } from '../../base/index.js'
 import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
 import { memberById, partitionAt } from '../../core/cluster-map/index.js'
 import { describeKey, splitValueRecord, isHole, LARGE_VALUE_BYTES, parseDataKey } from '../../core/disk-format/index.js'
@@ -127,7 +127,7 @@ export class RecordRepairer implements RecordRepairs {
     this.#node = node
     this.#lost = new LostRecordRegistry(node)
     this.#startedMs = node.turn.nowMs
-    this.#nextId = (node.boot.generation % 2 ** 20) * 2 ** 32 // Ids include the generation, so that responses to an earlier process are ignored.
+    this.#nextId = firstIdOf(node.boot.generation)
   }
 
   get isBusy(): boolean {

@@ -1,4 +1,4 @@
-import { assert, PARTITION_COUNT_MAX } from '../../base/index.js'
+import { assert, PARTITION_COUNT_MAX, firstIdOf } from '../../base/index.js'
 import type { Bucket, Generation, KvErrorDetail, PartitionId, PeerId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
@@ -33,7 +33,7 @@ import type { ReplicaLocations } from './forwarded-request-tracker.js'
 import { RequestBatchPolicy } from './request-batch-policy.js'
 import { SequenceWindow } from './sequence-window.js'
 import { UnroutedRequestQueue } from './unrouted-request-queue.js'
-import { IDS_PER_GENERATION, NO_KEY } from '../replicas/proposals/pending-request.js'
+import { NO_KEY } from '../replicas/proposals/pending-request.js'
 import type { RequestResult } from '../replicas/proposals/pending-request.js'
 
 /** How long a rejected request waits before it is routed again, in ms, if the rejection named no other node to try. */
@@ -61,12 +61,6 @@ const LEFT_AGE_MS_MAX = 1000
 const UNREACHED_MAX = 1024
 /** Milliseconds between two checks for requests that were forwarded to a node that is no longer the master. */
 const CHECK_EVERY_MS = 100
-
-/**
- * Each time a node starts (a new generation), it uses a different range of request ids, so that it ignores responses to
- * requests from before the restart. The ranges repeat after `ID_GENERATIONS` starts.
- */
-const ID_GENERATIONS = 2 ** 20
 
 /** The identity of this process, and how many requests of its clients may wait at once. */
 interface GatewayOptions {
@@ -130,7 +124,7 @@ export class Gateway implements RequestOwner {
     this.batches = new RequestBatchPolicy(tuning.commitDelayMsMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs
-    this.#nextId = (options.generation % ID_GENERATIONS) * IDS_PER_GENERATION + 1
+    this.#nextId = firstIdOf(options.generation) + 1
   }
 
   get self(): PeerId {

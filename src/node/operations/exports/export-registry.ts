@@ -2,7 +2,7 @@
  * The replica's side of a backup: keeps a partition's state of one moment, and gives it out page by page
  * (`src/client/backup/DESIGN.md`).
  */
-import { DecodeError, toBucket } from '../../../base/index.js'
+import { DecodeError, toBucket, firstIdOf } from '../../../base/index.js'
 import type { Bucket, BucketRange } from '../../../base/index.js'
 import { crc32, decodeRecordHeader, decodeValueRecord } from '../../../core/disk-format/index.js'
 import {
@@ -46,9 +46,6 @@ const UNREAD_MS_MAX = 15_000
  */
 const PAGE_COUNT_MAX = 2000
 const PAGE_BYTES_MAX = 512 * 1024
-/** Each start of a node has its own range of export numbers, so that no old number names a new export. */
-const NUMBERS_PER_GENERATION = 2 ** 32
-const GENERATIONS = 2 ** 20
 /** A collection's bytes count this many times towards the page size limit, because its trees are read synchronously. */
 const PART_WEIGHT = 2
 const CURSOR_HEAD_BYTES = 18
@@ -106,7 +103,7 @@ export class ExportRegistry {
 
   constructor(node: ClusterContext) {
     this.#node = node
-    this.#lastNumber = (node.boot.generation % GENERATIONS) * NUMBERS_PER_GENERATION
+    this.#lastNumber = firstIdOf(node.boot.generation)
   }
 
   /** Keeps the replica's applied state, from the bucket of `work` on, and settles `work`. @throws {DiskError} */

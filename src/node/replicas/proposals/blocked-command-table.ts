@@ -1,9 +1,9 @@
-import { keyText } from '../../../base/index.js'
+import { keyText, generationOfId } from '../../../base/index.js'
 import type { Bucket, PeerId } from '../../../base/index.js'
 import type { Keyspace } from '../../../core/redis/index.js'
 import { typeOfTag } from '../../../../protocols/kv/index.js'
 import type { ByteString, WaitQuery } from '../../../../protocols/kv/index.js'
-import { failed, IDS_PER_GENERATION } from './pending-request.js'
+import { failed } from './pending-request.js'
 import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
 
 /**
@@ -88,7 +88,7 @@ interface KeySupply {
 
 const nameOf = (database: number, key: ByteString): string => `${database} ${key}`
 const ticketOf = (peer: PeerId, ticket: number): string => `${peer} ${ticket}`
-const processOf = ({ peer, ticket }: WaitQuery): string => `${peer} ${Math.floor(ticket / IDS_PER_GENERATION)}`
+const processOf = ({ peer, ticket }: WaitQuery): string => `${peer} ${generationOfId(ticket)}`
 
 function writtenNames({ operation }: PendingWrite): string[] {
   if (operation.op === 'set' || operation.op === 'delete') return [nameOf(0, keyText(operation.key))]

@@ -9,9 +9,6 @@ import type { KvMachine } from '../state-machine/kv-machine.js'
 import type { Replica } from '../replica/replica.js'
 import { UnreadableRecord } from '../state-machine/stored-values.js'
 
-/** Each process of a node has its own range of so many ids, for its requests and its blocked commands. */
-export const IDS_PER_GENERATION = 2 ** 32
-
 /** A replica's result for a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =
   | { readonly kind: 'result'; readonly result: CommandResult }
