@@ -1,5 +1,5 @@
 import { Prng } from '../base/index.js'
-import type { Logger, Signatures } from '../base/index.js'
+import type { Logger, PeerId, Signatures } from '../base/index.js'
 import { batchKey, encodeBatchNumber } from '../core/disk-format/index.js'
 import { WriteBuffer } from '../core/kv/index.js'
 import type { Host } from '../core/redis/index.js'
@@ -68,6 +68,12 @@ import { WatchService } from './watches/watch-service.js'
 export interface PartListener
   extends NodeEvents, AdmissionHandler, QueueServices, ResultListener, MapListener, ScrubHost {}
 
+/** A part with requests or links to peers, which it must retry or abort when a peer becomes unreachable. */
+interface PeerListener {
+  onDisconnected(peer: PeerId, nowMs: number): void
+  onDialFailed?(peer: PeerId): void
+}
+
 /** Creates the parts of a node, the lowest first. It is also the context that they share. */
 export class NodeParts implements StoreContext {
   readonly options: NodeOptions
@@ -124,6 +130,8 @@ export class NodeParts implements StoreContext {
   readonly transferProgress: ReplicaTransferProgress
   readonly integrity: IntegrityReporter
   readonly housekeeping: Housekeeping
+  /** Notified in this order, after membership and the replicas have handled the event. */
+  readonly peerListeners: readonly PeerListener[]
   readonly early = new EarlyFrameBuffer()
   /**
    * Frames that are held back until this node's cluster map includes a revocation that their senders already know of.
@@ -228,6 +236,7 @@ export class NodeParts implements StoreContext {
     this.snapshotSender = new SnapshotSender(this, verified, this.scrubber)
     this.transferProgress = new ReplicaTransferProgress(this, this.snapshots, this.rebalancer)
     this.integrity = new IntegrityReporter(this, this.scrubber, this.rebalancer.reports)
+    this.peerListeners = [this.gateway, this.watches, this.pubsub.links, this.receivedRequests]
     this.housekeeping = new Housekeeping([
       this.cluster,
       this.time,

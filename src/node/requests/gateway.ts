@@ -752,7 +752,7 @@ export class Gateway implements RequestOwner {
   }
 
   /** A connection was lost: requests that were sent over it are routed again. */
-  disconnected(peer: PeerId): void {
+  onDisconnected(peer: PeerId): void {
     for (const peers of [this.#hints, this.#detours])
       for (const [partition, each] of peers) if (each === peer) peers.delete(partition)
     for (const request of this.#forwarded.all()) {
@@ -761,13 +761,13 @@ export class Gateway implements RequestOwner {
   }
 
   /** A peer has connected. The requests that the transport had queued for it now count as sent. */
-  connected(peer: PeerId): void {
+  onConnected(peer: PeerId): void {
     this.#unreached.delete(peer)
     for (const request of this.#forwarded.all()) if (request.target === peer) request.wasSent = true
   }
 
   /** A dial failed, so the requests that waited for this connection were never sent. */
-  unreachable(peer: PeerId): void {
+  onDialFailed(peer: PeerId): void {
     if (!this.#node.transport.isConnected(peer)) this.#markUnreached(peer)
     for (const request of this.#forwarded.all()) {
       if (request.target !== peer || request.wasSent) continue

@@ -59,11 +59,13 @@ export class PeerRequestHandler {
     this.#mapComparisons = new PeerRateLimiter(node.cluster)
   }
 
-  /**
-   * Aborts relayed writes that the master has not responded to in time. If `master` is given, that peer can no longer
-   * be reached, and all writes that were relayed to it are aborted too. Any of them might still be applied later.
-   */
-  abortRelayed(nowMs: number, master?: PeerId): void {
+  /** Aborts relayed writes that the master has not responded to in time. They might still be applied later. */
+  expire(nowMs: number): void {
+    this.#relayed.tick(nowMs)
+  }
+
+  /** Aborts the writes that were relayed to `master`. They might still be applied later. */
+  onDisconnected(master: PeerId, nowMs: number): void {
     this.#relayed.tick(nowMs, ({ peer }) => peer === master)
   }
 

@@ -155,8 +155,11 @@ export class WatchService implements ChangeListener, OwnWatches {
     this.#watched.send(peer, this.#node.turn.nowMs)
   }
 
-  /** The connection to a peer was lost, or could not be opened. */
-  onPeerLost(peer: PeerId): void {
+  onDialFailed(peer: PeerId): void {
+    this.onDisconnected(peer)
+  }
+
+  onDisconnected(peer: PeerId): void {
     if (this.#pulls.count > 0)
       this.#work.push(() => {
         this.#pulls.onPeerLost(peer)

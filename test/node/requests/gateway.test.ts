@@ -307,7 +307,7 @@ suite('a gateway', ({ test }) => {
     }
     reject(request)
     fixture.route()
-    gateway.unreachable(MASTER)
+    gateway.onDialFailed(MASTER)
     fixture.route(30)
     reject(requests.at(-1) as KvRequestMessage)
     fixture.route(30)
