@@ -22,10 +22,19 @@ export class FairQueue<Owner, Item> {
     if (queue.size === 0) this.#queues.delete(owner)
   }
 
-  /** Removes the oldest item of the owner whose turn it is (round robin). Undefined if the queue is empty. */
-  take(): Item | undefined {
+  /** All items, grouped by owner. */
+  values(): Item[] {
+    return [...this.#queues.values()].flatMap((queue) => Array.from(queue))
+  }
+
+  /**
+   * Removes the oldest item of the owner whose turn it is (round robin). Undefined if there is none.
+   * @param isReady an owner whose oldest item fails this test is skipped, and keeps its place
+   */
+  take(isReady?: (item: Item) => boolean): Item | undefined {
     for (const [owner, queue] of this.#queues) {
       const [item] = queue
+      if (isReady?.(item as Item) === false) continue
       this.delete(owner, item as Item)
       if (this.#queues.delete(owner)) this.#queues.set(owner, queue)
       return item

@@ -1,8 +1,8 @@
+import { FairQueue } from '../../../base/index.js'
 import type { BucketRange } from '../../../base/index.js'
 import { ResourceBudget, ownHolder, RESOURCES } from '../../../ports/index.js'
 import type { Failed, Requester } from '../../../ports/index.js'
 import type { Cluster } from '../../cluster/cluster.js'
-import { FairLimiter } from './fair-limiter.js'
 
 /**
  * The concurrency limit. It is high, because a listing keeps its permit while a partition is unavailable. One client
@@ -37,26 +37,42 @@ export interface ListingSize {
   readonly keyCount: number
 }
 
+interface Listing {
+  /** Names the listing's queue: its client, and whether it is small or large. */
+  readonly queue: string
+  /** The weights of a queue's running listings add up to at most 1, unless only one is running. */
+  readonly weight: number
+  /** If the listing has not started by this time, it is rejected. */
+  readonly deadlineMs: number
+  start(): void
+  reject(): void
+}
+
 /** Limits and fairly schedules the calls that concern many keys: pages of scans, counts and clears. */
 export class ListingScheduler {
   readonly #cluster: Cluster
-  readonly #limiter = new FairLimiter(RUNNING_MAX)
+  readonly #waiting = new FairQueue<string, Listing>()
+  readonly #running = new Set<Listing>()
   readonly #budget = new ResourceBudget(RESOURCES.listings, COUNT_MAX)
   readonly #own = ownHolder()
   #expireAtMs = 0
+  #isStarting = false
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
   }
 
   get nextDeadlineMs(): number {
-    return this.#limiter.waitingCount > 0 ? this.#expireAtMs : Infinity
+    return this.#waiting.size > 0 ? this.#expireAtMs : Infinity
   }
 
   tick(nowMs: number): void {
     if (nowMs < this.nextDeadlineMs) return
     this.#expireAtMs = nowMs + EXPIRE_EVERY_MS
-    this.#limiter.expire(nowMs)
+    const late = this.#waiting.values().filter(({ deadlineMs }) => deadlineMs <= nowMs)
+    for (const listing of late) this.#waiting.delete(listing.queue, listing)
+    for (const listing of late) listing.reject()
+    this.#startWaiting()
   }
 
   /**
@@ -81,23 +97,38 @@ export class ListingScheduler {
     }
     const partitionCount = buckets.first === buckets.last ? 1 : (this.#cluster.map?.partitions.length ?? 1)
     const weight = Math.max(WEIGHT_MIN.small, (keyCount + KEYS_PER_PARTITION * partitionCount) / KEYS_PER_CLIENT_MAX)
-    this.#limiter.enter(
-      {
-        work: (leave) => {
-          work((given) => {
-            end(given)
-            leave()
-          })
-        },
-        weight: requester === undefined ? 0 : weight,
-        deadline: {
-          atMs,
-          onTimeout: () => {
-            end(overloaded())
-          }
-        }
-      },
-      `${weight < WEIGHT_MIN.large ? 'small' : 'large'} ${client.name}`
-    )
+    const listing: Listing = {
+      queue: `${weight < WEIGHT_MIN.large ? 'small' : 'large'} ${client.name}`,
+      weight: requester === undefined ? 0 : weight,
+      deadlineMs: atMs,
+      start: () =>
+        work((given) => {
+          end(given)
+          this.#running.delete(listing)
+          this.#startWaiting()
+        }),
+      reject: () => end(overloaded())
+    }
+    this.#waiting.add(listing.queue, listing)
+    this.#startWaiting()
+  }
+
+  /** Starts the listings that fit. A loop and not a recursion, because thousands may end as soon as they start. */
+  #startWaiting(): void {
+    if (this.#isStarting) return
+    this.#isStarting = true
+    while (this.#running.size < RUNNING_MAX) {
+      const next = this.#waiting.take((listing) => this.#fits(listing))
+      if (next === undefined) break
+      this.#running.add(next)
+      next.start()
+    }
+    this.#isStarting = false
+  }
+
+  #fits({ queue, weight }: Listing): boolean {
+    let held = 0
+    for (const running of this.#running) if (running.queue === queue) held += running.weight
+    return held === 0 || held + weight <= 1
   }
 }

@@ -1,4 +1,4 @@
-import { toBucket } from '../../../base/index.js'
+import { toBucket, Semaphore } from '../../../base/index.js'
 import type { Bucket } from '../../../base/index.js'
 import { hasExpired, recordText } from '../../../core/kv/index.js'
 import { foundBytes } from '../../../../protocols/kv/index.js'
@@ -15,7 +15,6 @@ import { BucketWalk } from './bucket-walk.js'
 import type { ListingCache } from './listing-cache.js'
 import { PageMerge } from './page-merge.js'
 import type { RunRead } from './page-merge.js'
-import { FairLimiter } from './fair-limiter.js'
 
 /**
  * Concurrency limits for scans. Each running scan holds up to one page. More than twice the jobs of the `RangeReader`
@@ -61,7 +60,7 @@ interface ScanTask {
 export class ReplicaScanServer {
   readonly #node: ClusterContext
   readonly #listings: ListingCache
-  readonly #limiter = new FairLimiter(CONCURRENCY.runningMax)
+  readonly #permits = new Semaphore((held) => held < CONCURRENCY.runningMax)
   /** Callbacks that each deliver one large page. Their scans keep their permits until then. */
   readonly #largePages: Array<() => void> = []
   /** `readBytes`: the keys and values that scans have read from the disk. */
@@ -75,21 +74,21 @@ export class ReplicaScanServer {
   /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
   respond(task: ScanTask): void {
     const { sliceVersion } = task.queue.machine
-    if (this.#limiter.waitingCount >= CONCURRENCY.waitingMax)
+    if (this.#permits.waitingCount >= CONCURRENCY.waitingMax)
       return task.work.settle(failed('overloaded', `${CONCURRENCY.waitingMax} scans are waiting for the disk`))
-    const work = (leave: () => void): void => {
+    const resume = (): void => {
       const reader = new BucketReader(this.#listings, task.queue, task.query)
       new ReplicaScan(this.#node, reader, this.totals, task, sliceVersion, (result) => {
         const respond = (): void => {
           if (task.moment.isLocal || !task.queue.pageWaitsForTime(task.work, firstExpiryMs(result)))
             task.work.settle(result)
-          leave()
+          this.#permits.release(1)
         }
         if (pageBytes(result) < LARGE_PAGE_BYTES) respond()
         else if (this.#largePages.push(respond) === 1) this.#inNextTurn()
       }).next()
     }
-    this.#limiter.enter({ work, weight: 0 })
+    this.#permits.acquire(1, { resume })
   }
 
   deliverLargePage(): void {
