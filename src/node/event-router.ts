@@ -102,14 +102,6 @@ export class EventRouter implements PartListener {
     this.#parts.scrubber.compare(partition, position, comparing)
   }
 
-  /**
-   * Whether there is client load: recent reads, or writes in the write buffer. The buffer is checked because a slave
-   * sees the writes of other nodes' clients only there.
-   */
-  hasClients(nowMs: number): boolean {
-    return this.#parts.writeBuffer.sizeBytes > 0 || this.#parts.meter.rates(nowMs).reads.length > 0
-  }
-
   repair(key: Uint8Array, reason: string): boolean {
     return repairMetadataRecord(this.#parts, key, reason)
   }

@@ -43,8 +43,6 @@ export type Verified = 'intact' | 'lost' | 'damaged' | 'interrupted'
 
 /** What the scrubber needs of the parts above it. `EventRouter` implements this interface. */
 export interface ScrubHost {
-  /** Whether clients have used this node in the last few seconds. */
-  hasClients(nowMs: number): boolean
   /**
    * Writes a damaged record outside the buckets again from memory, or drops it.
    * @returns false if neither is possible
@@ -261,7 +259,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
       })
       this.#throttle.add((this.#metadataScan = new MetadataScan(this.#node, this)), nowMs)
     }
-    if (this.#throttle.count > 0 || this.#throttle.isExpedited) this.#throttle.hasClients = this.#host.hasClients(nowMs)
+    this.#throttle.hasClients = this.#node.replicas.queues.backgroundThrottle.hasClients
   }
 
   /** Notes the replicas that have arrived or gone, and the damage that others have found. */

@@ -46,10 +46,6 @@ export class ScrubThrottle {
     this.#urgent = new TokenBucket({ perSecond: URGENT_FACTOR * perSecond, burst: 2 * STEP_COST })
   }
 
-  get count(): number {
-    return this.#scans.length
-  }
-
   get nextDeadlineMs(): number {
     return this.#isStepping || this.#scans.length === 0 ? Infinity : this.#stepAtMs
   }

@@ -2,6 +2,8 @@
 const AVERAGE_MS = 500
 /** At this many requests a second, clients count as using all the time. A write that comes alone takes about 4 ms. */
 const FULL_PER_SECOND = 250
+/** Below this many requests a second, the node is idle. The average falls to it some 2.5 s after a single request. */
+const IDLE_PER_SECOND = 0.01
 /** Background work always gets at least this share of the time, so that it cannot starve. */
 const SHARE_MIN = 1 / 3
 /**
@@ -35,6 +37,11 @@ export class BackgroundThrottle {
   #atMs = -Infinity
   #steps: Step[] = []
   #pausedUntilMs = -Infinity
+
+  /** Whether clients have used this node's replicas in the last few seconds. */
+  get hasClients(): boolean {
+    return this.#perSecond >= IDLE_PER_SECOND
+  }
 
   /** How many keys all steps in progress may have together. */
   get keyCountMax(): number {
