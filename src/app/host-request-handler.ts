@@ -45,7 +45,7 @@ export class HostRequestHandler {
       callNode(
         this.#node,
         call,
-        { timeoutMs: Math.max(1, Math.ceil(endMs - nowMs())), consistency },
+        { timeoutMs: Math.max(1, Math.ceil(endMs - nowMs())), consistency, allowsFastPath: true },
         (result) => {
           if (this.#open.delete(id)) this.#send({ kind: 'response', id, result })
         },

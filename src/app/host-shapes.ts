@@ -9,7 +9,6 @@ import type { Call, Failure } from '../embedded/index.js'
 import type {
   Failed,
   KeyBound,
-  KvResponse,
   NodeApi,
   Publication,
   ScannedKey,
@@ -28,6 +27,7 @@ const TEXT_BYTES_MAX = 4096
 interface Options {
   readonly timeoutMs: number
   readonly consistency: Consistency
+  readonly allowsFastPath: true
 }
 
 /** Makes one attempt. `callback` gets what the `Backend`'s method of that name returns. */
@@ -46,33 +46,20 @@ export function callNode(
       else callback(resultOf(found as Result))
     }
   switch (call.method) {
-    case 'transact': {
-      const transact = (): void => {
-        api.store.transact(toTransaction(call.transaction), options, (found) => {
-          if (found.kind === 'failed') fail(found.detail)
-          else if (found.kind === 'invalid')
-            fail({ code: 'operation_invalid', operation: found.operation, reason: INVALID_REASONS[found.reason].text })
-          else if (found.kind === 'conflict')
-            callback({ kind: 'conflict', check: found.check, revision: found.revision })
-          else
-            callback(
-              committed(
-                found.revision,
-                found.results?.map((each) => resultOf(each, found.revision))
-              )
-            )
-        })
-      }
-      const onFastPathResult = (found: KvResponse): void => {
-        // If the key holds a collection, falls back to a transaction, because only that returns its revision and
-        // expiry.
-        if (found.kind !== 'failed') callback(toFastPathResponse(found))
-        else if (found.detail.code === 'wrong_type') transact()
-        else fail(found.detail)
-      }
-      if (!tryFastPath(api, call.transaction, options, onFastPathResult)) transact()
+    case 'transact':
+      api.store.transact(toTransaction(call.transaction), options, (found) => {
+        if (found.kind === 'failed') fail(found.detail)
+        else if (found.kind === 'invalid')
+          fail({ code: 'operation_invalid', operation: found.operation, reason: INVALID_REASONS[found.reason].text })
+        else if (found.kind === 'conflict') callback({ kind: 'conflict', check: found.check, revision: found.revision })
+        else
+          callback({
+            kind: 'committed',
+            revision: found.revision,
+            results: found.results?.map((each) => resultOf(each, found.revision))
+          } satisfies Host.TransactionResponse)
+      })
       return
-    }
     case 'scan': {
       const { prefix, lower, upper } = call.request
       const request = { ...call.request, prefix: prefixOf(prefix), lower: boundOf(lower), upper: boundOf(upper) }
@@ -143,34 +130,6 @@ export const toFailure = (detail: KvErrorDetail): Failure => ({
 })
 
 const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly keyCount: number }): number => keyCount
-
-/** A plain get, set or delete of a text key in database 0 needs no transaction. */
-function tryFastPath(
-  api: NodeApi,
-  { database, checks, operations }: Host.Transaction,
-  options: Options,
-  callback: (response: KvResponse) => void
-): boolean {
-  const [only] = operations
-  if (database !== 0 || checks.length > 0 || operations.length !== 1 || typeof only?.key !== 'string') return false
-  if (only.op === 'get') api.get(bytesIn(only.key), options, callback)
-  else if (only.op === 'delete') api.write({ op: 'delete', key: bytesIn(only.key) }, options, callback)
-  else if (only.op === 'set' && only.expiry === undefined)
-    api.write({ op: 'set', key: bytesIn(only.key), value: bytesIn(only.value) }, options, callback)
-  else return false
-  return true
-}
-
-const committed = (
-  revision: number,
-  results: readonly Host.OperationResult[] | undefined
-): Host.TransactionResponse => ({ kind: 'committed', revision, results })
-
-function toFastPathResponse(found: Exclude<KvResponse, Failed>): Host.TransactionResponse {
-  if (found.kind === 'missing') return committed(0, [{}])
-  const { revision } = found
-  return committed(revision, [found.kind === 'set' ? { revision } : resultOf(found, revision)])
-}
 
 /**
  * Converts a key or value from the host to bytes, which the node may retain without copying. They are views of Node.js'

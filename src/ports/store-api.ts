@@ -35,6 +35,12 @@ export interface StoreOptions extends CallOptions {
    * without being routed.
    */
   readonly onTrace?: ((trace: RequestTrace) => void) | undefined
+  /**
+   * Only for `transact`: lets a single unconditional get, set or delete with `onFailure: 'abort'` run as the cheaper
+   * `NodeApi.get` or `write`. The caller must have checked the sizes of key and value. There is then no trace, a set's
+   * `created` is always false, and a get's transaction has the key's revision, or 0 if the key is missing.
+   */
+  readonly allowsFastPath?: boolean
 }
 
 /** One attempt to have a request served by a replica on `node`, which may be this node. */

@@ -9,7 +9,7 @@ import { LostMessageReporter } from './lost-message-reporter.js'
 import type { CommandBatcher } from './command-batcher.js'
 import { ProgramDispatcher, stepBucket } from './program-dispatcher.js'
 import { ScanExecutor } from './scan-executor.js'
-import { transact } from './transact.js'
+import { transact, tryFastPath } from './transact.js'
 import { writeBlock } from './write-block.js'
 
 /** Passes each call of `StoreApi` to the part that executes it. */
@@ -40,9 +40,12 @@ export class StoreCallDispatcher {
   take(call: StoreCall): void {
     const node = this.#node
     switch (call.call) {
-      case 'transact':
-        transact(node, call.transaction, call.options, node.responses.defer(call.respond, call))
+      case 'transact': {
+        const { transaction, options } = call
+        const respond = node.responses.defer(call.respond, call)
+        if (!tryFastPath(node, transaction, options, respond)) transact(node, transaction, options, respond)
         return
+      }
       case 'run':
         this.#run(call.request, call.options, node.responses.defer(call.respond, call))
         return

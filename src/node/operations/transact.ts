@@ -1,10 +1,11 @@
+import { toRevision } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { transactionBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
-import type { StoreResult, Transaction } from '../../../protocols/kv/index.js'
-import { readableKey, validateTransaction } from '../../ports/index.js'
-import type { Failed, StoreOptions, TransactionResponse } from '../../ports/index.js'
+import type { OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
+import { isTextKey, readableKey, validateTransaction } from '../../ports/index.js'
+import type { Failed, KvResponse, StoreOptions, TransactionResponse } from '../../ports/index.js'
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
 import type { StoreContext } from './bucket-requests.js'
@@ -15,6 +16,44 @@ import { checkMapKnown } from './bucket-requests.js'
  * each after ten minutes.
  */
 const IDEMPOTENCY_RETRY_SECONDS = 10
+const NO_REVISION = toRevision(0)
+const SET_RESULTS: readonly OperationResult[] = [{ kind: 'set', created: false }]
+
+/**
+ * Executes a transaction as a plain get, set or delete (`StoreOptions.allowsFastPath`). To be called before the turn's
+ * requests are routed.
+ * @returns false if the transaction does not qualify, and nothing was done
+ */
+export function tryFastPath(
+  node: StoreContext,
+  transaction: Transaction,
+  options: StoreOptions,
+  callback: (response: TransactionResponse) => void
+): boolean {
+  const { database, checks, operations, onFailure, idempotencyKey } = transaction
+  const only = operations.length === 1 ? operations[0] : undefined
+  const isPlain = database === 0 && checks.length === 0 && onFailure === 'abort' && idempotencyKey === undefined
+  if (options.allowsFastPath !== true || !isPlain || only === undefined || !isTextKey(only.key)) return false
+  const onResponse = (response: KvResponse): void => {
+    if (response.kind !== 'failed') callback(toCommitted(response))
+    // The key holds a collection, whose type, revision and expiry only a transaction returns.
+    else if (response.detail.code === 'wrong_type') transact(node, transaction, options, callback)
+    else callback(response)
+  }
+  const { gateway, turn } = node
+  if (only.op === 'get') gateway.get(only.key, options, onResponse, turn.nowMs)
+  else if (only.op === 'delete') gateway.write({ op: 'delete', key: only.key }, options, onResponse, turn.nowMs)
+  else if (only.op === 'set' && only.expiry === undefined) gateway.write(only, options, onResponse, turn.nowMs)
+  else return false
+  return true
+}
+
+const toCommitted = (response: Exclude<KvResponse, Failed>): TransactionResponse => ({
+  kind: 'committed',
+  revision: response.kind === 'missing' ? NO_REVISION : response.revision,
+  results: response.kind === 'set' ? SET_RESULTS : [response],
+  ageMsMax: 'ageMsMax' in response ? response.ageMsMax : 0
+})
 
 /** Executes `StoreApi.transact`: checks the transaction, and sends it to its partition as a read or as a command. */
 export function transact(

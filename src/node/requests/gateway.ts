@@ -5,7 +5,6 @@ import type { AppliedCommand } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { createCommand, TIME_MS_MAX } from '../../../protocols/kv/index.js'
 import type {
-  Consistency,
   KvRequestMessage,
   KvResponseMessage,
   LoggedWrite,
@@ -196,14 +195,15 @@ export class Gateway implements RequestOwner {
     this.#closed = true
   }
 
-  get(
-    key: Uint8Array,
-    options: RequestOptions & { readonly consistency: Consistency },
-    callback: ResponseCallback,
-    nowMs: number
-  ): void {
+  get(key: Uint8Array, options: RequestOptions, callback: ResponseCallback, nowMs: number): void {
     this.#admit(
-      { key, bucket: bucketOf(key), write: undefined, query: undefined, consistency: options.consistency },
+      {
+        key,
+        bucket: bucketOf(key),
+        write: undefined,
+        query: undefined,
+        consistency: options.consistency ?? 'linearizable'
+      },
       options,
       callback,
       nowMs

@@ -8,7 +8,6 @@ import type { Address } from './sentinel/addresses.js'
 export interface RedisNode extends Pick<
   NodeApi,
   | 'store'
-  | 'get'
   | 'getNearby'
   | 'write'
   | 'status'

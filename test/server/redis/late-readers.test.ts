@@ -38,7 +38,8 @@ suite('Redis clients that read late', ({ test }) => {
       // Meanwhile the pipeline fills.
       for (let round = 0; round < 20; round++) await converse(other, [['PING', '+PONG']])
       client.send(['ECHO', 'x'.repeat(MIB)])
-      read.reply({ kind: 'value', value: Buffer.alloc(2 * MIB), revision: 1 })
+      const results = [{ kind: 'value', value: Buffer.alloc(2 * MIB), revision: 1 }]
+      read.reply({ kind: 'committed', revision: 1, results, ageMsMax: 0 })
       await until('input is read ahead', () => redis.held.commandBytes > MIB)
     }))
 

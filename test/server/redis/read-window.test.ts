@@ -20,7 +20,7 @@ suite('how many reads of a Redis pipeline are in flight', ({ test }) => {
         const call = await fixture.node.nextHeld()
         // Keys that share a bucket are read by one transaction, and the others by a plain get.
         const results = call.transaction?.operations.map(() => found) ?? []
-        call.reply(results.length === 1 ? found : { kind: 'committed', revision: 1, results, ageMsMax: 0 })
+        call.reply({ kind: 'committed', revision: 1, results, ageMsMax: 0 })
       }
       expect.ok(
         fixture.node.held.length >= 2 && fixture.node.held.length <= 4,

@@ -1,6 +1,4 @@
-import { toRevision } from '../../../base/index.js'
 import { hasWrites } from '../../../core/redis/index.js'
-import { isTextKey } from '../../../ports/index.js'
 import type {
   BlockingRequest,
   ClearResponse,
@@ -16,19 +14,18 @@ import type {
   TransactionResponse
 } from '../../../ports/index.js'
 import { isReadOnly } from '../../../../protocols/kv/index.js'
-import type { OperationResult, Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
+import type { Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT } from '../errors.js'
 import type { RedisNode } from '../options.js'
 import type { ClientDisconnectTracker } from './client-disconnect-tracker.js'
 
 /** A rejected call is retried after this many ms, and then after twice as many each time, up to the maximum. */
 const RETRY_MS = { first: 10, max: 200 }
-const NO_REVISION = toRevision(0)
-const SET_RESULTS: readonly OperationResult[] = [{ kind: 'set', created: false }]
 
 interface Options {
   readonly timeoutMs: number
   readonly consistency: 'linearizable'
+  readonly allowsFastPath: true
   readonly requester: Requester
 }
 
@@ -52,6 +49,7 @@ export class RetryingStore {
     this.#options = {
       timeoutMs,
       consistency: 'linearizable',
+      allowsFastPath: true,
       requester: { ...requester, hasLeft: () => presence.hasLeft }
     }
   }
@@ -124,31 +122,9 @@ export class RetryingStore {
     else this.#node.store.clear(request, options, callback)
   }
 
-  /**
-   * A plain get, set or delete takes the node's fast path, since its reply needs neither the revision nor whether the
-   * key is new. The fast path fails for a collection, so `WATCH` avoids it by setting `onFailure` to `continue`.
-   */
   readonly #transact: Send<Transaction, TransactionResponse> = (transaction, options, callback) => {
-    if (this.presence.isAbandoned && !isReadOnly(transaction)) return drop(callback)
-    const { database, checks, operations } = transaction
-    const operation = operations[0]
-    if (
-      operation !== undefined &&
-      operations.length === 1 &&
-      database === 0 &&
-      checks.length === 0 &&
-      transaction.onFailure === 'abort' &&
-      isTextKey(operation.key)
-    ) {
-      const onResult = (plain: KvResponse): void => {
-        callback(asTransaction(plain))
-      }
-      if (operation.op === 'get') return this.#node.get(operation.key, options, onResult)
-      if (operation.op === 'delete') return this.#node.write({ op: 'delete', key: operation.key }, options, onResult)
-      if (operation.op === 'set' && operation.expiry === undefined)
-        return this.#node.write(operation, options, onResult)
-    }
-    this.#node.store.transact(transaction, options, callback)
+    if (this.presence.isAbandoned && !isReadOnly(transaction)) drop(callback)
+    else this.#node.store.transact(transaction, options, callback)
   }
 
   #call<Request, Reply extends { readonly kind: string }>(
@@ -186,10 +162,4 @@ const isFailed = (reply: { readonly kind: string }): reply is Failed => reply.ki
  */
 function drop(callback: (reply: Failed) => void): void {
   setImmediate(callback, { kind: 'failed', detail: CLIENT_LEFT })
-}
-
-function asTransaction(plain: KvResponse): TransactionResponse {
-  return plain.kind === 'failed'
-    ? plain
-    : { kind: 'committed', revision: NO_REVISION, results: plain.kind === 'set' ? SET_RESULTS : [plain], ageMsMax: 0 }
 }
