@@ -31,6 +31,17 @@ export const readMutants: readonly Mutant[] = [
     seedsMax: 200
   },
   {
+    id: 'lost-log-confirms-reads',
+    area: 'reads',
+    about: 'A read round counts the echo of a slave that the master knows to have lost its log.',
+    breaks: 'linearizable reads',
+    file: 'src/core/replication/leader-role.ts',
+    find: 'progress?.hasLostLog === true ? 0 : ',
+    replace: '',
+    scenario: 'stale-disk-confirms-no-read',
+    seedsMax: 20
+  },
+  {
     id: 'slave-reads-local-applied',
     area: 'reads',
     about: 'A slave serves linearizable reads from its own applied state.',

@@ -173,8 +173,15 @@ export class LeaderRole {
 
   readonly #contactOf = (member: MemberId): number => this.#progress.get(member)?.contactMs ?? Infinity
   readonly #heardOf = (member: MemberId): number => this.#progress.get(member)?.repliedMs ?? Infinity
-  readonly #promiseOf = (member: MemberId): number => this.#progress.get(member)?.promisedUntilMs ?? Infinity
-  readonly #roundOf = (member: MemberId): number => this.#progress.get(member)?.echoedRound ?? this.#rounds.newest
+  readonly #promiseOf = (member: MemberId): number => {
+    const progress = this.#progress.get(member)
+    return progress?.hasLostLog === true ? -Infinity : (progress?.promisedUntilMs ?? Infinity)
+  }
+  /** A follower that has lost its log may also have forgotten a newer term, so its echo confirms no read. */
+  readonly #roundOf = (member: MemberId): number => {
+    const progress = this.#progress.get(member)
+    return progress?.hasLostLog === true ? 0 : (progress?.echoedRound ?? this.#rounds.newest)
+  }
   /** This replica's own log counts only as far as it is durable (thesis section 10.2.1). */
   readonly #matchOf = (member: MemberId): number =>
     this.#progress.get(member)?.matchIndex ?? this.#state.durability.durableIndex
@@ -395,7 +402,8 @@ export class LeaderRole {
     this.#readLiveness() // do this first: it only updates quiescent followers, and this reply may wake the follower
     progress.repliedMs = nowMs
     progress.hasReplied = true
-    progress.hasLostLog = false
+    // A reply to an older round may have been sent before the log was lost.
+    if (reply.round >= progress.echoedRound) progress.hasLostLog = false
     progress.recordStatus(reply)
     if (reply.round > progress.echoedRound) {
       progress.echoedRound = reply.round

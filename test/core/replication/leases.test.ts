@@ -5,6 +5,7 @@ import {
   ReplicaHarness,
   member,
   readRequest,
+  rejected,
   timeoutNow,
   voteReply,
   voteRequest
@@ -59,6 +60,13 @@ suite("a leader's lease", ({ test }) => {
       [[70, 1, true]]
     )
     expect.is(harness.peekSent('append').length, 0)
+  })
+
+  test('ignores the promise of a follower that has lost confirmed entries', () => {
+    const harness = beatingLeader()
+    const round = Math.max(...harness.peekSent('append').map((message) => message.round))
+    harness.step(2, { ...rejected(1, 0, 0, round), promiseMs: PROMISE_MS }).read(1)
+    expect.equal(harness.ready, [])
   })
 
   test('counts from the beginning of the acknowledged round, and is shorter than the promises', () => {

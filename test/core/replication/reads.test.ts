@@ -32,7 +32,16 @@ suite('linearizable reads', ({ test }) => {
   test('a rejection in the same term also acknowledges the round', () => {
     const harness = new ReplicaHarness().leadReady()
     harness.read(7)
-    harness.step(2, rejected(1, 0, 0, newestRound(harness)))
+    harness.step(2, rejected(1, 1, 1, newestRound(harness)))
+    expect.equal(harness.ready, [7])
+  })
+
+  test('a follower that has lost confirmed entries confirms no read, even if an older reply arrives late', () => {
+    const harness = new ReplicaHarness().leadReady().read(7)
+    const round = newestRound(harness)
+    harness.step(2, rejected(1, 0, 0, round)).step(2, accepted(1, 1, round - 1))
+    expect.equal(harness.ready, [])
+    harness.step(3, accepted(1, 1, round))
     expect.equal(harness.ready, [7])
   })
 
