@@ -218,7 +218,7 @@ suite('what a Redis client can keep in memory', ({ test }) => {
         const operation = call.transaction?.operations[0]
         if (operation?.op !== 'set') return void node.held.push(call)
         values.push(new WeakRef(operation.value))
-        call.reply({ kind: 'set' })
+        call.reply({ kind: 'committed', revision: 1, results: [{ kind: 'set', created: true }], ageMsMax: 0 })
       }
       connect().send('GET slow', ['SET', 'a', 'x'.repeat(100 * KIB)])
       await until(
@@ -240,7 +240,7 @@ suite('what a Redis client can keep in memory', ({ test }) => {
         const operation = call.transaction?.operations[0]
         if (operation?.op !== 'set') return void node.held.push(call)
         chunk = new WeakRef(operation.value.buffer)
-        call.reply({ kind: 'set' })
+        call.reply({ kind: 'committed', revision: 1, results: [{ kind: 'set', created: true }], ageMsMax: 0 })
       }
       const client = connect().send('GET slow')
       await until('it waits', () => redis.held.commandCount === 1)
