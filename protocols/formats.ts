@@ -1,4 +1,6 @@
-/** The limits that a field gets with the option `as` of `options.proto`, by the name given there. */
+/**
+ * Named field formats and their validation limits. A `.proto` field selects one with the `as` option (`options.proto`).
+ */
 import { isHttpText, isMultiaddrText } from './fields.js'
 import {
   CLUSTER_ID_SIZE_BYTES,

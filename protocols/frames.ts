@@ -29,8 +29,8 @@ export interface FrameCodec<Message> {
 
 const MESSAGES = 1
 /**
- * Field number of the revocation epoch. Only key-value and replication frames have it. It comes first, so it can be
- * read without decoding the rest.
+ * Field number of the map epoch of the sender's latest known token or node revocation. Only key-value and replication
+ * frames have it. It comes first, so it can be read without decoding the rest.
  */
 const REVOKED_EPOCH = 2
 /** The most bytes that the tags and length prefixes around one message can take. Used for size estimates. */
@@ -40,7 +40,7 @@ const ENVELOPE_SIZE_BYTES = 12
  * buffers, where a copy is cheap.
  */
 const REFERENCED_SIZE_BYTES_MIN = 2048
-/** Estimated bytes that are copied for a message whose large value is referenced. */
+/** The estimated size of a message without its large value, which the frame references instead of copying. */
 const AROUND_REFERENCE_SIZE_BYTES = 128
 
 function writeMessage<Message>(codec: FrameCodec<Message>, writer: Writer, message: Message): void {
@@ -91,7 +91,7 @@ export function encodeFrames<Message>(
   messages: readonly Message[],
   revokedEpoch = 0
 ): Buffer[] {
-  // No value is referenced, so each frame is a single buffer.
+  // The cast is safe: all values are copied into the frames, so each frame is a single buffer.
   return splitIntoFrames(codec, messages, revokedEpoch, undefined) as Buffer[]
 }
 
@@ -132,7 +132,10 @@ function splitIntoFrames<Message>(
   return frames
 }
 
-/** The epoch of the last revocation in the map of a frame's sender, or 0 if there was none. @throws {DecodeError} */
+/**
+ * Reads from a frame the cluster map epoch of the latest revocation that its sender knows of, or 0 if none. @throws
+ * {DecodeError}
+ */
 export function readRevokedEpoch(payload: Uint8Array): number {
   if (payload[0] !== REVOKED_EPOCH << 3) return 0
   const reader = new Reader(payload)

@@ -4,8 +4,7 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type * as Program from './app/program.js'
 
-// The bundle saves a start 0.7 s of processor time for loading modules one by one. `build.js` deletes it when a source
-// changes.
+// Prefer the bundle: it saves 0.7 s of CPU time at startup. `build.js` deletes it when a source file changes.
 const bundle = new URL('../bundle/program.js', import.meta.url)
 const usesBundle = existsSync(bundle) && !process.sourceMapsEnabled
 const { run } = usesBundle ? ((await import(bundle.href)) as typeof Program) : await import('./app/program.js')

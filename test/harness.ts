@@ -13,7 +13,7 @@ type Body = () => void | Promise<void>
 
 /** The functions that define a suite. */
 export interface Suite {
-  /** One behaviour, named as a sentence. */
+  /** Defines a test case. Its name is a sentence that states one behaviour. */
   test(name: string, body: Body, options?: { readonly limitMs?: number }): void
   /** Runs once before the first case. If it fails, the suite fails, but the cases still run. */
   before(body: Body): void

@@ -81,8 +81,8 @@ async function main(words: readonly string[]): Promise<number> {
     for (const [name, { tier, about }] of rows) console.log(`  ${name.padEnd(14)} ${tier.padEnd(5)} ${about}`)
     return Number(first !== '')
   }
-  // The other words are arguments of the first suite, unless all are suite names. "--" forces that for a part that is
-  // named like a suite, as in "recipes backup".
+  // The remaining words are arguments for the first suite, unless all of them are suite names. Add "--" to pass an
+  // argument that is also a suite name, as in "recipes -- backup".
   const hasArguments = others.some((word) => !Object.hasOwn(SUITES, word))
   const args = hasArguments ? others.filter((word) => word !== '--') : []
   const chosen = hasArguments ? [first] : names

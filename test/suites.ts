@@ -5,7 +5,9 @@ export interface SuiteRow {
   /** `ci` is in the list of `.ci/run`, `rest` runs with `npm run suite -- rest`, and `tool` only by its name. */
   readonly tier: 'ci' | 'rest' | 'tool'
   readonly about: string
-  /** A shell command. If its last line is `N passed, N failed`, that counts; otherwise its exit code does. */
+  /**
+   * The suite's shell command. The result is its last output line if that is `N passed, N failed`, else its exit code.
+   */
   readonly command: string
   /** The suite's timeout in minutes. It does not apply if the suite was given arguments. */
   readonly minutesMax: number

@@ -129,7 +129,7 @@ const LONG: readonly string[] = [
  */
 const APART: readonly string[] = ['runtime/']
 
-/** The longest files of their tiers. They start first: at the end, each would leave the other core idle. */
+/** The slowest files of each tier. They start first, so that none runs alone at the end while the other core idles. */
 const FIRST: readonly string[] = ['process/sample-cluster.', 'process/moving-cluster.', 'process/two-halves.']
 
 const has = (list: readonly string[], file: string): boolean => list.some((start) => file.startsWith(`test/${start}`))

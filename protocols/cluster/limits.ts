@@ -18,8 +18,8 @@ export const MAP_MEMBER_COUNT_MAX = 512
 /** The most nodes that `--expect` can wait for, and the most members of the first map that they bootstrap. */
 export const EXPECTED_NODE_COUNT_MAX = 100
 /**
- * The most promises that a node can have made at once to proposers of a new cluster. It makes a further one only after
- * losing a proposer.
+ * The maximum number of promises that a node holds at once to proposers of a new cluster. A node makes an additional
+ * promise only after losing contact with a proposer.
  */
 export const BOOTSTRAP_PROMISE_COUNT_MAX = 16
 /**
@@ -108,7 +108,8 @@ export const TOKEN_DATABASE_COUNT_MAX = 16
  */
 export const INVITE_COUNT_MAX = MAP_MEMBER_COUNT_MAX
 /**
- * Revoked nodes in the map. Beyond that the oldest is forgotten, and is then a node without an invite like any other.
+ * The maximum number of revoked nodes in the map. Beyond it, the oldest is dropped, and treated like any uninvited
+ * node.
  */
 export const REVOKED_COUNT_MAX = 256
 /** Bytes of an invite's private key. */

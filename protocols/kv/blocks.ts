@@ -17,8 +17,8 @@ export const BLOCK_KEY_COUNT_MAX = 1024
 /** Maximum bytes of a block's encoded keys. A block with a single key may be larger. */
 export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
 /**
- * How far a block's deadline may be ahead of the partition's logged time: half of the time for which the record of an
- * idempotency slot is kept.
+ * How far the deadline of a block (bulk write) may be ahead of the partition's logged time: half the lifetime of its
+ * idempotency record.
  */
 export const BLOCK_DEADLINE_MS_MAX = 5 * 60_000
 /** Limits of one `POST /v1/blocks`. */
@@ -48,7 +48,10 @@ export interface SentBlock extends BlockContent {
   readonly slot: number
 }
 
-/** A block as nodes forward and log it. `slot` is its idempotency key of 1 to 128 bytes, or empty in a `plainBlock`. */
+/**
+ * A block (a bulk write to one bucket) as nodes forward and log it. `slot` is its idempotency key of 1 to 128 bytes, or
+ * empty in a `plainBlock`.
+ */
 export interface Block extends BlockContent {
   readonly slot: Uint8Array
 }
@@ -59,15 +62,18 @@ export interface BlockCounts {
   readonly kept: number
   /** Keys that had expired, and were not written. With `replace`, an existing key of that name is deleted. */
   readonly expired: number
-  /** Deletions that found a key. */
+  /** The number of deletions whose key existed. */
   readonly deleted: number
 }
 
-/** Why a master has rejected a block of collections. Nothing changed, and each retry gets the same rejection. */
+/**
+ * Why a master has rejected a block (bulk write) of collections. Nothing changed, and each retry gets the same
+ * rejection.
+ */
 export interface BlockRejection {
-  /** The position in the block of the key at which it failed, from 0. */
+  /** The 0-based index of the key that caused the block's rejection. */
   readonly keyIndex: number
-  /** A clause that describes the failed key, such as `a score is not a number`. */
+  /** Why the key was rejected, as part of a sentence, such as `a score is not a number`. */
   readonly reason: string
   /** Whether the block exceeds a limit, so that its keys or elements may succeed in smaller blocks. */
   readonly isTooLarge: boolean
@@ -79,12 +85,14 @@ export type BlockResult =
    * newest.
    */
   | ({ readonly kind: 'block'; readonly revision: Revision } & BlockCounts)
-  /** The block was not applied: at the logged time `timeMs`, its deadline had passed or was too far ahead. */
+  /**
+   * The block (bulk write) was not applied: at the logged time `timeMs`, its deadline had passed or was too far ahead.
+   */
   | { readonly kind: 'untimely'; readonly timeMs: number }
 
 /**
- * Builds a node's own block of deletions. Only that node retries it, so the session deduplicates it, and it needs no
- * idempotency slot or deadline.
+ * Builds a bulk deletion that a node issues itself. It needs no idempotency slot or deadline: only that node retries
+ * it, so the node's session deduplicates it.
  */
 export const plainBlock = (keys: Uint8Array): Block => ({
   slot: new Uint8Array(0),
@@ -99,7 +107,7 @@ export const hasSlot = ({ slot }: Block): boolean => slot.length > 0
 /** The bucket of a block's first key. */
 export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
 
-/** The database of a block of collections. Undefined for a block of strings and deletions. */
+/** The database that a block (bulk write) of collections targets. Undefined for a block of strings and deletions. */
 export function databaseOfParts({ keys }: Pick<Block, 'keys'>): number | undefined {
   const at = new SavedKeyCursor(keys)
   return at.next() && at.part !== undefined ? at.database : undefined

@@ -13,7 +13,7 @@ export interface Change {
   readonly bucket: Bucket
   readonly lastBucket: Bucket
   readonly database: number
-  /** Empty for `cleared`. */
+  /** The changed key. Empty for a `cleared` change, which affects a whole database. */
   readonly key: Uint8Array
   readonly kind: ChangeKind
   readonly revision: Revision

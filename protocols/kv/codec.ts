@@ -215,7 +215,7 @@ export const encodeKvFrameParts = (messages: readonly KvMessage[], revokedEpoch?
 /** Decodes the messages of a frame. Keys and values are views of the frame. @throws {DecodeError} */
 export const decodeKvFrame = (payload: Uint8Array): KvMessage[] => decodeFrame(codec, payload)
 
-/** Returns the payload of a `slice` log entry. Asserts that the command is valid. */
+/** Encodes a partition split or merge step as a `slice` log entry's payload. Asserts that the command is valid. */
 export const encodeSliceCommand = (command: SliceCommand): Buffer => encode(sliceCommandCodec, command)
 
 /** @throws {DecodeError} also if the kind is unknown, because a replica must understand its whole log */

@@ -10,8 +10,8 @@ import { transactionBytes } from './transaction.js'
 import type { CommandOp, OriginCommands, Program, Transaction } from './types.generated.js'
 
 /**
- * The short form of a transaction with one operation, no check and no expiry in database 0. Keys are 1–1024 bytes of
- * UTF-8, values 0–1 MiB of any bytes.
+ * A plain set or delete in database 0, without checks or expiry. Keys are 1–1024 bytes of UTF-8, values 0–1 MiB of any
+ * bytes.
  */
 export type WriteOperation =
   | { readonly op: 'set'; readonly key: Uint8Array; readonly value: Uint8Array }
@@ -22,16 +22,19 @@ export type LoggedWrite =
   | WriteOperation
   | { readonly op: 'transaction'; readonly transaction: Transaction }
   | { readonly op: 'block'; readonly block: Block }
-  /** Appears only in requests. The master runs the program, and logs its `effects`. */
+  /**
+   * Redis commands to execute. Appears only in requests: the master runs them, and logs the resulting `effects`
+   * instead.
+   */
   | { readonly op: 'program'; readonly program: Program }
-  /** The effects of a program. Appears only in logs. */
+  /** The changes made by a program (Redis commands that the master ran). Appears only in logs. */
   | { readonly op: 'effects'; readonly effects: Effects }
   /**
    * Clears a database in a range of buckets. It is sent to the partition that has the first of them, which clears those
    * that it has. The result names the last cleared bucket, so that another command can clear the rest.
    */
   | { readonly op: 'clear'; readonly database: number | 'all'; readonly buckets: BucketRange }
-  /** Does nothing but make the master of this bucket log its time. */
+  /** A no-op write that makes the bucket's master log the current time, which advances the partition's clock. */
   | { readonly op: 'time'; readonly bucket: Bucket }
 
 /**
@@ -42,8 +45,8 @@ export interface Command {
   readonly sequence: number
   readonly write: LoggedWrite
   /**
-   * When the origin accepted the write, as Unix time in ms, at least 1. Only members without replicas set it. Such an
-   * origin's session may be forgotten (`src/core/kv/FORGETTING.md`, "The rule").
+   * When the origin (the client's node) accepted the write, as Unix time in ms, at least 1. Only members without
+   * replicas set it. Such an origin's session may be forgotten (`src/core/kv/FORGETTING.md`, "The rule").
    */
   readonly beganMs?: number
 }

@@ -59,7 +59,10 @@ export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
 export const STEP_SIZE_BYTES_MAX = 4 * MIB + 64 * 1024
 /** Maximum bytes of a program, with the texts of its scripts. */
 export const PROGRAM_SIZE_BYTES_MAX = 7 * MIB
-/** Maximum bytes of a step's reply and messages. Those of a program that writes are logged, and kept in its session. */
+/**
+ * Maximum bytes of a step's reply plus its published messages. Lower for writes, whose output is logged and kept in the
+ * session for retries.
+ */
 export const STEP_OUTPUT_BYTES_MAX = { read: 6 * MIB, write: 2 * MIB + 64 * 1024 } as const
 /** Maximum bytes of one element of a collection, with its field or fields. */
 export const TREE_RECORD_SIZE_BYTES_MAX = MIB + 32 * 1024
@@ -67,10 +70,7 @@ export const TREE_ID_SIZE_BYTES_MAX = 10
 /** The most keys for which one blocking command waits. */
 export const WAIT_KEY_COUNT_MAX = 1024
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
-/**
- * The most keys that a scan query requests: a client's largest page, and one key more, which shows whether that page is
- * the last.
- */
+/** The maximum key count of a scan query: a client's largest page, plus one key to detect whether more pages follow. */
 export const SCAN_COUNT_MAX = 10_001
 /**
  * A page of a scan ends after the key with which its keys and values exceed this many bytes. With one more value, it
@@ -99,5 +99,5 @@ export const INTEGER_MAX = 2n ** 63n - 1n
 export const CLUSTER_VERSION_KNOWN = 2
 /** The cluster version from which logs may contain `Patch.overwrites`. */
 export const CLUSTER_VERSION_OVERWRITES = 2
-/** The cluster version from which origins may send batches (`Program.callLengths`). */
+/** The first cluster version in which a node may batch several calls into one program (`Program.callLengths`). */
 export const CLUSTER_VERSION_BATCHES = 2

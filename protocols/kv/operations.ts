@@ -29,7 +29,7 @@ export type InvalidReason = keyof typeof INVALID_REASONS
 /** The result of one operation. `expiresAtMs` is Unix time in ms, and absent if the key does not expire. */
 export type OperationResult =
   | { readonly kind: 'value'; readonly value: Uint8Array; readonly revision: Revision; readonly expiresAtMs?: number }
-  /** A `get` has found a collection, whose elements only programs can read. */
+  /** A `get` has found a collection, whose elements only Redis commands can read. */
   | {
       readonly kind: 'collection'
       readonly type: CollectionType

@@ -8,7 +8,7 @@ import { SCAN_OVERHEAD_BYTES_MAX, scanQuerySizeGuess, scanResultSizeGuess } from
 import { transactionSizeGuess } from './transaction-codec.js'
 import type { Query, QueryResult } from './types.generated.js'
 
-/** An upper bound on the encoded bytes of a backup's queries and results, without their fields of bytes. */
+/** An upper bound on the encoded size of a backup query or result, excluding its byte-array fields. */
 const HELD_OVERHEAD_BYTES_MAX = 128
 
 /** An upper bound on a query's encoded size, in bytes. */

@@ -1,4 +1,4 @@
-/** What `kv.proto` cannot state: the functions that its options `check` and `conversion` name. */
+/** Validation and conversion functions, referenced by the `check` and `conversion` options in `kv.proto`. */
 import type { Conversion } from '../message-codec.js'
 import { DecodeError, SYSTEM_PARTITION } from '../types/index.js'
 import { ENTRY_COMMAND_COUNT_MAX } from './limits.js'

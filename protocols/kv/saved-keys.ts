@@ -21,7 +21,7 @@ const HAS_MORE = 8
 const TYPE_SHIFT = 4
 /**
  * Maximum bytes of one part of a saved collection: enough for the largest element with its id or score, and a stream's
- * history.
+ * metadata.
  */
 const PART_SIZE_BYTES_MAX = TREE_RECORD_SIZE_BYTES_MAX + 1024
 
@@ -91,7 +91,7 @@ export function encodeSavedKeys(keys: readonly SavedKey[]): Buffer {
 /** Walks over encoded keys, without an object for each. Its fields describe the key that `next` has found last. */
 export class SavedKeyCursor {
   readonly bytes: Buffer
-  /** The number of this key, from 1. */
+  /** The number of keys read so far, including the current one. */
   count = 0
   bucket = 0
   database = 0

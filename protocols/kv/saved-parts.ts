@@ -1,20 +1,23 @@
 /**
- * The elements in a part of a collection (`saved-keys.ts`). This layout is also that of `docs/how-to/backup.md`.
- *
- *     element = size ‖ string …, where the size is their number;  string = size ‖ bytes;  size = (1) or 0xFF ‖ (3)
+ * The encoding of the elements in one part of a saved collection (`saved-keys.ts`), as documented in
+ * `docs/how-to/backup.md`. An element is its number of strings, followed by each string's length and bytes. A number or
+ * length takes one byte, or 0xFF and three bytes.
  */
 import { DecodeError } from '../types/index.js'
 import type { ByteString } from './programs.js'
 import type { Words } from './types.generated.js'
 
 /**
- * An element as Redis commands have it: a value of a list, a member of a set, a field and its value, a member and its
- * score, or an id with fields and values. The last element of a stream is no entry, but its history: the last id, the
- * highest deleted id, and the number of entries that were ever added.
+ * One element of a collection, as Redis command arguments: a list value, a set member, a field and its value, a member
+ * and its score, or a stream id with fields and values. A stream's final element holds its metadata instead: the last
+ * id, the highest deleted id, and the number of entries ever added.
  */
 export type Element = Words
 
-/** The limits of one part, which a master adds without yielding. A single element may be larger. */
+/**
+ * The limits of one part (chunk) of a saved collection, which a master applies without yielding. A single element may
+ * exceed them.
+ */
 const PART_MAX = { count: 512, bytes: 128 * 1024 } as const
 const LONG = 0xff
 

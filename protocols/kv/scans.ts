@@ -10,8 +10,7 @@ import type { CollectionType } from './stored-value.js'
 import type { FoundKey, ScanQuery, ScanResult } from './types.generated.js'
 
 /**
- * Upper bounds on the encoded bytes of a query or result without its keys and values, and of one found key without
- * them.
+ * Upper bounds on the encoded size, excluding keys and values, of a scan query or result, and (next) of one found key.
  */
 export const SCAN_OVERHEAD_BYTES_MAX = 64
 const FOUND_OVERHEAD_BYTES_MAX = 32

@@ -52,8 +52,8 @@ export interface ProgramResult {
   /** An encoded `ProgramOutput`. Undefined if the program was retried, and its output is no longer kept. */
   readonly output: Uint8Array | undefined
   /**
-   * Whether blocked commands are about to run in the program's bucket. Any later program that writes will run after
-   * them.
+   * Whether blocked Redis commands (such as `BLPOP`) in the program's bucket are about to resume. They run before any
+   * later program that writes.
    */
   readonly hasOffers: boolean
 }

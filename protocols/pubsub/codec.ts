@@ -8,7 +8,7 @@ import type { LinkItem, PubSubFrame } from './types.generated.js'
 const ITEM_OVERHEAD_BYTES = 64
 const HEADER_BYTES_MAX = 384
 
-/** An upper bound on the item's share of a frame. */
+/** An upper bound on the bytes that the item takes in a frame. */
 export function itemSizeBytes(item: LinkItem): number {
   if (item.kind === 'channel' || item.kind === 'shard')
     return ITEM_OVERHEAD_BYTES + item.channel.length + item.payload.length

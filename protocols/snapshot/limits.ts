@@ -4,8 +4,8 @@ import { KIB, MIB } from '../types/index.js'
 export const SNAPSHOT_PROTOCOL = '/gokeydb/snapshot/1.0.0'
 
 /**
- * A receiver rejects a snapshot with this reason if it has to delete its old replica first, and the header lacks
- * `isVerified`.
+ * The reason with which a receiver rejects a snapshot if it must delete its old replica first, but the sender has not
+ * verified its own data (`isVerified`).
  */
 export const SNAPSHOT_NOT_VERIFIED = 'the old replica has to be deleted first, so the sender has to verify its own'
 

@@ -155,7 +155,7 @@ export class Writer {
     return this
   }
 
-  /** A length-delimited field of bytes, from a string with one character for each. */
+  /** Writes a length-delimited bytes field from a Latin-1 string (one character per byte). */
   latin1(field: number, value: string): this {
     this.#tag(field, WIRE_BYTES)
     this.varint(value.length)
@@ -250,7 +250,10 @@ export class Reader {
   #at: number
   readonly #end: number
   #wireType = WIRE_VARINT
-  /** The memory of `#bytes`, if that is a `Buffer`. It is looked up once for all sub-messages (see `viewOf`). */
+  /**
+   * The cached `ArrayBuffer` behind `#bytes`, if that is a `Buffer`. Shared with the readers of sub-messages (see
+   * `viewOf`).
+   */
   #memory: ArrayBufferLike | undefined
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
@@ -342,7 +345,7 @@ export class Reader {
     return decodeUtf8(this.bytes(sizeMax))
   }
 
-  /** Bytes as a string with one character for each. */
+  /** Reads a bytes field as a Latin-1 string: one character per byte. */
   latin1(): string {
     const start = this.#span(Number.MAX_SAFE_INTEGER)
     const bytes = this.#bytes

@@ -1,7 +1,7 @@
 /** A sequence of bytes that lies in several buffers. */
 export interface ByteParts {
   readonly parts: readonly Uint8Array[]
-  /** The bytes of all parts. */
+  /** The total size of all parts, in bytes. */
   readonly length: number
 }
 

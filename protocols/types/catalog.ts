@@ -5,17 +5,19 @@ import { BUCKET_COUNT, toBucket, type Bucket, type BucketRange } from './ids.js'
 export interface DatabaseCounts {
   readonly bucket: Bucket
   readonly database: number
-  /** How often the database was cleared here. The keys of each generation have records of their own. */
+  /**
+   * How often the database has been cleared in this bucket. Each generation's keys are stored under a separate prefix.
+   */
   readonly generation: number
   /** The keys of this generation, and the bytes of these keys and their values. */
   readonly keyCount: number
   readonly sizeBytes: number
-  /** The key count and bytes of older generations that are still on disk. */
+  /** The number of keys that were cleared but are still on disk. `clearedBytes` is their size. */
   readonly clearedCount: number
   readonly clearedBytes: number
 }
 
-/** The bytes of one bucket's records that hold no client's key. */
+/** The bytes of one bucket's internal records, as opposed to clients' keys and values. */
 export interface BucketCounts {
   readonly bucket: Bucket
   /** Bytes of the expiry index. 0 if and only if nothing in the bucket has an expiry. */
@@ -29,7 +31,7 @@ export interface TreeCounts {
   readonly database: number
   /** Bytes of tree records, including those of deleted trees that are still on disk. Never 0. */
   readonly treeBytes: number
-  /** The number of garbage records, which point to deleted trees. */
+  /** The number of deleted collections whose tree records still await garbage collection. */
   readonly garbageCount: number
 }
 
@@ -45,13 +47,15 @@ export interface Catalog {
   readonly buckets: readonly BucketCounts[]
   /** The counters of the collections' tree records. Absent if there are none. */
   readonly trees?: readonly TreeCounts[]
-  /** The highest `CommandEntry.forgetMs` so far. Absent if there was none. */
+  /**
+   * Deduplication sessions last used up to this time were dropped: the highest `CommandEntry.forgetMs` so far, if any.
+   */
   readonly forgottenMs?: number
 }
 
-/** A sentinel bucket number: `forgottenMs` follows. */
+/** An out-of-range bucket number that marks the position of `forgottenMs` in an encoded catalog. */
 const END_OF_BUCKETS = BUCKET_COUNT
-/** A sentinel bucket number: `TreeCounts` follow. */
+/** An out-of-range bucket number that marks the start of the `TreeCounts` in an encoded catalog. */
 const TREE_COUNTS = BUCKET_COUNT + 1
 
 /** Writes a catalog as a run of varints, because there may be 66,560 entries. */

@@ -4,7 +4,7 @@
  * node's disk from a copy.
  */
 export const LINEAGE_MARK_COUNT_MAX = 32
-/** Marks are random numbers below this: six bytes. */
+/** The exclusive upper bound of a mark, the 6-byte random number that a node adds to its disk at startup. */
 export const LINEAGE_MARK_MAX = 2 ** 48
 
 /**
@@ -18,7 +18,7 @@ export const LINEAGE_MARK_MAX = 2 ** 48
  * at its next start and be accepted.
  */
 export interface Lineage {
-  /** How many marks were ever added. */
+  /** The total number of marks (random numbers, added at node starts), including those no longer stored. */
   readonly length: number
   /** The newest marks, up to `LINEAGE_MARK_COUNT_MAX`, oldest first. */
   readonly marks: readonly number[]

@@ -50,8 +50,8 @@ export function buildScenario({ seed, file, profiles, timeUs, ...options }: Job)
 }
 
 /**
- * Returns a counter of 1 for each profile of a random scenario. `segments` is counted whenever the production log is
- * used, because some other profiles enable that log too.
+ * This job's contribution to the "seeds by profile" totals: 1 for each profile of a random scenario. `segments` counts
+ * whenever the production log is used, even if another profile enabled it.
  */
 function countProfiles({ file, profiles }: Job, { segments }: Scenario): JobResult['totals'] {
   if (file !== undefined) return {}
@@ -124,7 +124,9 @@ function formatOptions({
   })
 }
 
-/** The command that reproduces a job. It names the profiles, so it outlasts changes to their weights. */
+/**
+ * The command line that reproduces a job. It lists the profiles, so it still works after their random weights change.
+ */
 export function formatReplayCommand({
   seed,
   file,

@@ -33,7 +33,7 @@ export interface Batch {
 export interface LogHost {
   /** The expected contents, to which reads are compared. */
   readonly model: ByteMap
-  /** Whether a record in this range was altered in the database, so that a reader may get anything for it. */
+  /** Whether fault injection has altered a record in this range, in which case any read result is acceptable. */
   isAltered(range: KeyRange): boolean
   /** Reads a range of the log without taking virtual time. @throws {DiskError} */
   scan(range: KeyRange): DiskEntry[]
@@ -159,8 +159,8 @@ export class CheckedLog implements OpenDisk {
         ),
       range: (range, chunkBytes, givesDamage) =>
         this.#chunks(real.range(range, chunkBytes, givesDamage), range, model.entries(range)),
-      // Does nothing once the process has ended. The network may close a stream that late, which must not remove files
-      // of the next process.
+      // Closes the read view, unless its process has ended: a late close must not remove files that the next process
+      // uses.
       close: () => {
         if (this.#ended === undefined) real.close()
       }
@@ -183,8 +183,8 @@ export class CheckedLog implements OpenDisk {
   }
 
   /**
-   * Returns the next item. Rejects when the process ends: its reads then never complete, and the simulation would await
-   * this promise after every event.
+   * Returns the iterator's next item. Rejects if the simulated process ends, because the read would otherwise stay
+   * pending for ever.
    */
   async #next<Item>(items: AsyncIterator<Item, void>): Promise<IteratorResult<Item, void>> {
     return await new Promise((resolve, reject) => {
@@ -221,7 +221,8 @@ export class CheckedLog implements OpenDisk {
         else {
           for (const [at, { entries, unlimited }] of expected.entries()) {
             const given = found[at]?.entries ?? []
-            // Allow more entries than expected: if only the values' heads (metadata) are read, more of them fit.
+            // The read may return more entries than the model: if it reads only the values' headers, more entries fit
+            // its size limit.
             this.#compare(
               'a range read',
               reads[at] as RangeRead,

@@ -51,8 +51,8 @@ export class CrashLossModel {
     this.#loses = loses
     this.#random = random
     this.#tears = tears && !medium.lies // a disk that lies (ignores fsync) has written nothing
-    // If the disk lies, earlier batches are lost although they were reported as durable. So no pending batch can
-    // survive, because LevelDB's log has no gaps.
+    // If the disk ignores fsync (`lies`), earlier batches are lost although they were reported as durable. So no
+    // pending batch can survive, because LevelDB's log has no gaps.
     this.#prefixIsOver = medium.lies
   }
 

@@ -1,4 +1,4 @@
-/** Injects corruption into a single client record in the production log. */
+/** Corrupts one client record on a simulated disk that runs the real `SegmentLog`. */
 import type { Prng } from '../../src/base/index.js'
 import { toRevision } from '../../src/base/index.js'
 import { decodeValueRecord, encodeValueRecord } from '../../src/core/disk-format/index.js'

@@ -22,8 +22,7 @@ import type { DiskImage, OpenDisk } from './virtual-disk.js'
 import { VirtualFiles } from './virtual-files.js'
 
 /**
- * One in four steps of the database takes up to this many µs longer, so that batches are appended during checkpoints
- * and surveys.
+ * The maximum extra delay, in µs, of one in four database steps. It makes appends overlap with checkpoints and surveys.
  */
 const DATABASE_LAG_US_MAX = 30_000
 const NO_LIMIT = 2 ** 30
@@ -38,9 +37,9 @@ export interface SegmentDiskOptions extends MediumHooks {
 }
 
 /**
- * A disk on which processes run the real `SegmentLog`. The inherited `VirtualDisk` is the log's database, and this
- * class adds the segment files. The hooks, `contents` and `image` show a model of what the node has stored, without
- * references or damage. Records are damaged by `harm` only, and `lie` is not supported.
+ * A simulated disk that runs the real `SegmentLog`. The inherited `VirtualDisk` is the log's database, and this class
+ * adds the segment files. The hooks, `contents` and `image` show the logical data that the node has stored, with full
+ * values and no corruption. Only `harm` corrupts records. The `lie` fault (false durability) is not supported.
  */
 export class SegmentDisk extends VirtualDisk {
   /** If set, transforms each value before `contents` returns it. */
@@ -50,7 +49,9 @@ export class SegmentDisk extends VirtualDisk {
   readonly #counts: Record<string, number> = {}
   /** The errors that were injected on purpose. */
   readonly #injectedErrors = new Set<DiskError | undefined>()
-  /** Undefined until a log has opened the database. */
+  /**
+   * The reference model: the keys and values that the node has stored. Undefined until a log has opened the database.
+   */
   #model: ByteMap | undefined
   #process: CheckedLog | undefined
   /** The log of `#process`. While no process runs, a log that only `badRecords` reads. */
@@ -63,7 +64,10 @@ export class SegmentDisk extends VirtualDisk {
   #stalled: Array<() => void> | undefined
   /** While true, reads call back at once. */
   #isScanning = false
-  /** Whether the model has a batch that may be only in the page cache, until the next process has written it again. */
+  /**
+   * Whether `#model` includes a batch that may exist only in the page cache. It is durable once the next process
+   * rewrites it.
+   */
   #hasCachedBatch = false
 
   constructor(options: SegmentDiskOptions) {
@@ -108,7 +112,7 @@ export class SegmentDisk extends VirtualDisk {
       broken,
       count: this.#count,
       isAltered: (range) => this.#alteredIn(range).length > 0,
-      // Handles damaged records like `SegmentLog.loadOrReport`.
+      // Scans a range, and attaches each damaged record's unverified bytes, as `SegmentLog.loadOrReport` does.
       scan: (range) =>
         this.#scan(log, range).map((entry) => {
           const bytes = entry.damage && log.readUnverified(entry.key)
@@ -132,8 +136,8 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * Opens the log. The size thresholds for keeping values in a segment are the production ones, because nodes divide
-   * their records by them.
+   * Opens the log. Keeps the production thresholds for large values, because the node code splits its records at the
+   * same sizes.
    * @throws {DiskError}
    */
   #openLog(): SegmentLog {
@@ -226,8 +230,8 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * Clears a range. First restores the records that the database has silently lost, or it would not report their
-   * deletion, and the model would keep them.
+   * Clears a range. First restores records that fault injection removed from the database. Otherwise their deletion
+   * would not be reported, and the reference model would keep them.
    */
   override clear(range: KeyRange, done: DiskDone): void {
     for (const id of this.#alteredIn(range)) {
@@ -249,9 +253,10 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * Simulates a crash. For `loses`, `nothing` kills the process, `everything` cuts the power, and the others do either.
-   * In each case, the append in progress may survive or tear. The power stays on while a batch that the hooks have
-   * reported is only cached, because they cannot take it back (`sim/segment-log` has that case).
+   * Simulates a crash. With `loses` = `nothing` the process is killed, with `everything` the power fails, and other
+   * values choose at random. The append in progress may survive or tear. If a batch that was reported as durable is
+   * only in the page cache, the crash is always a kill, because the report cannot be undone (`sim/segment-log` tests
+   * that power failure).
    * @returns the outcome for the database
    */
   override crash(loses: CrashLoss = 'everything'): CrashOutcome {

@@ -63,7 +63,9 @@ export class VirtualFiles implements SegmentFiles {
   isFull = false
   /** The error of all reads, if they fail. */
   readFailure: DiskError | undefined
-  /** The error of the next write. Its bytes can be read, but never become durable by themselves. */
+  /**
+   * If set, the next write fails with this error. Its bytes are then readable, but not durable unless written again.
+   */
   nextWriteFailure: DiskError | undefined
   readonly counts = { writes: 0, writtenBytes: 0, created: 0, recycled: 0, removed: 0 }
   readonly #defer: (step: () => void, isRead: boolean) => void

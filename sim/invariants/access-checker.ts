@@ -15,7 +15,9 @@ export class AccessChecker {
    */
   newest: MapView | undefined
   readonly #reporter: ViolationReporter
-  /** The keys of the invites that each peer was given. For an admitted peer, only those that can have admitted it. */
+  /**
+   * The invites (by key) that each peer was given. Once a peer is admitted, only those that it could have used to join.
+   */
   readonly #held = new Map<PeerId, readonly PeerId[]>()
   /** The peer that each invite has admitted, by the invite's key. */
   readonly #admitted = new Map<PeerId, PeerId>()

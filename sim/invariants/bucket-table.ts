@@ -18,7 +18,8 @@ export class BucketTable {
   /** Maps the hash of each record's key to the hash that the record adds to its bucket's sum. */
   readonly #records = new Map<number, number>()
   /**
-   * The sums of all front sides, in bucket order, followed by the sums of all back sides. `#counts` has the same order.
+   * Each bucket's sum of record hashes: first for all front storage areas, then for all back ones. `#counts` has the
+   * same order.
    */
   readonly #sums = new Array<number>(2 * BUCKET_COUNT).fill(0)
   readonly #counts = new Array<number>(2 * BUCKET_COUNT).fill(0)
@@ -38,7 +39,7 @@ export class BucketTable {
     return isBack === true ? BUCKET_COUNT + bucket : bucket
   }
 
-  /** Changes which side of each bucket is current. @returns the replicas whose data have changed */
+  /** Sets which of its two storage areas (sides) each bucket uses. @returns the replicas whose data have changed */
   switchSides(sides: Sides): ReadonlySet<ReplicaModel> {
     const changed = new Set<ReplicaModel>()
     for (const [bucket, isBack] of sides.entries()) {

@@ -246,9 +246,9 @@ export class ClusterChecker implements ClusterHistory {
     if (first > before.last) return
     const lostTerm = before.termAt(first)
     const newTerm = runs.termAt(first)
-    // One case is not a violation. A master of `newTerm` replaced the entry in this replica's memory. Before the
-    // replacement reached this disk, a later master committed the old entry, using a majority that does not include
-    // this replica.
+    // Removing a committed entry from the disk is allowed in one case. A master of `newTerm` replaced the entry in this
+    // replica's memory. Before the replacement reached this disk, a later master committed the old entry, using a
+    // majority that does not include this replica.
     const isLate =
       newTerm > lostTerm && replica.commitIndex < first && history.isOnMajority(first, lostTerm, map, this.nodes)
     if (history.committed.termAt(first) === lostTerm && !isLate) {

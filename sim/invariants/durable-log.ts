@@ -77,8 +77,8 @@ export class DurableLog {
   }
 
   /**
-   * @returns the log before the change, if entries were replaced or removed; undefined if it was only extended or
-   * compacted
+   * Rebuilds `runs` from the records, if needed.
+   * @returns the previous log if entries were replaced or removed; undefined if it was only extended or compacted
    */
   settle(): RunLengthTermLog | undefined {
     if (!this.#isStale) return undefined

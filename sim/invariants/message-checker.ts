@@ -24,7 +24,8 @@ export class MessageChecker {
   }
 
   onSent(node: NodeModel, replica: ReplicaModel, to: string, message: SeenMessage): void {
-    // Pre-vote requests, and replies that grant one, name a term that the sender has not entered.
+    // Whether the message's term must be durable on the sender. Not so for pre-vote requests and grants, whose term the
+    // sender has not entered.
     const bindsTerm =
       message.kind === 'vote-request'
         ? !message.preVote

@@ -63,8 +63,8 @@ export const INVARIANTS = {
   'frame-readable': 'every frame sent can be decoded',
   'invite-once': 'an invite admits at most one peer',
   /**
-   * A cluster is closed (invite-only) from its first invite or revocation on. A cancelled invite does not count as
-   * held.
+   * A cluster is closed (invite-only) from its first invite or revocation on. A peer whose invite was cancelled counts
+   * as uninvited.
    */
   'invited-only': 'a closed cluster admits no peer without an invite',
   /** Applies to a node as soon as the revocation is in its durable map. */
@@ -101,9 +101,15 @@ export const RUN_GUARANTEES = {
    */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
   zones: 'a healed cluster spreads replicas and votes evenly over the zones, and has its masters in the preferred one',
-  /** Checked only on nodes that have had no fault, and only until the first fault that may affect all nodes. */
+  /**
+   * Replica moves keep each group as well spread over zones as possible. Checked only on nodes that have had no fault,
+   * and only until the first fault that may affect all nodes.
+   */
   'zone-steps': 'no placement and no step of a move spreads a group worse than it has to',
-  /** A zone whose loss is reported as tolerable is killed at the end. All keys must then be readable and writable. */
+  /**
+   * At the end of a run, a zone that the cluster claims it can lose is killed. All keys must stay readable and
+   * writable.
+   */
   'zone-claim': 'a node says that a zone may fail exactly if that is true',
   /** Every admin command gets a timely and correct response, and its effect persists. */
   commands: 'a command that returned "done" has taken effect',
@@ -154,9 +160,14 @@ export const RUN_GUARANTEES = {
   'disk-contract': 'the real log gives back what it has acknowledged, and fails only after a fault',
   /** This check and the next two run only in scenarios with a `damage` step. */
   'nothing-lost': 'no client is told that a value is lost while a good copy was left',
-  /** A value that has no good replica, or no majority of equal ones, must be healed by a client's set or delete. */
+  /**
+   * If no replica has an intact value, or no majority agrees on one, a client's set or delete must clear the damage.
+   */
   'damage-healed': 'a healed cluster finds and repairs all damage, and then reports none',
-  /** Checked only if no replica moves. A scrub verdict without a majority, or without damage, is also a violation. */
+  /**
+   * No replica is resynced without need. Checked only in runs where no replica moves. It is also a violation if a scrub
+   * blames a replica without a majority, or although nothing was damaged.
+   */
   'needless-resync': 'a replica is replaced only if it is outvoted or behind, or a repair by value cannot fix it',
   /** This check and the next seven run only in scenarios with a `pubsub` step. They are in `sim/pubsub`. */
   'pubsub-delivery': 'a subscriber gets only what was published to a topic that it has at that moment',
@@ -207,7 +218,10 @@ export const STORE_GUARANTEES = {
   /** Nodes that were told to stop do not count towards a majority, even if they still run. */
   deploy: 'when a new node of a rolling deploy is ready, any one node may be stopped permanently',
   'deploy-ends': 'a rolling deploy ends, and the replaced members are removed from the map',
-  /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */
+  /**
+   * During an upgrade, no log gets an entry that a member cannot read, and no write is lost. Afterwards, all new
+   * features work.
+   */
   upgrade: 'a cluster uses no cluster version that one of its members does not know'
 } as const
 

@@ -49,9 +49,9 @@ export class NodeModel {
   readonly lostLogs = new Map<number, RunLengthTermLog>()
   /** The virtual time at which the node's status reports about its replicas were last read, in µs. */
   reportsUs = -Infinity
-  /** Whether the node's reports may have changed since they were last read. */
+  /** Whether the node's replica status reports may have changed since they were last read. */
   isReportDue = false
-  /** Whether the node's reports should be read immediately, because a term or a vote has changed. */
+  /** Whether the node's replica status reports should be read immediately, because a term or a vote has changed. */
   isReportUrgent = false
   #newest: ReplicaModel | undefined
 

@@ -133,8 +133,8 @@ export class PartitionHistory {
   }
 
   /**
-   * A master uses a new configuration as soon as it has appended the entry in memory, before the entry is durable or
-   * sent.
+   * Records a configuration that a master has appended only in memory. The master already uses it, before it is durable
+   * or sent.
    */
   inMemory(node: string, configuration: SeenConfiguration): void {
     this.configurations.record(configuration)
@@ -145,8 +145,8 @@ export class PartitionHistory {
   }
 
   /**
-   * Called when a node submits a batch (an atomic write) to its disk. If the node has a doubtful commit (`#doubtfulCommit`) that
-   * no configuration in this batch has explained, that commit is reported as a violation.
+   * Reports the node's pending suspicious commit (`#doubtfulCommit`) as a violation. Called when the node submits a
+   * disk batch, which was the last chance for a configuration change to justify that commit.
    */
   settleDoubt(node: string): void {
     if (this.#doubtfulCommit?.node !== node) return
@@ -155,8 +155,8 @@ export class PartitionHistory {
   }
 
   /**
-   * The master's process has ended. A configuration that may have explained the doubtful commit is lost with its
-   * memory.
+   * Drops the node's suspicious commit without reporting it, when its process ends. An in-memory configuration change,
+   * now lost, may have justified that commit.
    */
   forgetDoubt(node: string): void {
     if (this.#doubtfulCommit?.node === node) this.#doubtfulCommit = undefined

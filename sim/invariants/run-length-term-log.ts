@@ -17,7 +17,7 @@ export class RunLengthTermLog {
     this.#last = base
   }
 
-  /** The position before the first run. Entries up to it are not known here. */
+  /** The index just before the first known entry. Entries up to this index are not tracked. */
   get base(): number {
     return this.#base
   }

@@ -32,7 +32,7 @@ export class StateTable {
     return this.#byApplied.size
   }
 
-  /** @returns how the state differs from the first one at this index, or undefined if they are equal */
+  /** Records a replica's state. @returns how it differs from the first state recorded at this index, or undefined */
   record(applied: number, state: ReplicaStateDigest): string | undefined {
     const first = this.#byApplied.get(applied)
     if (first === undefined) {

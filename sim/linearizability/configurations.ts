@@ -1,4 +1,4 @@
-/** Number of rows in the first allocation. Each row stores one visited configuration of the search (see below). */
+/** The initial row count of the table of visited search states (one row per state). */
 const ROWS_START = 256
 /** Slots of the hash table per row, so that at most half of them are used. */
 const SLOTS_PER_ROW = 2

@@ -55,7 +55,7 @@ export class EventList {
     return node - 1 - this.#count
   }
 
-  /** The node of an operation's call. */
+  /** The list node that represents an operation's call event. */
   call(operation: number): number {
     return 1 + operation
   }
@@ -67,7 +67,7 @@ export class EventList {
     if (this.#next[node] !== 0) this.#unlink(node)
   }
 
-  /** Restores the operation that was lifted last. */
+  /** Puts the most recently removed (lifted) operation's call and return events back into the list. */
   unlift(operation: number): void {
     const node = 1 + this.#count + operation
     if (this.#next[node] !== 0) this.#link(node)

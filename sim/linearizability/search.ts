@@ -111,7 +111,7 @@ class LinearizationSearch<State extends string | number | undefined, Operation e
       if (this.#isRead[operation] !== 1) continue
       this.#steps++
       if (this.#model.apply(state, at(this.#operations, operation)) === REJECTED) continue
-      // `#place` removes the read's call and return from the events, so `node` must not be that return.
+      // If the cursor `node` is at this read's return event, moves past it, because `#place` unlinks that event.
       if (this.#events.returned(node) === operation) node = this.#events.next(node)
       this.#place(operation, this.#state)
     }

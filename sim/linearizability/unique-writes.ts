@@ -88,7 +88,7 @@ class BlockQueue {
       : undefined
   }
 
-  /** Of the deletes that are ready, the one with the earliest return. */
+  /** Takes the delete with the earliest return time, among those that may come next in the linearization. */
   nextDelete(): Block | undefined {
     while (this.#isReady(this.#deletes[this.#deleteIndex]))
       this.#readyDeletes.push(this.#deletes[this.#deleteIndex++] as Block)

@@ -24,7 +24,7 @@ const FAILED = 1
 /** The output of a command. */
 export interface CommandOutput {
   out(text: string): void
-  /** Output that differs between runs, such as the speed. */
+  /** Prints output that varies between runs, such as the simulation's speed. */
   log(text: string): void
 }
 

@@ -16,7 +16,7 @@ export class MemberNode {
   core: Membership | undefined
   /** Set while the member is blocked, and can neither send nor handle messages. */
   anomaly: BlockedMemberBuffer | undefined
-  /** Virtual time in ms at which the core is ticked next. */
+  /** Virtual time in ms of the next tick of this member's membership protocol. */
   wakeMs = Infinity
   /**
    * Whether the host still runs after the process has stopped. If so, the host refuses connections immediately;
@@ -51,7 +51,7 @@ export class MemberNode {
     this.suspicionFilter = mode.hasBuddies ? undefined : new SuspicionFilter(this.peer, mode.options)
   }
 
-  /** The core; throws if the member is not running. */
+  /** The member's membership protocol instance. Throws if the member is not running. */
   get running(): Membership {
     if (this.core === undefined) throw new Error(`member ${this.index} is not running`)
     return this.core

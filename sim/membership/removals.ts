@@ -21,7 +21,7 @@ export interface RemovalCounts {
   returns: number
 }
 
-/** Counts removals from now on. */
+/** From now on, counts how often members are declared dead (removed). The returned counters update live. */
 export function watchRemovals(world: MembershipWorld, faulty: ReadonlySet<MemberNode>): RemovalCounts {
   const removals: RemovalCounts = {
     healthyRemoved: 0,

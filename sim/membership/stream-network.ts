@@ -39,7 +39,7 @@ export class StreamNetwork {
     return flooredNowMs(this.#queue)
   }
 
-  /** Connects all members with each other, without notifying the cores. */
+  /** Connects all members with each other, without notifying their membership protocol instances. */
   connectAll(nodes: readonly MemberNode[]): void {
     for (const node of nodes) node.sessions.fill(++this.#sessionCount)
   }
@@ -142,8 +142,8 @@ export class StreamNetwork {
 }
 
 /**
- * The simulated time as the cores see it. It is rounded down to whole milliseconds, so that a timer can fire at exactly
- * a core's deadline.
+ * The simulated time as the membership protocol sees it. It is rounded down to whole milliseconds, so that a timer can
+ * fire at exactly a core's deadline.
  */
 export const flooredNowMs = (queue: EventQueue): number => Math.floor(queue.nowUs / 1000)
 

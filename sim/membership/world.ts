@@ -148,7 +148,7 @@ export class MembershipWorld {
   runFor(durationMs: number): void {
     const untilUs = this.#queue.nowUs + Math.round(durationMs * 1000)
     while (this.#queue.step(untilUs)) {
-      /* until time is up */
+      /* Runs all events up to `untilUs`. */
     }
   }
 

@@ -49,7 +49,10 @@ function scaling(seed: string, options: DrawOptions, random: Prng): Scenario {
   return random.chance(1, 4) ? { ...base, steps: numberSteps([...base.steps, guests]) } : base
 }
 
-/** Adds a frozen node and lost responses, and to some seeds full disks or the real log. */
+/**
+ * Draws a scenario with splits and merges, a paused node and lost responses. Some seeds add full disks or the real
+ * segment log.
+ */
 function drawFaultyScenario(seed: string, options: DrawOptions, random: Prng): Scenario {
   const base = scaling(seed, options, random)
   const some = (action: Action): Omit<Step, 'id'> => at(random.below(base.durationUs), action)

@@ -18,8 +18,8 @@ const DURATION_US_MAX = 4_000_000
 const FIRST_DAMAGE_US = 1_500_000
 const COLD_KEY_COUNT = 12
 /**
- * Log settings that keep a third of the values in the database, so that a `damage` step finds records there without
- * waiting for a tick of the log.
+ * Segment log settings that keep a third of the values in the database rather than in segment files, so that a `damage`
+ * step finds records there without waiting for the log's timer.
  */
 const SEGMENTS = { paddedOneIn: 1, checkpointBytes: 1024, tickUs: 500_000 }
 

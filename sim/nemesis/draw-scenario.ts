@@ -130,7 +130,7 @@ export function movingScenario(seed: string, options: DrawOptions): Scenario {
   }
 }
 
-/** Lets the coordinator place the replicas, and soon move them away from unreachable nodes. */
+/** Lets the coordinator place the replicas, and move them off nodes that are unreachable for 0.3 to 3 s. */
 export const addMoves = (seed: string, base: Scenario): Scenario => ({
   ...base,
   groups: undefined,
@@ -412,7 +412,7 @@ function drawTuning(random: Prng): Scenario['tuning'] {
   return {
     ...drawn,
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,
-    // At this rate, even a few small records are encoded over several turns.
+    // Throttle write-back so much that encoding even a few small records takes several turns.
     ...(drawn.appendEntriesMax === 2 ? {} : { writeBackBytesPerMs: 30 }),
     thriftyDelayMs: { 1: 0, 2: 10 }[drawn.appendEntriesMax] ?? heartbeatMs / 2,
     valueCacheBytes: { 1: 0, 2: 1500, 64: 4 * 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,

@@ -41,8 +41,8 @@ export interface ProfileOptions extends DrawOptions {
 }
 
 /**
- * One feature of random scenarios. Of a seed's profiles, the first in the table generates the scenario, and the others
- * add their features to it.
+ * A feature that random scenarios can have, such as zones. If a seed has several profiles, the first in `PROFILES`
+ * generates the scenario, and the others add to it.
  */
 export interface Profile<Name extends string = string> {
   /** The profile's name, which is also its command-line flag. */

@@ -59,8 +59,8 @@ export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
 }
 
 /**
- * Adds publishers and subscribers. Their checks use the true time, and take all connected nodes for members. So clocks
- * have no faults, and no node joins or leaves.
+ * Adds publishers and subscribers. Omits clock faults, joins and leaves, because the pub/sub checks use the true time
+ * and assume that every connected node is a member.
  */
 export function addPubSub(_seed: string, base: Scenario, { operationsPerSecond = 20 }: DrawOptions): Scenario {
   const fixed = removeActions({ ...base, late: [], joiners: [] }, 'clock-jump', 'clock-drift', 'leave', 'lose')

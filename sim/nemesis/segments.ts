@@ -8,8 +8,8 @@ import type { Scenario, Step } from '../scenario/index.js'
 const BANDWIDTH_FACTOR = 20
 
 /**
- * The same scenario on the real log, with sizes drawn from the seed. A scenario that has its own sizes is left as it
- * is.
+ * Makes a scenario run on the real `SegmentLog` instead of a disk model, with sizes drawn from the seed. A scenario
+ * that sets its own sizes is left as it is.
  */
 export function onSegments(seed: string, scenario: Scenario): Scenario {
   if (scenario.segments !== undefined) return scenario

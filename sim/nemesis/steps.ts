@@ -25,7 +25,7 @@ export const removeActions = (base: Scenario, ...kinds: ReadonlyArray<Action['do
 export const addFaults = (base: Scenario, faults: readonly DrawnStep[]): Scenario =>
   addSteps(removeActions(base, 'copy'), faults)
 
-/** Redirects the steps that name a partition which the scenario never has, so that they take effect. */
+/** Maps out-of-range partition ids in a scenario's steps to existing partitions, so that the steps take effect. */
 export function retargetSteps(base: Scenario): Scenario {
   const count = Math.max(
     base.partitions,

@@ -28,10 +28,10 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
 const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 30 * 86_400_000_000]
 
 /**
- * Clients use the store during the faults of the other generators, most often with splits and merges. A minority of the
- * wall clocks jumps both ways.
- * @param kind the one kind of workload. If undefined, the seed has all of them, except that only some have an upgrade,
- * or clear everything: a clear hides what was lost before it.
+ * Draws a scenario that runs the store workloads under another generator's faults, most often with splits and merges. A
+ * minority of the wall clocks jumps forwards and backwards.
+ * @param kind the only workload to run. If undefined, all run, but only some seeds upgrade nodes or clear all data,
+ * because a clear hides earlier data loss.
  */
 export function storeScenario(seed: string, options: DrawOptions, kind: Workload | undefined): Scenario {
   const random = new Prng(`${seed}/store`)

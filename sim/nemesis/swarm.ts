@@ -40,9 +40,9 @@ export function validateProfiles(
 }
 
 /**
- * Draws the profiles of a seed, in the order of the table. Only rows after the generating profile are added, so each
- * tailored generator keeps its share of the seeds.
- * @param required a valid combination. If none of them generates a scenario, a row that does is drawn
+ * Draws the profiles (scenario features) of a seed, in the order of `PROFILES`. Only profiles listed after the one that
+ * generates the scenario are added, so that each generator keeps its share of the seeds.
+ * @param required a valid combination. If none of them generates a scenario, a profile that does is drawn
  */
 export function drawProfiles(seed: string, required: readonly ProfileName[], overrides: Overrides): ProfileName[] {
   const names = [...required]
@@ -74,7 +74,7 @@ export function combineProfiles(seed: string, names: readonly ProfileName[], opt
     assert(decorate !== undefined, `--${name} cannot be added to --${first.name}`)
     scenario = decorate(seed, scenario, options)
   }
-  // `--segments` alone leaves the steps as they are, so that a seed can be compared on both disks.
+  // With only `--segments` added, keep the steps, so that a seed can be compared on the disk model and the real log.
   if (others.some(({ name }) => name !== 'segments')) scenario = retargetSteps(scenario)
   return { ...scenario, about: `${scenario.about} With ${others.map(({ name }) => `--${name}`).join(' ')}.` }
 }

@@ -47,8 +47,8 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
   const lose = (node: string): Action => {
     const replacedUs = random.chance(1, 4) ? time() : undefined
     const declaredUs = random.chance(1, 2) ? time() : undefined
-    // Never declare a replaced joiner lost. It may be lost before it is a member, and its name would then mean the
-    // machine that replaces it.
+    // Do not request the removal of a joining node that gets replaced. If it is lost before it becomes a member, its
+    // name would refer to the replacement.
     const isAmbiguous = joiners.includes(node) && replacedUs !== undefined
     return { do: 'lose', node, replacedUs, declaredUs: isAmbiguous ? undefined : declaredUs }
   }

@@ -112,7 +112,7 @@ export class ConnectionEnd implements LinkEnd {
    * Frames in flight still arrive.
    */
   isSilent = false
-  /** Whether frames in flight are lost too. */
+  /** Whether the connection loses even the frames that are already in flight (compare `isSilent`). */
   isBroken = false
   /**
    * Whether the connection is dead, and the owner will notice this only after a fixed time. Until then, the owner

@@ -24,7 +24,10 @@ export class RelayedLink extends VirtualLink {
     this.#legs = [first, second]
   }
 
-  /** Makes the relayed connection end with either leg, and tells the receiver when `end` is closed. */
+  /**
+   * Closes the relayed connection when either side's connection to the relay closes, and tells the receiver when `end`
+   * is closed.
+   */
   bind(end: ConnectionEnd): void {
     const [first, second] = this.#legs
     const closeOther = (): void => {
@@ -46,9 +49,7 @@ export class RelayedLink extends VirtualLink {
     })
   }
 
-  /**
-   * Returns TCP's timeout. Before that, the other side can learn only through the relay that the connection has closed.
-   */
+  /** The delay until the other side notices a close that the relay does not pass on: TCP's full timeout. */
   override endDelayUs(): number {
     return TCP_TIMEOUT_US
   }

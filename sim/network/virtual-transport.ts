@@ -181,7 +181,7 @@ export class VirtualTransport implements Transport, EndOwner {
   onRejected(by: PeerId, remote: string, frame: Uint8Array): void {
     const peer = this.peer(by)
     peer.waiting = undefined
-    // This process is connected to another process with that peer's identity, so the rejection does not matter.
+    // Ignore the rejection if this process is already connected to another process with the peer id `by`.
     if (peer.ends.length > 0) return
     peer.isRejecting = true
     this.notify({ kind: 'peer-connected', peer: by, remote: remote as Multiaddr })
@@ -319,14 +319,14 @@ export class VirtualTransport implements Transport, EndOwner {
       const via = this.#network.at(first.link.to)
       const second = via !== undefined && first.other.peer.isMember ? via.#legTo(peer.id) : undefined
       const other = second && this.#network.at(second.link.to)
-      // The peer needs a reservation at the relay. It lasts only as long as the connection on which it was made, so it
-      // is lost when the relay restarts.
+      // The peer is reachable only if it has a libp2p reservation at the relay. A reservation lasts only as long as the
+      // connection on which it was made, so it is lost when the relay restarts.
       const isReserved = other !== undefined && other.#relays.includes(relay) && second?.other.peer.isMember === true
       if (!isResponsive(first) || (isReserved && !isResponsive(second))) return this.events.after(DIAL_TIMEOUT_US, next)
       if (!isReserved) return next()
       this.#network.connect(this, other, false, [first, second])
-      // If the connection is not open yet, set a timeout. It may wait for an older connection of the peer to time out,
-      // and lose its links to the relay meanwhile.
+      // Time out the dial if the connection is not open yet: while the connection waits for an older one of the same
+      // peer to time out, it may lose its links to the relay.
       if (peer.ends.length === 0) this.events.after(DIAL_TIMEOUT_US, failed)
     })
   }

@@ -17,7 +17,7 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
   atUs = 0
   /** How many of the batch's records contain its sequence number. There must be exactly one. */
   numbered = 0
-  /** Whether the batch contains only its number. */
+  /** Whether the disk batch writes nothing but its own sequence number. */
   #isBare = false
   readonly #checks: ClusterChecker
   readonly #facts: FactReporter

@@ -97,13 +97,13 @@ export interface RecordVisitor {
    */
   sides(sides: Sides): void
   /**
-   * A snapshot starts to arrive on the unused side of a partition's buckets or, if `isReplaced`, has replaced the
+   * A snapshot starts to arrive in the spare key range of a partition's buckets or, if `isReplaced`, has replaced the
    * partition's data.
    */
   draft(partition: number, isReplaced: boolean): void
   /**
-   * A client's key and its value on one side of its bucket. `hash` is 0 if the key was deleted. The same record has the
-   * same `hash` on either side, but a different `key`.
+   * Reports a client data record. `hash` is 0 if it was deleted. `isBack` says which of the bucket's two key ranges on
+   * disk holds it, which affects `key` but not `hash`.
    */
   data(bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void
 }
@@ -121,7 +121,7 @@ export interface ScannedState {
    * merge), or 0 if unsealed.
    */
   readonly sealed: number
-  /** Hash of everything that the record contains about the buckets. */
+  /** Hash of the state record's fields about the replica's buckets, such as their range and size. */
   readonly sliceHash: number
   readonly record: Uint8Array
 }
@@ -246,7 +246,7 @@ export const isRetiredKey = (key: Uint8Array): boolean => key[0] === RETIRED
 
 export const bucketAt = (key: Uint8Array): number => (key[1] ?? 0) * 0x100 + (key[2] ?? 0)
 
-/** Whether a data key is on the back side of its bucket. */
+/** Whether a data key is in the second ("back") of its bucket's two key ranges on disk. */
 export const isOnBack = (key: Uint8Array): boolean => key[0] !== FRONT_DATA
 
 /** The partition id in the four bytes after the prefix. */

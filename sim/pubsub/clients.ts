@@ -55,7 +55,10 @@ export class PubSubWorkload {
       : undefined
   }
 
-  /** Makes one random call. As soon as a subscription has begun or ended, another node is queried for it. */
+  /**
+   * Randomly publishes, counts subscribers, subscribes or unsubscribes. A subscription change is followed at once by a
+   * count and a publish on random nodes, to test that they know of it.
+   */
   act(processes: () => readonly Process[]): void {
     const random = this.#random
     const process = this.#random.pick(processes())
@@ -195,7 +198,7 @@ export class PubSubWorkload {
     api.unsubscribe(client, topics === 'all' ? topics : topics.map(topicOf), responded)
   }
 
-  /** Gives the process a subscriber of a few more topics. */
+  /** Subscribes a random client of the process to two random topics. */
   subscribeSome(process: Process): void {
     this.#subscribe(
       this.#random.pick(this.#clientsOf(process)),

@@ -13,7 +13,10 @@ export type Violate = (guarantee: keyof typeof RUN_GUARANTEES, text: string, nod
  */
 const CONFIRMED_US_MAX = 1_500_000
 
-/** The reason why a node must know of a subscription change on another node. */
+/**
+ * Why a node must already know of a subscription change: it was made on that node, the node confirmed it, or their link
+ * has been healthy for long enough.
+ */
 type Reason = 'on the same node' | 'confirmed' | 'caught up'
 
 /** Checks the pub/sub clients' history against the recorded states of links and processes. */
@@ -30,7 +33,11 @@ export class DeliveryChecker {
     this.#violate = violate
   }
 
-  /** @param firstLossUs the time from which a script's messages may be lost, which causes gaps on steady links too */
+  /**
+   * Runs all checks.
+   * @param firstLossUs from this time on, messages published by scripts may be lost, so gap notifications are allowed
+   * even on healthy links
+   */
   run(firstLossUs: number): void {
     const { messages, subscriptions, counts } = this.#history
     /** For each publisher and receiver, the earliest arrival time of the message being checked or of a later one. */
@@ -97,8 +104,8 @@ export class DeliveryChecker {
   }
 
   /**
-   * Checks that a missed message is followed by a gap notification. An earlier one does not count: a subscriber that
-   * reloads at each gap would stay stale.
+   * Checks that a subscriber that missed a message is notified of a gap afterwards. A notification before the publish
+   * does not count: a subscriber that reloads its data on each one would stay stale.
    */
   #checkGap(message: Message, { process, topic, begin, end, got, gapsUs }: Subscription): void {
     if (got.has(message) || message.receiverCount === undefined || message.calledUs < begin.respondedUs) return

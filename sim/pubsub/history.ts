@@ -10,8 +10,8 @@ export interface Process {
   /** When the process was first seen running. */
   readonly startedUs: number
   /**
-   * The end of the process's last pause. Kept here because healing resets the node's value, although a postponed turn
-   * stays postponed.
+   * When the process's last pause ends. Copied from the node, whose field is reset when the faults end, even though the
+   * process stays paused until this time.
    */
   pausedUntilUs: number
 }

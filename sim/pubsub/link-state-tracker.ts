@@ -12,7 +12,7 @@ const STALL_US_MAX = 100_000
 export const ARRIVAL_US = 5 * STALL_US_MAX
 /** Once a link has been steady for this many µs, all retransmissions and subscription updates have arrived. */
 const CATCH_UP_US = 1_000_000 + ARRIVAL_US
-/** How often the links are sampled, in µs. A slow node has had a turn by then. */
+/** The interval between link samples, in µs. Long enough for even a slow node to run one turn. */
 export const SAMPLE_EVERY_US = 20_000
 
 /**
@@ -37,7 +37,7 @@ interface DirectedLink {
   readonly spans: Record<State, Span[]>
   /** The frames that have not arrived yet, the oldest first. */
   inFlight: Array<{ readonly payload: Uint8Array; readonly sentUs: number }>
-  /** When a frame was last overtaken, or found to be late. */
+  /** When a frame on this link was last reordered or found to be overdue. */
   disturbedUs: number
 }
 
@@ -89,7 +89,7 @@ export class LinkStateTracker {
     return (span?.fromUs ?? Infinity) + ARRIVAL_US
   }
 
-  /** Whether all processes that had started by then have had steady links since the first sample. */
+  /** Whether all processes started by `atUs` had healthy links to each other from the first sample until then. */
   wasHealthyUntil(atUs: number): boolean {
     const started = [...this.seen.keys()].filter(({ startedUs }) => startedUs <= atUs + SAMPLE_EVERY_US)
     return started.every((at) => started.every((of) => at === of || this.since('steady', at, of, atUs) === -Infinity))

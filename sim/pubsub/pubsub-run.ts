@@ -18,7 +18,7 @@ const CALM_RESPONSE_MS = 200
  * node is paused, because a flood then causes backpressure on publishers.
  */
 const [FLOOD_ONE_IN, FLOOD_IN_PAUSE_ONE_IN] = [1000, 20]
-/** The size of a flood, which exceeds a link's limit of unacknowledged bytes. */
+/** Total bytes of a burst of messages meant to exceed a link's limit of unacknowledged bytes. */
 const FLOOD_BYTES = 2_400_000
 
 /** Executes the scenario step `pubsub`. */
@@ -96,8 +96,9 @@ export class PubSubRun {
   }
 
   /**
-   * After healing: once all links are steady, each node publishes to every channel and counts every topic, so that all
-   * checks are exact. Then all clients unsubscribe, and nothing may be left.
+   * Runs the final checks after the faults. Once all links are healthy, each node publishes to every channel and counts
+   * every topic's subscribers, and the results must be exact. Then all clients unsubscribe, and no subscription state
+   * may remain.
    */
   async settle(lost: ReadonlySet<string>): Promise<void> {
     const world = this.#world
@@ -128,8 +129,8 @@ export class PubSubRun {
   }
 
   /**
-   * Describes two nodes whose link has not settled: they need not know each other's subscriptions yet, or one may still
-   * count those of the other's ended process. Undefined if there are none.
+   * Describes two nodes whose subscriptions may not be in sync yet: one may lack the other's, or still count those of
+   * the other's previous process. Undefined if there are none.
    */
   #findUnsteadyPair(present: readonly Process[], lost: ReadonlySet<string>): string | undefined {
     const links = this.#links

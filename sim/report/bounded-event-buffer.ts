@@ -46,7 +46,7 @@ export class BoundedEventBuffer<Item> {
     }
   }
 
-  /** Marks the moment of interest. */
+  /** Marks the moment of interest, such as the first violation. From now on, old items are not overwritten. */
   pass(): void {
     if (this.#isPast) return
     this.#items = this.items()

@@ -52,7 +52,7 @@ interface Entry {
   /** Kept until `finish` turns it into text. Undefined for a large payload, which is turned into `text` at once. */
   readonly payload: Uint8Array | undefined
   readonly text: string | undefined
-  /** Put before the text: `(again)`, `(injected)` or nothing. */
+  /** A prefix for the frame's description: `(again)` for a duplicate, `(injected)` if no node sent it, or empty. */
   readonly remark: string
   /** An earlier frame with the same payload, for example to another node. */
   readonly other: Entry | undefined

@@ -19,7 +19,7 @@ import type { TokenWorkloadContext } from './token-workload.js'
 const CHECK_EVERY_US = 100_000
 /** How long the operators wait before they retry a command, or restart a stolen node, in virtual µs. */
 const RETRY_US = 2_000_000
-/** How long the invites that operators make on their own are valid, in ms. */
+/** Lifetime of an invite that the simulated operators issue automatically to a node that needs one, in ms. */
 const TTL_MS = 600_000
 const TIMEOUT = { timeoutMs: 5000 }
 /**
@@ -35,8 +35,9 @@ export interface AccessContext extends TokenWorkloadContext {
 }
 
 /**
- * Simulates the operators who invite nodes and revoke nodes and tokens. If a scenario can close its cluster, they also
- * invite every node that reports that it needs an invite, such as a replacement, or the loser of a race for one invite.
+ * Simulates the operators who invite nodes and revoke nodes and tokens. If a scenario can make its cluster invite-only,
+ * they also invite every node that reports that it needs an invite, such as a replacement, or the loser of a race for
+ * one invite.
  */
 export class AccessOperator {
   readonly holders: TokenWorkload
@@ -178,7 +179,7 @@ export class AccessOperator {
   }
 
   /**
-   * Whether a process had reason to end: it was revoked or removed, or its invite is no longer valid. Such a node is
+   * Whether a node's exit was legitimate: it was revoked or removed, or its invite is no longer valid. Such a node is
    * not simply restarted.
    */
   excuses(node: VirtualNode, reason: string): boolean {
@@ -192,7 +193,7 @@ export class AccessOperator {
     const certificate = node.invite?.proof.certificate
     if (certificate !== undefined && certificate.expiresAtMs <= node.clock.wallMs(world.events.nowUs) + 1000)
       return true
-    // A rejection may be based on a map that is not durable yet, so the check is deferred.
+    // Check later that the invite was really invalid: the cluster map that rejected it may not be durable yet.
     world.events.after(RETRY_US, () => {
       const isUnused =
         observer.access.newest?.admission?.invites.find(({ key }) => key === certificate?.key)?.state === 'unused'
@@ -275,7 +276,7 @@ export class AccessOperator {
   #needsInvite(node: VirtualNode): boolean {
     const { driver, fatal, invite, name } = node
     if (this.#lost.has(name) || this.#isListed(node)) return false
-    // A node exits only if a member named in its invite rejects it. After any other rejection it keeps running.
+    // Check the status too: a rejected node keeps running, unless a member named in its invite rejected it.
     if (driver?.status().reasons.join().includes(NEW_INVITE_ADVICE) === true) return true
     if (invite === undefined) return false
     return (

@@ -10,7 +10,8 @@ import type { ClientWorkload } from './client-workload.js'
  */
 const QUIET_AGE_MS_MAX = 5000
 /**
- * With slow heartbeats the limit is this many of their intervals, because the age of a quiescent group grows with them.
+ * The staleness limit for local reads if heartbeats are slow, in heartbeat intervals. An idle Raft group's staleness
+ * grows with that interval.
  */
 const QUIET_AGE_HEARTBEATS_MAX = 10
 /**

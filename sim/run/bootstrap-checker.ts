@@ -20,7 +20,7 @@ export interface BootstrapCheckerContext {
  */
 export class BootstrapChecker {
   readonly #context: BootstrapCheckerContext
-  /** The last durable record of each identity, also of those whose disks are lost. */
+  /** The last durable bootstrap record of each peer, including peers whose disks were lost. */
   readonly #records = new Map<PeerId, BootstrapRecord>()
   /** For each cluster, the peer that first stored its map. */
   readonly #bootstrappers = new Map<ClusterId, PeerId>()

@@ -60,8 +60,8 @@ const mayMove = ({ replicas, late, steps }: Scenario): boolean =>
   replicas > 0 || late.length > 0 || steps.some(({ action }) => action.do === 'scale')
 
 /**
- * Whether Raft logs must be spared from damage, because the scenario forges values. A shortened log leads to snapshots,
- * which can spread a forgery to a majority before replicas are compared.
+ * Whether Raft logs must not be damaged, because the scenario plants well-formed but wrong values. A shortened log
+ * causes snapshot transfers, which could spread such a value to a majority before replicas are compared.
  */
 const needsCompleteLogs = ({ steps }: Scenario): boolean =>
   steps.some(({ action }) => action.do === 'damage' && (isForgery(action.kind) || action.kind === 'no-majority'))
@@ -76,8 +76,8 @@ const maySizesDiffer = (scenario: Scenario): boolean =>
   (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-replica'))
 
 /**
- * Whether a group may have a single voter. To replay the overwrite of a record that no member has any more, such a
- * voter creates a hole (a lost-value marker) of size 0.
+ * Whether a Raft group may have a single voter. If such a voter replays a log entry that overwrites a record which no
+ * member has any more, it substitutes a lost-value marker of size 0 for that record.
  */
 const hasOneVoter = ({ replicas, steps }: Scenario): boolean =>
   replicas === 2 || steps.some(({ action }) => action.do === 'edit' && action.replicas === 2)
@@ -91,7 +91,7 @@ function withoutSize(key: Uint8Array, value: Uint8Array): Uint8Array {
   return encodeReplicaState(meta.partition, { ...state, slice: { ...state.slice, sizeBytes: 0 } })
 }
 
-/** A record's id, which is the same on the front and back side of its bucket. */
+/** A record's id, which is the same whichever of its bucket's two key ranges on disk holds it. */
 const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
 /** The key as clients know it, if it is in database 0. */
 const keyOf = (storageKey: Uint8Array): string => idOf(parseDataKey(storageKey).key)
@@ -119,8 +119,8 @@ export class DamageInjector {
   /** Nodes that have had a forged value, on which the majority disagrees with them. */
   readonly #outvoted = new Set<string>()
   /**
-   * Nodes that may need a resync: clients may overwrite their damaged value on all other nodes before a log entry needs
-   * it here.
+   * Nodes that may need a snapshot resync: by the time such a node needs its damaged value to apply a log entry, all
+   * other nodes may have overwritten that value.
    */
   readonly #mayNeedResync = new Set<string>()
   readonly #isUsed: boolean
@@ -186,7 +186,7 @@ export class DamageInjector {
     this.#context.clients.send(node, request, over)
   }
 
-  /** Executes a `damage` step. Does nothing if the node has no record that can take this damage within the rules. */
+  /** Executes a `damage` step. Does nothing if the node has no record that is eligible for this kind of damage. */
   execute({ kind, key }: DamageAction, node: VirtualNode, random: Prng, note: (text: string) => void): void {
     const replicas = [...this.#context.world.nodes.values()].flatMap(readDiskState)
     const own = replicas.find((replica) => replica.node === node)
@@ -225,8 +225,8 @@ export class DamageInjector {
       replicas.filter((replica) => replica !== own && this.#keeps(replica, victim))
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
-      // How many good replicas must remain. One is too few if the damaged record has lost its head and checksum,
-      // because a replica can then repair it only if its node is not behind the logs.
+      // How many good replicas must remain. One is too few if the damaged record has also lost its metadata and
+      // checksum, because only a replica that is not lagging behind the logs can then repair it.
       const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
       if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length >= keepersMin
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
@@ -250,8 +250,8 @@ export class DamageInjector {
   }
 
   /**
-   * Whether a replica has this value or a later one, and is not being removed. The cluster verifies the remaining
-   * replicas once a removal is due, so it cannot know of damage that comes after that.
+   * Whether a replica has an intact copy of this record or a newer one, and is not being removed. The cluster verifies
+   * the other replicas only when a removal becomes due, so later damage to them would not stop the removal.
    */
   #keeps({ node, disk, records }: DiskState, record: DiskEntry): boolean {
     const own = records.get(nameOf(record.key))
@@ -308,8 +308,9 @@ export class DamageInjector {
   }
 
   /**
-   * Checks that a node needs the snapshot that it begins to install. If no replica ever moves, the node must have been
-   * outvoted, be behind the logs, or have had damage that a repair by value may not fix.
+   * Checks that a node needs the snapshot that it begins to install. Unless replicas move, the valid reasons are: its
+   * data differed from the majority's, it lags behind the retained logs, or it had damage that fetching single values
+   * may not fix.
    */
   installing(name: string, partition: number): void {
     const { scenario, observer, world } = this.#context
@@ -336,8 +337,8 @@ export class DamageInjector {
   }
 
   /**
-   * Waits for the repairs before any client reads the cold keys. Then checks the keys that the cluster cannot heal, and
-   * overwrites them. To be called when the faults have ended.
+   * Waits for the cluster to repair the cold keys (which ordinary clients never use) before any client reads them. Then
+   * checks the keys that the cluster cannot heal, and overwrites them. To be called when the faults have ended.
    */
   async settle(lost: ReadonlySet<string>): Promise<void> {
     if (!this.#isUsed) return
@@ -372,7 +373,10 @@ export class DamageInjector {
     await world.run(Math.max(0, this.#checkDueUs - world.events.nowUs) / 1000)
   }
 
-  /** Retries a request until it succeeds, or a get is told that the value is lost. The history checks the rest. */
+  /**
+   * Retries a request until it succeeds, or a get fails with `value_lost`. Returned values are checked later, with the
+   * operation history.
+   */
   async #retry(through: () => VirtualNode | undefined, kind: Request['kind'], key: string): Promise<void> {
     let violation: string | undefined = `${kind} ${key} got no response`
     let attempt = 0
@@ -419,8 +423,9 @@ function readDiskState(node: VirtualNode): DiskState[] {
 }
 
 /**
- * Corrupts a record, and undoes that if the damage hits a protected record. It may hit only values of complete replicas
- * for which `isAllowed` is true and, unless `sparesLogs`, log entries that the stored state already contains.
+ * Corrupts a record, and undoes that if the damage reaches anything other than:
+ * - values of complete replicas for which `isAllowed` is true, or
+ * - log entries already applied to the stored state, unless `sparesLogs` is set.
  */
 function tryCorrupt(
   { disk, records, appliedIndexes }: DiskState,

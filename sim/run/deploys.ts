@@ -31,7 +31,7 @@ const REPLACEMENT_MS_MAX = 120_000
  * detected as absent.
  */
 const STEP_MS_MAX = 60_000
-/** While a new node waits, a member that has been absent for this many virtual ms is marked as replaced. */
+/** How long a member must be absent before the cluster marks it as replaced by a waiting new node, in virtual ms. */
 const MARKED_WITHIN_MS = 2000
 const LEAVE_DECISION_MS = 4000
 /** The fewest members that tolerate the loss of one. */
@@ -157,7 +157,10 @@ export class RollingDeployRunner {
     if (!hasOtherFailure && !this.#hasOtherFailure()) this.#checkTolerance(node)
   }
 
-  /** Whether a node is missing that the deploy did not stop. A partition may then lack a quorum or a spare member, and readiness does not wait for it. */
+  /**
+   * Whether a node is missing that the deploy did not stop. A partition may then lack a quorum or a spare member, and
+   * nodes report readiness without waiting for that partition.
+   */
   #hasOtherFailure(): boolean {
     const machines = this.#machines
     const isFailed = (member: MemberReport): boolean =>
@@ -198,7 +201,8 @@ export class RollingDeployRunner {
         id,
         machines.map(({ name }) => name)
       )
-      // The observer learns of a commit only from the next frame, so a configuration on a majority of disks counts too.
+      // Also accept a Raft configuration that is on a majority of disks: it may be committed already, which the
+      // observer learns only from the next network frame.
       const stored = latest.filter(
         (voters) => 2 * latest.filter((other) => other.join() === voters.join()).length > voters.length
       )

@@ -66,7 +66,7 @@ export class NoReplicaMemberRunner {
     for (let i = 0; i < count; i++) live()
   }
 
-  /** Isolates a member. If only the responses are lost, its writes are applied and later retried. */
+  /** Isolates a member. Unless `isBothWays`, only frames to it are lost, so it retries writes that were applied. */
   #cut({ address }: VirtualNode, forUs: number, isBothWays: boolean): void {
     const { network, nodes } = this.#world
     for (const other of [...nodes.values()].map((node) => node.address)) {

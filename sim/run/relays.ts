@@ -10,7 +10,7 @@ const possibleRelays = (
 const pairsOf = (nodes: readonly VirtualNode[]): Array<[VirtualNode, VirtualNode]> =>
   nodes.flatMap((one, at) => nodes.slice(at + 1).map((other): [VirtualNode, VirtualNode] => [one, other]))
 
-/** How many of these nodes may fail while all others can still be connected. Infinity if no pair needs a relay. */
+/** How many relays may fail before some pair of these nodes has no route. Infinity if no pair needs a relay. */
 export const spareRelays = (world: World, nodes: readonly VirtualNode[]): number =>
   Math.min(
     ...pairsOf(nodes)

@@ -183,8 +183,8 @@ export class SettingsChecker {
     const requests = all.filter(mayBeDone)
     const standings = new Map<Request, RequestNovelty>()
     for (const request of requests) standings.set(request, classifyRequest(request, requests, standings))
-    // A leaving node may be gone before it can retry its postponed edit. An earlier postponed edit that it has replaced
-    // is not executed either.
+    // A configuration edit may never take effect if its node leaves before retrying it. The same holds for an earlier
+    // postponed edit that it superseded.
     const mayBeAbandoned = (request: Request): boolean =>
       request.before !== undefined && this.#leaving.has(request.node)
     const mayBeReplaced = (request: Request): boolean =>

@@ -32,7 +32,7 @@ export class StalledPlanDetector {
     return this.#violation
   }
 
-  /** Called repeatedly while plans run. */
+  /** Polls a node for the status of the running split or merge plan, at most once per `POLL_EVERY_MS`. */
   tick(): void {
     const { nowMs } = this.#world
     const name = this.#through()

@@ -36,7 +36,7 @@ export class TokenWorkload {
     this.#random = new Prng(`${context.seed}/token holders`)
   }
 
-  /** Uses a token from now on. */
+  /** Keeps sending requests with the token that has this hash to all running nodes, until `close`. */
   use(hash: string): void {
     if (this.#isOver) return
     const { world } = this.#context
@@ -52,7 +52,7 @@ export class TokenWorkload {
     this.totals.add('tokens: revocations confirmed')
   }
 
-  /** Ends the requests, and checks that none of the late writes was applied. To be called after healing. */
+  /** Stops the requests, and checks that no write sent with a revoked token was applied. Call after the faults. */
   async close(): Promise<void> {
     const { world, violate } = this.#context
     this.#isOver = true

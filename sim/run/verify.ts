@@ -81,7 +81,10 @@ const RECONNECT_MS = 15_000
 const hasCheapLoad = ({ store }: Scenario): boolean =>
   store?.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues') === true
 
-/** Whether the run skips the final checks that only wait, because they would dominate its cost. */
+/**
+ * Whether the run skips the slow final checks (membership, read staleness, one more split or merge), which would
+ * dominate its cost.
+ */
 export const isBrief = (scenario: Scenario): boolean =>
   hasDamage(scenario) || hasCheapLoad(scenario) || scenario.steps.some(({ action }) => action.do === 'pubsub')
 
@@ -119,7 +122,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
       .running()
       .filter((node) => !lost.has(node.name))
       .map((node) => node.name)
-    // Applied values must reach the disks first.
+    // Wait for applied values to reach the disks before comparing the replicas.
     await settles(world, () => context.observer.areEqual(compared), CATCH_UP_MS)
     context.observer.atEnd(compared, world.events.nowUs)
     const untrue = (): string | undefined => findStatusViolation(context, compared)

@@ -144,8 +144,8 @@ export class ZoneSpreadChecker {
   }
 
   /**
-   * Checks that a move among steady nodes never puts a majority in one zone, if neither its old nor its new placement
-   * does.
+   * Checks that a replica move among undisturbed nodes never passes through a state with a majority in one zone, unless
+   * its old or new placement has one.
    */
   #checkSteps(map: MapReport): void {
     const steady = [...this.#steady.keys()]
@@ -176,7 +176,10 @@ function preferredBy(nodes: ReadonlyArray<{ readonly preferredZone?: string }>):
   return named.find((zone) => named.every((other) => countOf(other) <= countOf(zone)))
 }
 
-/** Finds a zone that the map lacks, a group that could be spread more evenly, or a master in the wrong place. */
+/**
+ * Finds a node whose zone is wrong in the cluster map, a Raft group that could be spread more evenly over zones, or a
+ * misplaced master.
+ */
 export function findSpreadViolation(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
   const map = newestMap(nodes)
   if (map === undefined) return 'no node has a map'

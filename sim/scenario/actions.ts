@@ -32,7 +32,7 @@ export type Action =
       readonly replicas: number | undefined
       readonly groups: ReadonlyArray<readonly string[]> | undefined
     }
-  /** A running node is restarted with these zones. */
+  /** Restarts a running node with a new `--zone` and `--prefer-zone`. */
   | {
       readonly do: 'rezone'
       readonly node: NodeSelector
@@ -113,7 +113,10 @@ export type Check =
   | { readonly kind: 'running'; readonly node: NodeSelector; readonly running: boolean }
   /** Within `withinUs`, all running replicas of the partition have applied the same entries. */
   | { readonly kind: 'caught-up'; readonly partition: number; readonly withinUs: number }
-  /** Within `withinUs`, no node has more than `sizeBytes` of unstored keys and values, or of logs. */
+  /**
+   * Within `withinUs`, no node reports more than `sizeBytes` as its `unstoredBytes` (keys and values not yet written
+   * back) or, for `log-max`, its `logBytes`.
+   */
   | { readonly kind: 'unstored-max'; readonly sizeBytes: number; readonly withinUs: number }
   | { readonly kind: 'log-max'; readonly sizeBytes: number; readonly withinUs: number }
   /** Within `withinUs`, every running node knows of this number of other clusters. */

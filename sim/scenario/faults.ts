@@ -17,8 +17,8 @@ export type NodeSelector = string
 export type CrashLoss = 'everything' | 'tail' | 'subset' | 'nothing'
 
 /**
- * Kinds of corruption that a checksum or a failed read detects. All but the last need a large value, and may hit other
- * records of its file.
+ * Kinds of corruption that a checksum or a failed read detects. All but `record-bit` apply only to large values, and
+ * may hit other records in the same segment file.
  */
 export const DETECTABLE_CORRUPTIONS = [
   'value-bit',
@@ -29,7 +29,7 @@ export const DETECTABLE_CORRUPTIONS = [
 ] as const
 /**
  * Kinds of corruption that leave a well-formed state, so that only a comparison of replicas or a count detects them.
- * They need a small value.
+ * They apply only to small values.
  */
 export const FORGERIES = ['other-value', 'older-value', 'other-expiry', 'missing-record'] as const
 export type CorruptionKind = (typeof DETECTABLE_CORRUPTIONS)[number] | (typeof FORGERIES)[number]
@@ -65,10 +65,7 @@ export type Fault =
   | { readonly do: 'slow'; readonly node: NodeSelector; readonly factor: number; readonly forUs: number }
   | { readonly do: 'clock-jump'; readonly node: NodeSelector; readonly byUs: number }
   | { readonly do: 'clock-drift'; readonly node: NodeSelector; readonly ppm: number }
-  /**
-   * Sets the wall clock, which shows the true time until then. The error stays to the end of the run, unless another
-   * step changes it.
-   */
+  /** Sets a node's wall clock ahead of or behind the true time, until the run ends or another step sets it. */
   | { readonly do: 'wall-clock'; readonly node: NodeSelector; readonly aheadUs: number; readonly behindUs: number }
   /** For the workload `upgrade`: stops a node, and starts it as a release that knows the next cluster version. */
   | { readonly do: 'upgrade'; readonly node: NodeSelector }
@@ -93,7 +90,8 @@ export type Fault =
   | { readonly do: 'heal' }
   /**
    * Puts each group behind a NAT router of its own: its nodes can dial out, and be dialled only by each other. All
-   * other nodes are public. From then on, members relay for each other. Healing leaves the homes as they are.
+   * other nodes are public. From then on, members relay for each other. These private networks remain after the faults
+   * end.
    */
   | { readonly do: 'homes'; readonly groups: readonly (readonly NodeSelector[])[] }
   /** The node gets a new address. Nothing responds at the old one, and all its connections die silently. */
@@ -188,9 +186,9 @@ export type Fault =
   /** Sets `count` keys, cold-0, cold-1 and so on, that no other client uses. */
   | { readonly do: 'cold-keys'; readonly count: number }
   /**
-   * Damages a record on the real log, but leaves a good replica of each value on another node. The exceptions hit all
-   * nodes: `every-replica` leaves none, and `no-majority` gives each node but this one a different well-formed value.
-   * Without `key`, the record is drawn at random, and the step is skipped if none fits.
+   * Damages a record in a node's segment log, leaving a good replica of each value on another node. Two kinds hit all
+   * nodes instead: `every-replica` destroys all replicas, and `no-majority` gives each other node a different
+   * well-formed value. Without `key`, the record is drawn at random, and the step is skipped if none fits.
    */
   | {
       readonly do: 'damage'

@@ -3,8 +3,9 @@ import { LARGE_VALUE_BYTES } from '../../src/core/disk-format/index.js'
 
 const SEPARATOR = '~'
 /**
- * The size ranges of padded values, in bytes. The first is large enough for a Raft log record to stay in its segment
- * file. The others lie around the size at which a value stays there (with or without the record's head), and above it.
+ * The size ranges of padded values, in bytes. The first makes a Raft log record large enough to stay in its segment
+ * file rather than move to the database. The others lie around and above `LARGE_VALUE_BYTES`, the same threshold for
+ * values, with or without the record's header.
  */
 const SIZES = [
   [200, 1000],

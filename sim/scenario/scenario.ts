@@ -153,7 +153,7 @@ export const WORKLOADS = [
 export type Workload = (typeof WORKLOADS)[number]
 
 export interface StoreLoad {
-  /** The rate of random transactions. The other workloads have fixed shares of it. */
+  /** Random transactions per second. The other workloads' rates are proportional to this. */
   readonly operationsPerSecond: number
   readonly workloads: readonly Workload[]
   readonly timeoutUsMin: number

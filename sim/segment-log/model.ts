@@ -41,7 +41,7 @@ export class DiskModel {
     this.acknowledged.apply(this.acknowledged.entries(range).map(({ key }) => ({ kind: 'delete', key })))
   }
 
-  /** Accepts the errors that were injected, and reports of damage that name a file. */
+  /** Checks that a disk error is expected: it was injected, or it reports corruption and names the file. */
   checkError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error
     if (
@@ -87,8 +87,8 @@ export class DiskModel {
   }
 
   /**
-   * After a crash, the disk has all that it acknowledged, the next batch completely or not at all, and any part of each
-   * clear.
+   * Checks the disk after a crash: it must have all acknowledged writes, and all or none of the next batch. Pending
+   * clears may be partly done.
    * @returns false if damage makes the outcome undecidable
    */
   checkRestart(disk: Reader, keys: readonly Buffer[]): boolean {

@@ -11,7 +11,10 @@ import { DiskModel, Violation } from './model.js'
 import { drawOptions, DiskRequestGenerator } from './workload.js'
 
 const ACTION_COUNT = 1200
-/** At the end, the disk gets this many ticks to free its space, and this many steps for the work of each. */
+/**
+ * How many timer ticks the log gets at the end of a run to free unused space. `SETTLING_STEPS_MAX` limits the work
+ * after each tick.
+ */
 const SETTLING_TICKS = 60
 const SETTLING_STEPS_MAX = 100_000
 

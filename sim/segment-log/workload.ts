@@ -33,7 +33,8 @@ export class DiskRequestGenerator {
   readonly #random: Prng
   readonly #dataKeyCount: number
   /**
-   * Whether all batches have one size, so that a recycled file has an old record exactly where the next one belongs.
+   * Whether all batches have the same size. A reused segment file then has a stale record exactly where the next record
+   * would begin.
    */
   readonly #isUniform: boolean
   readonly #payloads: Buffer[] = []
@@ -63,8 +64,8 @@ export class DiskRequestGenerator {
   }
 
   /**
-   * Records that lie in the database before the log begins: values of any size, each with a format byte after its
-   * checksum.
+   * Draws records to preload into the database before the segment log is first opened. Each value has a random size,
+   * and a format byte after its checksum.
    */
   oldRecords(): DiskOperation[] {
     return Array.from({ length: this.#random.below(40) }, () => ({

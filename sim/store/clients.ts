@@ -80,7 +80,7 @@ export const UNEXPECTED_ERRORS: ReadonlySet<KvErrorCode> = new Set([
   'not_implemented'
 ])
 
-/** The one exception to `UNEXPECTED_ERRORS`: some blocks deliberately have a deadline that is too far ahead. */
+/** The one exception to `UNEXPECTED_ERRORS`: some bulk writes deliberately have a deadline that is too far ahead. */
 const isRightlyRejected = ({ request, response, calledUs }: Call): boolean =>
   response?.kind === 'failed' &&
   response.detail.code === 'bad_request' &&

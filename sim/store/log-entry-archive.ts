@@ -68,8 +68,8 @@ export class LogEntryArchive {
   }
 
   /**
-   * Records that a committed merge has absorbed this partition. Its entries of the seal's term, up to the seal, then
-   * count as committed, even if every replica has merged before it reported or stored that.
+   * Records that a committed merge has absorbed this partition. `seal` is the log entry that closed it. Entries of that
+   * term up to `seal` then count as committed, even if no replica reported or stored the commit before it merged.
    */
   absorbed(partition: number, seal: { readonly index: number; readonly term: number }): void {
     this.#seals.set(partition, seal)

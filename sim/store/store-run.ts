@@ -52,7 +52,10 @@ const SAMPLE_EVERY_US = 500_000
  * all changes, in virtual ms.
  */
 const SETTLE_MS = 120_000
-/** A healed cluster wakes a blocked command within this many virtual ms. After 60 s, it would wake by itself. */
+/**
+ * The time limit for a healed cluster to wake a blocked command, in virtual ms. It is below the 60 s after which the
+ * command wakes by itself, which would hide a missed wake-up.
+ */
 const WAKE_MS = 30_000
 /** Maximum number of reported violations per guarantee. */
 const VIOLATIONS_PER_GUARANTEE_MAX = 5
@@ -177,7 +180,7 @@ export class StoreRun {
     if (old !== undefined) this.#report('upgrade', this.#nowUs, `${what} that its member ${old.name} does not know`)
   }
 
-  /** A process starts. */
+  /** Called when a node's process starts. */
   started(name: string): void {
     const node = this.#context.world.node(name)
     this.#disks.take(node, this.#nowUs)
@@ -257,9 +260,7 @@ export class StoreRun {
       this.#reportAny('in-line', findOvertakingPop(this.#model, this.#queueClients.pops, placed, this.totals))
   }
 
-  /**
-   * When clears were logged that emptied this key's bucket of database 0, in virtual µs. To be called after `verify`.
-   */
+  /** The virtual times (µs) at which clears of this key's bucket in database 0 were logged. Call after `verify`. */
   clearedUs(key: string): number[] {
     const bucket = bucketFor(0, key)
     return this.#model.clears
@@ -319,8 +320,8 @@ export class StoreRun {
   }
 
   /**
-   * Checks that no scrub has found replicas that differ. A scrub reads the disks, so it would if it missed an applied
-   * block (bulk write) that is not stored yet.
+   * Checks that no scrub (on-disk integrity check) has reported differing replicas. That would happen if a scrub
+   * overlooked a block (bulk write) that is applied but not yet on disk.
    */
   #checkScrubs(): void {
     for (const { name, driver } of this.#context.world.running()) {
@@ -352,8 +353,8 @@ export class StoreRun {
     const check = (): Array<ReturnType<typeof checkWatch>> =>
       this.#watchers.map((watcher) => checkWatch(this.#model, watcher, hasDamage))
     let verdicts = check()
-    // A watcher may get a change before the observer knows that it is committed. So a mismatch counts only if it
-    // persists.
+    // Waits and checks again before reporting a mismatch, because a watcher may receive a change before the simulator
+    // has recorded it as committed.
     for (
       let waitMs = 250;
       waitMs < SETTLE_MS &&

@@ -5,7 +5,7 @@ import type { Invite, InviteProof } from '../../protocols/cluster/index.js'
 import { peerOf } from './identities.js'
 import type { VirtualNode, World } from './world.js'
 
-/** An invite in the simulation, where the key's peer id is enough to sign with it. */
+/** A simulated invite. It has no private key, because simulated signing needs only the key's peer id. */
 export type SimulatedInvite = Pick<Invite, 'clusterId' | 'certificate'> & { readonly members: readonly string[] }
 
 /**

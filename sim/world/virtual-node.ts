@@ -51,8 +51,8 @@ interface Process {
 }
 
 /**
- * A `NodeDriver` that also exposes whether the node's replica of the system partition has its state. That is also true
- * if the node has no such replica.
+ * A `NodeDriver` with `hasIntactMapReplica`, which is false only if the node has a replica of the system partition
+ * (which stores the cluster map) and that replica lacks its state.
  */
 export class SimulatedDriver extends NodeDriver {
   get hasIntactMapReplica(): boolean {
@@ -100,8 +100,8 @@ export class VirtualNode implements Machine {
   /** Whether the machine is permanently lost, so that the node cannot be started any more. */
   isGone = false
   /**
-   * Whether operators have requested the node's revocation. Once that has happened the node `isGone`, although its
-   * process may keep running.
+   * Whether operators have requested the node's revocation. Once it is revoked, the node `isGone`, although its process
+   * may keep running.
    */
   isStolen = false
   /** Whether the node has left its cluster and holds no data any more. */
@@ -361,8 +361,8 @@ export class VirtualNode implements Machine {
   }
 
   /**
-   * A linearizable `get` as the Redis port does it: by `NodeApi.getNearby`, here together with other keys, and by the
-   * normal path if that omits the key.
+   * Reads the last of `keys` linearizably, as the Redis front end does: first in one `NodeApi.getNearby` call for all
+   * `keys`, then with a normal `get` if that call omits the key.
    */
   getNearby(keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, callback: ResponseCallback): boolean {
     const running = this.#process

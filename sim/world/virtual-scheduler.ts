@@ -96,7 +96,7 @@ export class VirtualScheduler implements Scheduler {
     const { nowUs } = this.#events
     const { pausedUntilUs, slowness, clock } = this.#machine
     if (nowUs < pausedUntilUs) {
-      // paused after the turn was requested
+      // The machine was paused after this turn was requested, so the turn is postponed until the pause ends.
       this.#events.after(pausedUntilUs - nowUs, this.#turn)
       return
     }

@@ -53,7 +53,7 @@ export interface WorldOptions {
   /** A flush takes between `flushUsMin` and `flushUsMax` µs, uniformly distributed. */
   readonly flushUsMin?: number
   readonly flushUsMax?: number
-  /** If given, nodes run the real log on virtual files, instead of a model of `Disk`. */
+  /** If given, nodes run the production storage log on virtual files, instead of a model of `Disk`. */
   readonly segments?: SegmentSetup | undefined
   readonly turnUs?: number
   readonly tuning?: Partial<NodeTuning>
@@ -81,8 +81,8 @@ export class World {
    */
   readonly copies: VirtualNode[] = []
   /**
-   * One function for each copy, called whenever a node's process ends. The function terminates its copy if no running
-   * node can tell the copy from the original any more (see the method `copy`).
+   * One callback per cloned node (see `copy`), run whenever a node's process ends. It terminates the clone if no
+   * running node can tell the clone from the original any more.
    */
   readonly #copyEnds: Array<() => void> = []
   /** The members without replicas that are running or starting. They are not in `nodes`. */
@@ -311,7 +311,7 @@ export class World {
     return node
   }
 
-  /** Ends the process of a member without replicas, which never returns. */
+  /** Permanently ends the process of a member without replicas. */
   endWithoutReplicas(node: VirtualNode): void {
     node.end()
     if (this.withoutReplicas.delete(node)) this.onEnd(node)

@@ -73,7 +73,8 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
     await makeFirstWrite(disk, operations, directory, log)
     await identity.makePermanent()
     await disk.startupChecker.keep(join(directory, IDENTITY_FILE))
-    // Waits only until the first lost value is found, because the time to find all grows with the data.
+    // Starts the search for values lost from the disk. Waits at most until the first is found, because the time to find
+    // all grows with the data.
     await new Promise<void>((resolve) => {
       disk.findLostValues(resolve)
     })

@@ -25,8 +25,8 @@ interface OpenRequest {
 }
 
 /**
- * Serves the host's calls, watches and subscriptions in the worker. Each is retried until its timeout. Nothing here
- * waits for the host.
+ * Runs in an embedded node's worker thread, and serves the calls, watches and subscriptions of the host (the
+ * application's thread). Each is retried until its timeout. Never waits for the host.
  */
 export class HostRequestHandler {
   readonly #node: RunningNode

@@ -30,7 +30,7 @@ interface Options {
   readonly allowsFastPath: true
 }
 
-/** Makes one attempt. `callback` gets what the `Backend`'s method of that name returns. */
+/** Executes a `Backend` method call on the node, without retries. `callback` gets that method's result. */
 export function callNode(
   node: RunningNode,
   call: Call,
@@ -132,8 +132,8 @@ export const toFailure = (detail: KvErrorDetail): Failure => ({
 const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly keyCount: number }): number => keyCount
 
 /**
- * Converts a key or value from the host to bytes, which the node may retain without copying. They are views of Node.js'
- * pool or of the message, and neither is written again.
+ * Converts a key or value from the host to bytes, which the node may retain without copying. The bytes lie in Node.js'
+ * buffer pool or in the host thread's message, and are never modified.
  */
 const bytesIn = (bytes: Host.Bytes): Uint8Array => (typeof bytes === 'string' ? Buffer.from(bytes) : bytes)
 

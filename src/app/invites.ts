@@ -75,14 +75,14 @@ function addressesOf(members: readonly MemberReport[]): Multiaddr[] {
 
 /** The node that joins with an invite. `clusterId` is the cluster id stored on its disk, if any. */
 interface Invited {
-  /** Undefined if the node stores nothing. */
+  /** The node's data directory. Undefined if the node stores nothing. */
   readonly directory: string | undefined
   readonly peer: PeerId
   readonly clusterId: ClusterId | undefined
 }
 
 /**
- * Signs the invite over to this node, and keeps it in the data directory.
+ * Binds the invite to this node with a signature by the invite's key, and stores it in the data directory.
  * @throws {Error} if the invite is forged, or the directory belongs to another cluster
  */
 export async function takeInvite(invite: Invite, { directory, peer, clusterId: own }: Invited): Promise<OwnInvite> {

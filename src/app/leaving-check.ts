@@ -25,7 +25,7 @@ export function createLeaveCheck({ api, peer }: LeavingNode): (checked: (error: 
   return (checked) => {
     api.plan({ partitions: undefined, timeoutMs: SILENCE_MS_MAX }, (response) => {
       const member = api.map()?.members.find((each) => each.peer === peer)
-      // The node has left, and reports that once the new map is on its disk.
+      // Not an error: the node has already left, and will report so once the new cluster map is on its disk.
       if (member === undefined) checked(undefined)
       else if (response.kind === 'failed') checked('too few other nodes can be reached to take over its data')
       else checked(wasLeaving && !member.leaving ? 'it was told to stay' : undefined)

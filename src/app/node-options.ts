@@ -40,11 +40,14 @@ const JOINED = 'join'
  */
 const discoversPeers = ({ join, hasMdns }: StartSettings): boolean => join.length > 0 || hasMdns
 
-/** What the data directory stores as the node's configuration. `before` is what it had, undefined if it is new. */
+/**
+ * Returns the configuration signature to store in the data directory. `before` is the one stored so far, undefined for
+ * a new directory.
+ */
 export const configurationOf = (settings: StartSettings, before: string | undefined): string =>
   settings.signature ?? (discoversPeers(settings) || settings.expectedCount !== undefined ? JOINED : (before ?? ''))
 
-/** How the node bootstraps or joins its cluster. `before` is as for `configurationOf`. */
+/** How the node bootstraps or joins its cluster. `before` is its stored configuration, if any. */
 export function originOf(settings: StartSettings, before: string | undefined): NodeOrigin {
   const { nodes, partitions, groups, replicas, signature } = settings
   if (settings.hasNoReplicas) return { kind: 'joiner' }

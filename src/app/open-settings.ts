@@ -125,7 +125,7 @@ function toOverrides(name: string, key: string, value: unknown): KeyOverride[] {
     if (typeof item === 'number' || typeof item === 'boolean') return item
     throw mustBe(source, 'a string, a number or a boolean, as its documentation says', item)
   })
-  // Numbers and booleans stay as they are, so that a key that takes text rejects them.
+  // Numbers and booleans are not stringified, so that a setting that expects a string rejects them.
   return [{ key, source, texts: texts as string[], rank: 2 }]
 }
 
@@ -158,7 +158,7 @@ const OPTION_OF_FLAG = new Map(
   ])
 )
 
-/** Replaces the keys and flags that a message names by the options that stand for them. */
+/** Rewrites the configuration keys and CLI flags in a message as the equivalent `options.NAME`. */
 export const withOptionNames = (message: string): string =>
   message.replace(/(?<![\w./-])(?:--[a-z-]+|[a-z]+(?:\.\w+)+)/g, (word) => {
     const name = OPTION_OF_KEY.get(word) ?? OPTION_OF_FLAG.get(word)

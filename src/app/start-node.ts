@@ -46,7 +46,7 @@ export type NodeSettings = StartSettings & {
   readonly lab?: LabRelay | undefined
   readonly isInMemory?: boolean
   readonly hasNoHttpPort?: boolean
-  /** For tests: makes `setCut` work. */
+  /** For tests: enables `setCut`, which simulates a network partition. */
   readonly canBeCut?: boolean
   /** For tests of a store in memory: its time, as Unix time in ms, which then changes only by `setTestTime`. */
   readonly testTimeMs?: number | undefined
@@ -142,8 +142,8 @@ async function open(
     }))
   const signatures = createSignatures(identity.privateKey)
 
-  // The ports open before the main loop exists, which announces their addresses. Until then, clients are told that the
-  // node is starting, and what peers send is kept.
+  // The main loop. It is created after the ports open, because it announces their addresses. Until then, clients are
+  // told that the node is starting, and peers' messages are buffered.
   let driver: NodeDriver | undefined
   const early: NodeInput[] = []
   const input = (each: NodeInput): void => {

@@ -13,7 +13,7 @@ import { openSettings, withOptionNames } from './open-settings.js'
 import { startNode } from './start-node.js'
 import type { NodeSettings, RunningNode } from './start-node.js'
 
-/** How many lines of the log may wait for the host. */
+/** Maximum number of log lines queued for the host (the application's thread). */
 const LINES_WAITING_MAX = 1000
 /**
  * The longest pause between two readiness checks, in ms. The first pauses are shorter, because a lone node is ready

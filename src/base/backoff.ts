@@ -38,8 +38,8 @@ export class Backoff {
   }
 
   /**
-   * Counts a failure, and begins its delay.
-   * @param random for `withJitter`. By default the delay is exact
+   * Counts a failure, and starts the backoff delay.
+   * @param random the random number for `withJitter`. The default gives no jitter
    */
   recordFailure(nowMs: number, random = 1): void {
     this.#failureCount++

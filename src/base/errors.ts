@@ -29,9 +29,9 @@ export type KvErrorDetail =
   | { readonly code: 'condition_failed'; readonly check: number; readonly key: string; readonly revision: number }
   /** The operation with this index is impossible. */
   | { readonly code: 'operation_invalid'; readonly operation: number; readonly reason: string }
-  /** The key, which is in readable form, holds a collection of this type, and so has no value to read. */
+  /** A plain value was requested, but the key holds a collection of this `type`. `key` is in printable form. */
   | { readonly code: 'wrong_type'; readonly key: string; readonly type: string }
-  /** The reader of a watch fell behind or, with `of`, the reader of a pub/sub subscription. */
+  /** A watch's reader fell too far behind. With `of: 'messages'`, it was a pub/sub subscriber. */
   | { readonly code: 'reader_too_slow'; readonly of?: 'messages' }
   | {
       readonly code: 'client_limited'
@@ -71,7 +71,7 @@ export type KvErrorDetail =
 export type KvErrorCode = KvErrorDetail['code']
 export type Outcome = 'unchanged' | 'unknown'
 
-/** The outcome of each code. If a code is missing here, the program does not compile. */
+/** For each error code, whether the failed request may have had an effect. A missing code fails to compile. */
 export const outcomeByCode = {
   bad_request: 'unchanged',
   key_missing: 'unchanged',

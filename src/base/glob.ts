@@ -10,7 +10,10 @@ type Token = number | Uint8Array
 export class Glob {
   /** The literal prefix of all matching keys. */
   readonly prefix: Buffer
-  /** The longest run between two stars. Matching takes at most about this many steps for each byte of a key. */
+  /**
+   * The length of the longest part of the pattern between two `*`. Matching takes at most about this many steps for
+   * each byte of a key.
+   */
   readonly searchedLength: number = 0
   readonly #tokens: Token[] = []
   /** The position after the last star, or 0. */
@@ -33,7 +36,7 @@ export class Glob {
     this.prefix = Buffer.from(tokens.slice(0, Math.min(prefixBytesMax, end < 0 ? Infinity : end)) as number[])
   }
 
-  /** @returns where the class ends */
+  /** Compiles a character class such as `[a-c]`. @returns the position at which it ends */
   #addClass(pattern: Uint8Array, start: number): number {
     const isNegated = pattern[start] === CARET
     const table = new Uint8Array(256).fill(Number(isNegated))

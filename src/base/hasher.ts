@@ -1,6 +1,6 @@
 /** One SHA-256 that is being computed. It is synchronous and deterministic, so code without I/O can use it. */
 export interface Hasher {
-  /** Keeps no reference to `bytes`. */
+  /** Adds `bytes` to the hash, without retaining them. */
   update(bytes: Uint8Array): unknown
   /** Returns the hash. May be called only once. */
   digest(): Uint8Array

@@ -33,13 +33,13 @@ export class Semaphore {
     return this.#fits(this.#held, weight)
   }
 
-  /** Counts a weight until `release`, whether it fits or not. */
+  /** Acquires `weight` immediately, even beyond the limit. It is held until `release`. */
   take(weight: number): void {
     this.#held += weight
   }
 
   /**
-   * Takes a weight once it fits and all earlier waiters have theirs, and resumes `waiter`: perhaps before this returns.
+   * Acquires `weight` in FIFO order once the limit allows it, then resumes `waiter`, possibly synchronously.
    * @param weight 0 for a waiter that only wants to know when to retry
    */
   acquire(weight: number, waiter: Waiter): void {

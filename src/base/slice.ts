@@ -29,8 +29,8 @@ export interface Slice {
    */
   readonly mapEpoch: Epoch | undefined
   /**
-   * The logged time, and the counters of databases, buckets and trees. Absent while the partition has seen only plain
-   * sets and deletes.
+   * The partition's clock (the time in its log), and its counters for databases, buckets and collection trees. Absent
+   * while the partition has seen only plain sets and deletes.
    */
   readonly catalog?: Catalog
 }

@@ -8,8 +8,8 @@ export interface TokenBucketOptions {
 }
 
 /**
- * Limits a rate. More can be spent than the bucket holds, so an amount that is larger than the burst, or known only
- * afterwards, gets through and delays the next. Times are in ms, by any one monotonic clock.
+ * Limits a rate. The balance may go negative, so an amount that exceeds the burst, or is known only afterwards, is
+ * allowed and delays later ones. Times are in ms, by any one monotonic clock.
  */
 export class TokenBucket {
   readonly perSecond: number

@@ -52,10 +52,7 @@ export function readDocument(text: string, file: string, report: Report): Locate
   }
 }
 
-/**
- * If one of these variables is set, for whatever program, the `yaml` package prints all that it reads. It has no option
- * against that.
- */
+/** Environment variables that make the `yaml` package print everything it parses. No option disables that. */
 const DEBUG_VARIABLES = ['LOG_TOKENS', 'LOG_STREAM']
 
 function parseQuietly(text: string, lineCounter: LineCounter): Document.Parsed {
@@ -68,10 +65,7 @@ function parseQuietly(text: string, lineCounter: LineCounter): Document.Parsed {
   }
 }
 
-/**
- * The errors for which the `yaml` package has fixed sentences. Its other messages quote the file, and so perhaps the
- * secret.
- */
+/** The `yaml` error codes whose messages are safe to show. Other messages quote the file, and could leak the secret. */
 const FIXED_MESSAGES: readonly ErrorCode[] = [
   'BAD_INDENT',
   'BLOCK_AS_IMPLICIT_KEY',

@@ -8,7 +8,10 @@ import type { KeyOverride } from './reader.js'
 /** The file in a node's data directory that keeps its invite, so that later starts know the cluster's secret. */
 export const INVITE_FILE = 'invite'
 
-/** An invite begins like a token, so that scanners find it in leaked files, and logs leave it out. */
+/**
+ * The prefix of an invite. It starts like an access token's, so that secret scanners detect invites and logs redact
+ * them.
+ */
 const PREFIX = 'gkdb_invite.'
 const CHECKSUM_BYTES = 4
 

@@ -43,7 +43,7 @@ export type SecretSource =
  * tries instead.
  */
 export interface Fallback<Secret> {
-  /** If undefined, the node connects to those peers without a secret. */
+  /** The secret to try with peers that reject the main one. Undefined means connecting without a secret. */
   readonly secret: Secret | undefined
 }
 
@@ -124,7 +124,10 @@ function chooseSecret(
   return text === undefined ? undefined : { ...text, value: { kind: 'text', text: text.value } }
 }
 
-/** A node has at most one fallback: either a second secret, or connecting without a secret. */
+/**
+ * Reads the fallback for the cluster secret: either a second secret, or connecting without one. Giving both is an
+ * error.
+ */
 function chooseFallback(given: GivenSettings, report: Report): Fallback<Field<SecretSource>> | undefined {
   const secret = chooseSecret(given, 'cluster.fallback_secret', report)
   const without = given['cluster.fallback_without_secret']

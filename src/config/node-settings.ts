@@ -40,7 +40,10 @@ export interface NodeSettings extends CommonSettings {
   readonly groups: readonly ReplicaGroup[] | undefined
   /** The file's `cluster` section as canonical text (`clusterSignature`), or undefined if there is no file. */
   readonly signature: string | undefined
-  /** How many identically configured nodes bootstrap a cluster together (`cluster.expect`). Never with a file. */
+  /**
+   * How many identically configured nodes bootstrap a cluster together (`cluster.expect`). Unset if the node has a
+   * configuration file.
+   */
   readonly expectedCount?: number
 }
 

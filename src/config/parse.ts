@@ -21,7 +21,7 @@ export interface CommonSettings {
   /** Replicas of each partition, if `cluster.master_slaves` does not place them. */
   readonly replicas: number
   readonly clusterName: string
-  /** The zone that the node is in, and the one in which it wants the masters. */
+  /** The zone that the node is in. `preferredZone` is the zone in which it wants the partitions' masters to run. */
   readonly zone: string | undefined
   readonly preferredZone: string | undefined
   /**

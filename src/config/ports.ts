@@ -59,7 +59,7 @@ function checkRange(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Repo
   }
 }
 
-/** One port that a node opens, and the key from which it is counted up. */
+/** A port that a node opens, and the configuration key that sets its base port number. */
 interface PortUse {
   readonly port: number
   readonly use: string

@@ -132,8 +132,8 @@ export class MappingReader {
     for (const [key, { keyAt, value }] of this.#entries) {
       if (this.#knownKeys.has(key)) continue
       const meant = didYouMean(key, this.#knownKeys, this.#path(''))
-      // Quotes the unknown key only if it looks like a name, because `{secret:X}` and `{secret: X,Y}` turn the secret,
-      // or its end, into a key without a value.
+      // Quotes an unknown key only if it looks like a name, to avoid leaking the secret: YAML parses the typos
+      // `{secret:X}` and `{secret: X,Y}` so that all or part of the secret becomes a key.
       const isName = meant === '' ? /^[a-z_.-]{1,32}$/.test(key) && toPlain(value) !== null : /^[\w.-]+$/.test(key)
       this.#report(
         keyAt,

@@ -47,7 +47,7 @@ const list = <Item>(schema: ValueSchema<Item>): SettingReader<Field<ReadonlyArra
   read: (section, key) => section.list(key, schema),
   asText: 'list'
 })
-/** For keys whose values have a structure of their own, which `groups.ts` and `hosts.ts` check. */
+/** Reads a nested value without validating it; `groups.ts` and `hosts.ts` do that. */
 const structure: SettingReader<Located | undefined> = {
   read: (section, key) => section.located(key),
   asText: undefined

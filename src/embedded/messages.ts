@@ -61,7 +61,7 @@ export type Command =
   | { readonly kind: 'credit'; readonly id: number; readonly sizeBytes: number }
   /** The host has consumed one log line, so the worker may send another. */
   | { readonly kind: 'logged' }
-  /** Stops the node, and ends the thread. A node that is not ready yet says why. */
+  /** Stops the node, and ends the thread. If the node is still starting, it reports why it is not ready. */
   | { readonly kind: 'close' }
   /** Ends the thread at once. */
   | { readonly kind: 'kill' }

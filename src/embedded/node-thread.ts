@@ -41,7 +41,7 @@ import type { Logger, OpenOptions } from './options.js'
  */
 const ABORT_TIMEOUT_MS = 10_000
 
-/** The notices of one watch or subscription that have not been read. The worker's credit bounds them. */
+/** The unread events of one watch or subscription. Credit-based flow control bounds their size. */
 interface Inbox {
   readonly events: Array<Extract<Notice, { kind: 'event' }>>
   error: GoKeyDbError | undefined

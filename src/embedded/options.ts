@@ -98,8 +98,8 @@ export interface OpenOptions {
   /** Instead of `listen`: the port for other nodes, at `bind`. */
   readonly p2pPort?: number | undefined
   /**
-   * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`, or `holdReplicas: false`. A node that has any
-   * never bootstraps a cluster without `expect`.
+   * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`, or `holdReplicas: false`. With this
+   * option, the node never bootstraps a new cluster, unless `expect` is set.
    */
   readonly join?: string | readonly string[] | undefined
   /**

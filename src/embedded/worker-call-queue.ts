@@ -14,10 +14,11 @@ import type { Call, Command } from './messages.js'
 /** The maximum bytes of calls in flight to the worker, except for a single larger call. Others wait on the host. */
 const IN_FLIGHT_BYTES_MAX = 4 * 1024 * 1024
 /**
- * The minimum size charged for a call. That allows 1,024 in flight: half of what a node with the least memory accepts.
+ * The minimum that a call counts towards `IN_FLIGHT_BYTES_MAX`. That allows 1,024 calls in flight, half of what the
+ * smallest node accepts.
  */
 const CALL_BYTES = 4096
-/** The size charged for a scan, to cover its page. */
+/** What a scan counts towards `IN_FLIGHT_BYTES_MAX`, to allow for its page of results. */
 const SCAN_BYTES = 256 * 1024
 
 interface PendingCall {
@@ -37,7 +38,7 @@ interface PendingCall {
 export class WorkerCallQueue {
   readonly #send: (command: Command) => void
   readonly #onIdle: () => void
-  /** All pending calls by id. Ids count up, so the queue is the calls from `#nextSentId` on. */
+  /** All pending calls by id. Ids are sequential, so the unsent calls are those from `#nextSentId` on. */
   readonly #pending = new Map<number, PendingCall>()
   #nextId = 0
   #nextSentId = 0

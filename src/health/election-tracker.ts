@@ -36,8 +36,8 @@ function undecided(state: ClusterState): PartitionState[] {
 }
 
 /**
- * Clears `unavailable` in partitions that lack a quorum only by their master's report, which may be stale. The report
- * counts once it has stood for as long as an election may take (`overdue`).
+ * Ignores a master's list of unavailable members if that list alone says that the quorum is lost, because it may be
+ * stale. It is believed once the doubt has outlasted an election (`overdue`).
  */
 export function withoutFreshDoubts(state: ClusterState, overdue: ReadonlySet<number>): ClusterState {
   const votes = new QuorumCalculator(state)

@@ -54,7 +54,7 @@ export interface OverviewPartition {
   readonly id: number
   /** The partition's range among the 1,024 buckets. */
   readonly buckets: { readonly first: number; readonly last: number }
-  /** Undefined during an election, and while the last known master is believed to be gone. */
+  /** The master's name. Undefined during an election, and while the last known master is believed to be gone. */
   readonly master: string | undefined
   readonly slaves: readonly string[]
   /** Members that are to get a replica, and do not have all of it yet. */

@@ -12,7 +12,7 @@ const RECOVER = '"gokeydb recover" continues with the replicas that are left (do
 const RECOVER_DAMAGED =
   'If those report damaged logs or lost values, run "gokeydb recover" (docs/how-to/data-corruption.md).'
 
-/** The partitions that have something in common. */
+/** The partitions that one finding is about, with phrases that name them. */
 interface Affected {
   readonly partitions: readonly PartitionState[]
   /** Builds the start of a sentence, such as `Partitions 1 and 3 have`, from the singular and plural of a verb. */

@@ -44,7 +44,9 @@ export class QuorumCalculator {
     )
   }
 
-  /** The members that vote, but cannot stand in for another one: their disks are full, or their replicas not intact. */
+  /**
+   * The voters that do not count towards failure tolerance, because their disk is full or their replica is not intact.
+   */
   weak({ id, full }: PartitionState): readonly string[] {
     return [...full, ...(this.#faulty.get(id) ?? [])]
   }

@@ -5,7 +5,7 @@ import { QuorumCalculator } from './quorum-calculator.js'
 export class RemoteMasterCache {
   #news = new Map<number, MasterNews>()
 
-  /** Keeps the newest claim for each partition of `state`, and forgets all other partitions. */
+  /** Caches each partition's reported master, preferring the highest term. Drops partitions that are not in `state`. */
   record(news: readonly MasterNews[], state: ClusterState): void {
     for (const each of news) {
       const known = this.#news.get(each.id)

@@ -11,7 +11,7 @@ type Progress = NonNullable<OverviewMember['replicaTransfer']>
 export class ReplicaMoveSummary {
   /** The progress of each member that is receiving replicas, by name. */
   readonly replicaTransfer = new Map<string, Progress>()
-  /** New members that have their replicas, and wait until no others are missing. */
+  /** The members that have received all their replicas, but still count as joining. */
   readonly #joining: string[] = []
   readonly #leaving: string[] = []
   /**

@@ -30,8 +30,8 @@ export function withoutSeparatedMasters(facts: Facts): Facts {
 }
 
 /**
- * Returns a test of whether a partition works, but this node can connect to none of its replicas. Any of them would
- * pass requests on to the master.
+ * Returns a predicate for partitions that work, but of which this node can reach no replica. One reachable replica
+ * would suffice, since it forwards requests to the master.
  */
 export function outOfReach(
   facts: Facts,
@@ -50,7 +50,7 @@ export function outOfReach(
 export const spareRelays = ({ relayed }: ClusterState): number =>
   relayed.reduce((lowest, { possibleRelays }) => Math.min(lowest, possibleRelays.length - 1), Infinity)
 
-/** The finding about members on which the connections of others depend. */
+/** Warns of pairs of members that can reach each other only through one particular relay. */
 export function* relayFindings({ relayed }: ClusterState): Iterable<Finding> {
   const exposed = relayed.filter(({ possibleRelays }) => possibleRelays.length === 1)
   if (exposed.length === 0) return

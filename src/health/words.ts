@@ -24,7 +24,7 @@ export function partitionsText(positions: readonly number[], total: number): str
     : `${pluralize(positions, 'partition', 'partitions')} ${formatList(positions)}`
 }
 
-/** A rough duration. It changes at most once a minute, because each new text is sent to every reader. */
+/** Formats a duration coarsely, so that the text changes at most once a minute: each change is sent to every client. */
 export function formatRoughDuration(seconds: number): string {
   if (seconds < 60) return 'less than a minute'
   if (seconds < 2 * 3600) return `about ${formatQuantity(Math.round(seconds / 60), 'minute')}`

@@ -6,8 +6,8 @@ import { isWorking, type QuorumCalculator } from './quorum-calculator.js'
 import { pluralize, formatList, partitionsText } from './words.js'
 
 /**
- * The fewest zones with which any one zone may fail. With fewer, one of them has at least half of the votes of each
- * group.
+ * The number of zones needed to survive the loss of any one. With fewer, some zone has at least half of a group's
+ * votes.
  */
 const SAFE_ZONE_COUNT = 3
 const GUIDE = '(docs/how-to/zones.md)'

@@ -6,13 +6,13 @@ import type { WorkMeter } from '../core/redis/index.js'
  * error.
  */
 export const COST = { value: 0.05, byte: 1 / 256, copiedByte: 1 / 4096, error: 2 } as const
-/** The interpreter reports after this many steps, which count as this many µs. */
+/** Lua code is metered in slices of `steps` calls and loop iterations. Each slice is charged as `work` µs. */
 export const SLICE = { steps: 16_384, work: 20 } as const
 /** The stopwatch is read each time a script has done this many µs of estimated work. */
 const TIMED_WORK = 100
 /**
- * The time between two stopwatch readings is charged at no more than this multiple of its counted work, so that a
- * process pause does not abort a short script.
+ * Caps the elapsed time charged to a script at this multiple of its estimated work, so that a process pause does not
+ * abort a short script.
  */
 const SLOWNESS_MAX = 40
 /**
@@ -29,7 +29,7 @@ export class ScriptTimeBudget {
   #timedWork: number
   #timedMs: number
 
-  /** @param stopwatch in ms. Without it, work is only counted, so that a run can be repeated exactly */
+  /** @param stopwatch returns the time in ms. Without it, only estimated work is charged, so runs are deterministic */
   constructor(work: WorkMeter, stopwatch: (() => number) | undefined) {
     this.#work = work
     this.#stopwatch = stopwatch
@@ -38,7 +38,7 @@ export class ScriptTimeBudget {
     this.#timedMs = stopwatch?.() ?? 0
   }
 
-  /** @throws {LimitError} */
+  /** Charges estimated work to the script. @throws {LimitError} if the script has run too long */
   spend(amount: number): void {
     const work = this.#work
     if ((work.spent += amount) - this.#timedWork < TIMED_WORK) return

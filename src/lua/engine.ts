@@ -25,7 +25,10 @@ export class LuaEngine implements ScriptEngine {
   #interpreter: Interpreter | undefined
   #checks: Promise<unknown> = Promise.resolve()
 
-  /** @param stopwatch in ms. Without it, a script's time is estimated from its steps, and is the same in every run */
+  /**
+   * @param stopwatch returns the time in ms. Without it, running time is estimated from counted steps, which is
+   * deterministic
+   */
   constructor(stopwatch?: () => number) {
     this.#stopwatch = stopwatch
   }

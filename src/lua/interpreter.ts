@@ -48,7 +48,7 @@ export class Interpreter {
     lua.pushCopy(PREPARE)
     c.lua_call(state, 0, 0)
     c.lua_gc(state, GC.collect, 0)
-    // With more live memory, another collection would soon be needed.
+    // Keep the interpreter only if little memory is still live. Otherwise it would soon need another collection.
     return this.#usedBytes <= LEFT_BYTES_MAX / 2
   }
 

@@ -65,7 +65,8 @@ const leb = (number: number): number[] => (number < 0x80 ? [number] : [0x80 | (n
 const sized = (bytes: Buffer): Buffer => Buffer.concat([Buffer.from(leb(bytes.length)), bytes])
 
 /**
- * Each call of a function and each round of a loop is a step. When none is left, the module calls `refill`.
+ * Instruments a WebAssembly module to count down one step per function call and loop iteration. At zero, the module
+ * calls `refill`.
  * @param refill the name of a function that the module imports. It returns the next number of steps, or throws
  */
 export function addMetering(module: Buffer, refill: string): Buffer {
@@ -97,7 +98,7 @@ function importedNames(reader: WasmReader): string[] {
   })
 }
 
-/** `if (--counter === 0) counter = refill()` */
+/** The WebAssembly bytecode for `if (--counter === 0) counter = refill()`. */
 function stepCode(counter: number, refill: number): Buffer {
   const get = [OP.globalGet, ...leb(counter)]
   const set = [OP.globalSet, ...leb(counter)]

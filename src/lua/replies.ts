@@ -6,7 +6,7 @@ import type { ByteString } from '../../protocols/kv/index.js'
 import { TYPE } from './c-api.js'
 import type { LuaStack } from './stack.js'
 
-/** Tables are nested at most this deep in a reply. One that contains itself would have no end. */
+/** Maximum nesting depth of Lua tables in a reply. It stops the recursion on a table that contains itself. */
 const DEPTH_MAX = 200
 /** The cost of encoding one element of a reply, in µs. */
 const ENCODING_WORK = 0.2
@@ -82,7 +82,7 @@ export function textField(lua: LuaStack, table: number, name: string): ByteStrin
   return text
 }
 
-/** Charges for a text that will be sent as one line. */
+/** Charges the script for the later removal of line breaks from `text`, and returns it unchanged. */
 export function asLine(lua: LuaStack, text: ByteString): ByteString {
   lua.machine.spend(LINE_BYTE_WORK * text.length)
   return text

@@ -1,4 +1,4 @@
-/** What a script can see, and how it is kept from changing anything that another script sees. */
+/** The Lua sandbox: sets up the globals that scripts may use, and keeps scripts from affecting each other. */
 import { GLOBALS, TYPE } from './c-api.js'
 import { BIT } from './libraries/bit.js'
 import { cjsonLibrary } from './libraries/cjson.js'
@@ -64,7 +64,7 @@ return function(keys, args) globals.KEYS, globals.ARGV = keys, args end`
 
 type Fields = Readonly<Record<string, LuaFunction | string | number | null>>
 
-/** Adds fields to a global table, which it creates if need be. Null is the value that JSON's null becomes. */
+/** Adds fields to a global Lua table, creating it if needed. A `null` field gets the value of `cjson.null`. */
 function extend(lua: LuaStack, name: string, fieldsOf: (original: Originals) => Fields): void {
   const { c, state, machine } = lua
   lua.pushCopy(GLOBALS)

@@ -121,7 +121,7 @@ export class LuaStack {
     return this.type(-1)
   }
 
-  /** @returns the element's type */
+  /** Pushes `table[position]`, and returns its Lua type. */
   pushElement(table: number, position: number): number {
     this.c.lua_rawgeti(this.state, table, position)
     return this.type(-1)
@@ -137,7 +137,7 @@ export class LuaStack {
     this.c.lua_rawseti(this.state, -2, position)
   }
 
-  /** Pops a value into an index. */
+  /** Pops the top value, and stores it at stack position `index` (`lua_replace`). */
   replace(index: number): void {
     this.c.lua_replace(this.state, index)
   }
@@ -152,7 +152,9 @@ export class LuaStack {
     }
   }
 
-  /** How many keys a table has, and the highest, which is Infinity unless all are positive integers. */
+  /**
+   * Returns a Lua table's number of keys and its highest key, which is Infinity unless all keys are positive integers.
+   */
   shape(table: number): { readonly count: number; readonly highest: number } {
     let [count, highest] = [0, 0]
     this.forEach(table, (key) => {
@@ -170,13 +172,13 @@ export class LuaStack {
     return text
   }
 
-  /** Compiles source text, and pushes the function, or else the error. @returns whether it is the function */
+  /** Compiles source text, and pushes the resulting function or the error message. Returns true on success. */
   load(text: ByteString, name: ByteString): boolean {
     if (text.startsWith(BYTECODE)) {
       this.push('compiled code cannot be loaded; send the text of the script')
       return false
     }
-    // While it is on the stack, the name cannot be collected.
+    // Keep the chunk name on the Lua stack, so that it is not garbage-collected while its address is in use.
     this.push(name)
     const nameAddress = this.c.lua_tolstring(this.state, -1, 0)
     const address = this.machine.write(text)

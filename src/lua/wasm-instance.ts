@@ -18,8 +18,8 @@ const SCRATCH_BYTES = 16_384
 const STRING_CACHE = { slotCount: 2048, bytesMax: 64 } as const
 
 /**
- * The import that is repurposed to replenish the step counter: one of the right type that only Lua's `os` library would
- * call.
+ * The WebAssembly import that metered code calls when its step counter reaches 0. An existing import is reused: this
+ * one has the right signature, and only Lua's `os` library would call it.
  */
 const REFILL = '_emscripten_get_now_is_monotonic'
 /**
@@ -133,7 +133,7 @@ export class LuaWasmInstance {
     return this.#heap.length
   }
 
-  /** @throws {LimitError} */
+  /** Charges work to the running script, if any. @throws {LimitError} if the script has run too long */
   spend(work: number): void {
     this.budget?.spend(work)
   }

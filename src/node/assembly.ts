@@ -64,7 +64,9 @@ import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { ReplicaVerifier } from './snapshots/replica-verifier.js'
 import { WatchService } from './watches/watch-service.js'
 
-/** The calls that the replicas and the cluster make to the parts that are created after them. */
+/**
+ * The callbacks through which a node's lower components (replicas, cluster) reach those that are created after them.
+ */
 export interface PartListener
   extends NodeEvents, AdmissionHandler, QueueServices, ResultListener, MapListener, ScrubHost {}
 
@@ -74,7 +76,7 @@ interface PeerListener {
   onDialFailed?(peer: PeerId): void
 }
 
-/** Creates the parts of a node, the lowest first. It is also the context that they share. */
+/** Creates a node's components in dependency order, and serves as their shared context. */
 export class NodeParts implements StoreContext {
   readonly options: NodeOptions
   readonly boot: NodeContext['boot']

@@ -230,8 +230,8 @@ export function dispatchCall(parts: NodeParts, call: StoreCall): void {
 function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
   if (isDataKey(key)) {
     const record = parseDataKey(key)
-    // Repair only records on the bucket's active side. The inactive side is about to be deleted, or is checked again
-    // when it is read.
+    // A bucket has two storage areas (sides). Repair only the active one: the other is about to be deleted, or is
+    // checked again when it is read.
     if (parts.sides.dataKey(record.bucket, record.key).equals(key))
       parts.repairs.reportDamage(record.bucket, record.key, reason, 'disk')
   } else repairMetadataRecord(parts, key, reason)

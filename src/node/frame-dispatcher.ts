@@ -25,7 +25,7 @@ export class FrameDispatcher {
     this.#handle(peer, frame, nowMs)
   }
 
-  /** Handles the frames that have waited for the current map. */
+  /** Handles the frames that were held back until this node had a newer cluster map. */
   dispatchHeld(nowMs: number): void {
     const { cluster, heldFrames } = this.#parts
     if (heldFrames.peerCount === 0 || cluster.epoch === this.#heldAtEpoch) return
@@ -97,8 +97,8 @@ export class FrameDispatcher {
   }
 
   /**
-   * Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`,
-   * "Revoking permissions").
+   * Defers a key-value or replication frame if its sender knows of revoked permissions that this node has yet to learn
+   * of (`DESIGN.md`, "Revoking permissions").
    */
   #holdsBack(peer: PeerId, frame: EarlyFrame): boolean {
     const { cluster, heldFrames } = this.#parts

@@ -44,14 +44,14 @@ export const RESERVE_SHARE = 3 / 16
 /** The limit that, together with its reserve, comes to `total`. */
 export const limitWithin = (total: number): number => Math.ceil(total / (1 + RESERVE_SHARE))
 
-/** Whether the reserve above the limit `max` lets a client hold `own`, and all clients together `all`. */
+/** Whether one client's usage `own` and the total usage `all` fit into the reserve above the limit `max`. */
 export const fitsReserve = (max: number, own: number, all: number, isAdmin: boolean): boolean =>
   own <= (max * RESERVE_SHARE) / 3 && all <= max * (1 + RESERVE_SHARE * (isAdmin ? 1 : 2 / 3))
 
 /**
- * Limits how much of one resource all clients hold at the same time. A lone client may take all of it. The others then
- * still have the reserve, and what the first one gives back goes to them first, because it gets nothing while the limit
- * is exceeded.
+ * Limits how much of one resource all clients hold at the same time. One client may use the whole limit. Clients that
+ * hold little can then still draw on a reserve above the limit, while the large client gets nothing more until usage is
+ * back under it.
  */
 export class ResourceBudget {
   /** The limit, in the unit of the resource, without the reserve. */
@@ -101,7 +101,7 @@ export class ResourceBudget {
     this.add(client, -amount)
   }
 
-  /** Counts an amount whether there is capacity or not. A negative one is given back. */
+  /** Charges `amount` to the client without checking the limit. A negative amount releases. */
   add(client: Holder, amount: number): void {
     this.#held += amount
     client.held[this.resource] = (client.held[this.resource] as number) + amount

@@ -37,7 +37,7 @@ export interface RelayedLink {
   readonly members: readonly [string, string]
   /** The member that relays between them. Undefined while they look for another one. */
   readonly through: string | undefined
-  /** The running members that both reach directly. Any of them can become their relay. */
+  /** The running members that both ends of the link reach directly, and that could therefore relay for them. */
   readonly possibleRelays: readonly string[]
 }
 
@@ -59,7 +59,7 @@ export interface RelayedPeer extends Pick<RelayedLink, 'through'> {
   readonly to: string
 }
 
-/** The links of one member, by the name of the other end. */
+/** The relayed links of the member `name`, sorted by the name of the other end. */
 export const relayedOf = (links: readonly RelayedLink[], name: string): RelayedPeer[] =>
   links
     .filter(({ members }) => members.includes(name))
@@ -106,8 +106,8 @@ export interface MasterNews {
   readonly master: string
   readonly term: number
   /**
-   * The members that are to get a replica, and do not have all of it yet. Only the voters of the cluster map tell this,
-   * and only to nodes to which masters do not report.
+   * The members that are still receiving a replica. Only the voters of the cluster map report this, and only to nodes
+   * that get no reports from masters.
    */
   readonly arriving: readonly string[] | undefined
 }

@@ -62,9 +62,9 @@ export interface Damage {
   /** The storage key. */
   readonly key: Uint8Array
   readonly reason: string
-  /** Present if only the rest of the value is damaged. */
+  /** The value's intact first part, if only the rest is damaged. */
   readonly head?: ValueHead
-  /** Without a head: the bytes that were found in place of the record, if any. They cannot be trusted. */
+  /** The untrusted bytes found in place of the record, if any. Only present if `head` is not. */
   readonly bytes?: Uint8Array
 }
 
@@ -81,7 +81,10 @@ export interface RangeRead extends KeyRange {
   readonly countMax: number
   /** The read ends after the entry with which its keys and values exceed this many bytes. */
   readonly bytesMax: number
-  /** Whether the disk may give, and count, only the heads of values, as `Disk.peek` does. */
+  /**
+   * Whether the disk may return only each value's head (its first part), as `Disk.peek` does. Only the head then counts
+   * towards `bytesMax`.
+   */
   readonly headsSuffice?: boolean
   /** Whether a value that cannot be read gives an entry with `damage`. Otherwise the whole call fails. */
   readonly givesDamage?: boolean
@@ -198,8 +201,8 @@ export interface Disk {
    */
   reportDamageTo?(listener: (found: readonly Damage[]) => void): void
   /**
-   * Verifies what no record's checksum covers, and corrects what it can. The check of the keys' index continues after
-   * `done`, and stops the node if reads may be wrong.
+   * Verifies the parts of the store's files that record checksums do not cover, and repairs them if possible. The check
+   * of the keys' index continues after `done`, and stops the node if reads may be wrong.
    * @param done called once, between turns, with the reason for which the next start would fail, if there is one
    */
   verifyFiles?(done: (error: string | undefined) => void): void

@@ -270,7 +270,7 @@ export interface SurveyedMember extends MemberReport {
 
 /** How certain a partition's master is. */
 export type MasterState =
-  /** The master has just said so itself, and no newer master is known. */
+  /** The node has just confirmed that it is the master, and no newer master is known. */
   | 'confirmed'
   /** This is the last known master. It did not respond, or was not queried. */
   | 'unconfirmed'
@@ -538,10 +538,7 @@ export interface CallRow<Request extends unknown[], Result> {
   readonly permission: CallPermission | ((request: Request) => CallPermission)
   /** Builds the result of a rejected call: while the node is starting, or if the client lacks the permission. */
   readonly rejection: (detail: KvErrorDetail) => Result
-  /**
-   * The approximate cost of the call, in ms, if the route's own work does not outweigh that. The client's time is
-   * charged with it in advance.
-   */
+  /** The call's approximate cost in ms, charged to the client in advance. Omitted if the route's own work dominates. */
   readonly costMs?: number
   /** Removes the keys from the response that the client may not read. */
   readonly redact?: (response: Result, isReadable: (key: PlacedKey) => boolean) => Result
@@ -727,9 +724,9 @@ export interface NodeApi extends CallMethods, ReportMethods {
   readonly pubsub: PubSubApi
   get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, callback: ResponseCallback): void
   /**
-   * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas
-   * are tried, and only once. A collection, or a key that needs more, is left out, with all later keys of its
-   * partition: the caller has to read those the usual way.
+   * Reads many keys, each linearizably but not as one snapshot, more cheaply than a `get` of each. Only this node's
+   * replicas are tried, without retries. A collection, or a key that cannot be read this way, is left out with all
+   * later keys of its partition: the caller has to read those the usual way.
    */
   getNearby(request: NearbyRequest, callback: (values: readonly NearbyValue[]) => void): void
   write(operation: WriteOperation, options: CallOptions, callback: ResponseCallback): void

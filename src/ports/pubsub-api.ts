@@ -105,8 +105,8 @@ export interface PubSubApi {
   /** Which keyspace notifications this node's subscribers get, in the letters of Redis' `notify-keyspace-events`. */
   notificationFlags(): string
   /**
-   * Sets the flags until the node stops. Before the first call, only topics that begin with `__key` get notifications,
-   * and from then on all that match them, such as `*`.
+   * Sets `notify-keyspace-events` until the node stops. Before the first call, only topics that begin with `__key` get
+   * notifications; afterwards generic patterns such as `*` get them too.
    * @returns why nothing was changed: the node is starting, or the client is no administrator
    */
   setNotificationFlags(flags: string): KvErrorDetail | undefined

@@ -49,7 +49,7 @@ export interface IntegrityReport extends ScrubCounts, Pick<ScrubHealth, 'interva
   readonly damagedBuckets: number
   /** Keys here of which no member has a good copy, and that have not been set or deleted since. */
   readonly lostValues: number
-  /** Whether a record outside the buckets is damaged, and could not be written again. */
+  /** Whether a metadata record (one outside the buckets, such as a vote) is damaged and could not be rewritten. */
   readonly hasOwnDamage: boolean
   readonly differingBuckets: number
 }

@@ -83,8 +83,8 @@ export type TransactionResponse =
 
 /**
  * The response to `writeBlock`. `late`: this attempt has changed nothing, because the partition's logged time,
- * `timeMs`, is beyond the deadline. Unless it is beyond it by `BLOCK_DEADLINE_MS_MAX` or more, no earlier attempt has
- * been applied either.
+ * `timeMs`, is beyond the deadline. If the deadline passed less than `BLOCK_DEADLINE_MS_MAX` ago, no earlier attempt
+ * has been applied either.
  */
 export type BlockResponse =
   | (BlockResult & { readonly kind: 'block' })
@@ -117,7 +117,7 @@ export type ProgramResponse =
   | Failed
 
 /**
- * One blocking command. `keys`, `type` and `waitMs` are what its row says (`Command.blocking` of src/core/redis).
+ * One blocking command. `keys`, `type` and `waitMs` come from the command table (`Command.blocking` of src/core/redis).
  */
 export interface BlockingRequest extends Pick<Program, 'database' | 'protocol'> {
   readonly step: ProgramStep
@@ -191,8 +191,8 @@ export type ScanResponse =
       readonly keys: readonly ScannedKey[]
       readonly cursor: string | undefined
       /**
-       * Only with numeric cursors: the keys behind which this page and the next begin in their buckets. Undefined for the
-       * beginning of a bucket.
+       * Only with numeric cursors: the exclusive start keys of this page and of the next. Undefined for a page that
+       * starts at the beginning of a bucket.
        */
       readonly bounds?: readonly [after: Uint8Array | undefined, nextAfter: Uint8Array | undefined]
     }
@@ -217,9 +217,9 @@ export type ClearResponse = { readonly kind: 'cleared'; readonly keyCount: numbe
 export type CountResponse = { readonly kind: 'count'; readonly keyCount: number; readonly sizeBytes: number } | Failed
 
 /**
- * The steps in which a backup reads a partition at one point of its log. `hold` keeps the present state of a bucket and
- * the later ones of its partition. The other two may be sent to any node, and retried. They fail with `export_gone` if
- * the state is no longer kept.
+ * The steps in which a backup reads a partition at one point of its log. `hold` pins the current state of the
+ * partition's buckets from `bucket` on. `read` and `release` may be sent to any node, and retried. They fail with
+ * `export_gone` if the state is no longer kept.
  */
 export type ExportRequest =
   | { readonly step: 'hold'; readonly bucket: Bucket }
@@ -305,9 +305,9 @@ export type WatchEvent =
    */
   | { readonly kind: 'mark'; readonly position: string }
   /**
-   * The history is gone: forget everything, also the last position, which is `start` from now on. `changes` without
-   * positions follow: the present state as changes of kind `set`, and whatever changes meanwhile. At `current`, they
-   * add up to exactly the state at its position.
+   * The needed history is gone, so the watch starts over. The reader must discard its state and use `start` as its
+   * position. `changes` events without positions follow: all existing keys as `set`s, plus concurrent changes. When
+   * `current` arrives, the reader has exactly the state at that event's position.
    */
   | { readonly kind: 'reset' }
   | { readonly kind: 'current'; readonly position: string }

@@ -182,8 +182,8 @@ const FIXED_TUNING = {
    */
   lazyFlushMs: 2000,
   /**
-   * The lowest rate at which dirty records are encoded for the disk: some 45 small ones, or a tenth of the time. A
-   * higher value frees their memory sooner; a lower one delays each turn less.
+   * The lowest rate at which dirty records are encoded for the disk: about 45 small records per ms, which takes a tenth
+   * of that ms. A higher value frees their memory sooner; a lower one delays each turn less.
    */
   writeBackBytesPerMs: 16 * 1024,
   /**

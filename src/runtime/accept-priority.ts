@@ -18,7 +18,7 @@ export class ConnectionAcceptPrioritizer {
   readonly #acceptedCount: () => number
   readonly #nowMs: () => number
   #seenCount = 0
-  /** Since when the next turn has waited, if it has. */
+  /** When the pending turn was first postponed. Undefined if it has not been. */
   #sinceMs: number | undefined
   #periodEndMs = -Infinity
   #leftMs = 0

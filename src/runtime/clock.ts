@@ -61,9 +61,8 @@ export const createWallClock = (
 ): { offsetMs(): number } => ({ offsetMs: () => wallMs() + 0.5 - nowMs() })
 
 /**
- * Returns a clock that calls `readMs` once for each ms of the wall clock, and so is at most a ms late. For a reading
- * that is needed for each request, and itself reads several clocks. If the wall clock is set, or the machine was
- * suspended, it refreshes at once.
+ * Caches an expensive clock that every request reads: calls `readMs` at most once per wall-clock ms, so the result is
+ * at most 1 ms old. A wall clock change or a suspension refreshes it at once.
  */
 export function oncePerMs(readMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): () => number {
   let readAtMs = NaN

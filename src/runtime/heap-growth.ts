@@ -34,7 +34,7 @@ const OBJECTS_GROWTH_FACTOR = 1.1
  */
 export class HeapGrowthTuner {
   #collectedMs = -Infinity
-  /** The most that old objects have taken since the last full collection. */
+  /** The peak size of the old generation since the last full collection, in bytes. */
   #peakBytes = 0
   /** How many full collections in a row were attributed to buffers. */
   #forBuffersCount = 0

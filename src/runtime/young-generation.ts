@@ -13,8 +13,8 @@ export const SEMI_SPACE_BYTES = 4 * MIB
 export const BUSY_SEMI_SPACE_BYTES = 16 * MIB
 /**
  * Young collections are costly if they take this share of the time, and each moves this many bytes to the old
- * generation. With 64 writes in progress they move under 200 KiB, and with a thousand, as deep pipelines bring them,
- * over 500 (`docs/internals/measurements.md`, "Memory for deep pipelines").
+ * generation. With 64 writes in progress they move under 200 KiB, and with a thousand (deep pipelines) over 500 KiB
+ * (`docs/internals/measurements.md`, "Memory for deep pipelines").
  */
 const COSTLY = { share: 0.02, promotedBytes: 384 * 1024 }
 /**
@@ -31,7 +31,7 @@ export interface CollectionStats {
   readonly nowMs: number
   /** The duration of each young collection, in ms. */
   readonly pausesMs: readonly number[]
-  /** The size of one half of the young generation, and what the old generation's objects take. */
+  /** The size of one semi-space of the young generation, and the bytes used in the old generation. */
   readonly youngBytes: number
   readonly oldBytes: number
 }

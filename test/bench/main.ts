@@ -76,7 +76,7 @@ function formatCaption(flags: Flags, launchers: readonly SystemLauncher[]): stri
   ].join('\n')
 }
 
-/** @returns the errors and losses */
+/** Runs the named workloads. @returns a message for each error and performance regression */
 async function runBenchmark(names: readonly string[], flags: Flags): Promise<string[]> {
   const workloads = (names.length > 0 ? names : flags.ratchet ? RATCHET_WORKLOADS : DEFAULT_WORKLOADS).map(
     (name) => WORKLOADS[name] ?? command.error(`there is no workload "${name}"; --help lists them`)

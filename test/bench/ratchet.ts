@@ -32,7 +32,10 @@ function signTest(lostCount: number, roundCount: number): number {
   return sum
 }
 
-/** Describes each significant loss of the first system against the second, and each row too short to show one. */
+/**
+ * Describes each statistically significant regression of the first system against the second (the baseline), and each
+ * workload with too few rounds to tell.
+ */
 export const findLosses = (rows: readonly Row[]): string[] =>
   rows.flatMap(({ workload: { title }, samples: [current = [], baseline = []] }) => {
     const roundCount = Math.min(current.length, baseline.length)

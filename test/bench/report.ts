@@ -37,7 +37,7 @@ const formatRate = (row: Row, samples: readonly Sample[]): string =>
     ? `${formatNumber(median(samples.map(({ perSecond }) => 1000 / perSecond)))} ms`
     : formatMedian(samples, 'perSecond', '/s')
 
-/** The distance of the farthest round from the median. */
+/** Formats the largest deviation of any round from the median, as `± N %`. */
 function formatSpread({ workload }: Row, samples: readonly Sample[]): string {
   const values = samples.map(({ perSecond }) => (workload.isFault ? 1 / perSecond : perSecond))
   return `± ${Math.round(100 * Math.max(...values.map((value) => Math.abs(value / median(values) - 1))))} %`

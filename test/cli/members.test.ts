@@ -142,7 +142,7 @@ suite('gokeydb members', ({ test }) => {
   })
 
   test('names the member to restart once, if the cluster follows an older file, whether the queried node is ready or not', async () => {
-    // test/node/coordinator/member-replacement.test.ts checks that the node uses these first words.
+    // A real node's message starts with the same words; test/node/coordinator/member-replacement.test.ts checks that.
     const detail = 'the cluster follows an older file; restart a'
     for (const reasons of [[], [`redundancy: ${detail}`]]) {
       await withResponse(

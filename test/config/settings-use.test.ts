@@ -6,7 +6,7 @@ import type { SettingKey } from '../../src/config/settings.js'
 import { TUNING } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 
-/** A valid value for each key that is not its default. */
+/** For each setting, a valid value that differs from its default. */
 const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'cluster.master_slaves': [{ master: 'node1', slaves: ['node2'] }],
   'cluster.replicas': 1,

@@ -64,7 +64,7 @@ export async function connect(world: World, at: string, peer: PeerId, hello: Par
 
 /**
  * A peer that knows the secret and the cluster's id attempts operations that only members may perform.
- * @returns the kinds of messages that it gets, and whether `key 0` is left
+ * @returns the kinds of messages that it gets, and whether the key `key 0` still exists
  */
 export async function intrude(
   world: World,

@@ -99,7 +99,7 @@ class PingLatencyProbe {
   readonly #bulk: { readonly bulkBytes: number }
   readonly #sent = new Map<number, number>()
   readonly #peers: readonly TestNode[]
-  /** Bytes before each response, by peer. */
+  /** For each peer, the bytes of bulk data that arrived between each ping and its response. */
   readonly #waited: ReadonlyMap<TestNode['peer'], number[]>
   #sequence = 0
   #timer: NodeJS.Timeout | undefined

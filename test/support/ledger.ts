@@ -54,8 +54,8 @@ export class WriteLedger {
   }
 
   /**
-   * Records a value that was read when no earlier write could take effect any more. If it is possible, it becomes the
-   * only possible one.
+   * Resolves a key's writes with unknown results, given a value read after they can no longer take effect. Ignores a
+   * value that the key cannot have.
    */
   settle(key: number, value: string): void {
     if (!this.isPossible(key, value)) return

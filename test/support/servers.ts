@@ -23,7 +23,7 @@ class ServerProcessGroup {
       void program.exited.then(() => (this.#lastWords ??= program.output.slice(-SHOWN_CHARACTERS_MAX)))
   }
 
-  /** Waits for a step of the start. If it fails, no process is left to disturb the measurement of other systems. */
+  /** Waits for a startup condition. On failure, stops all processes, so that they cannot disturb other measurements. */
   async until(what: string, condition: () => Promise<boolean>): Promise<void> {
     try {
       await eventually(

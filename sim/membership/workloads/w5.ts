@@ -14,8 +14,7 @@ const SIZES = [8, 40, 128, 512]
  */
 const ROUNDS = [1.47, 1.55, 1.56, 1.58]
 /**
- * The expected result (b) for each cluster size: the time from a crash until the first probe of the crashed member, in
- * probe periods.
+ * For each cluster size, the expected time from a crash until the first probe of the crashed member, in probe periods.
  */
 const WAITS = [0.89, 0.97, 0.98, 1.0]
 /** The number of crashes sampled for each cluster size, each at its own random time. */
@@ -38,7 +37,7 @@ const HINTED_GAP_MS = 30_000
  * Picks `crashes` random times, each with a random member, and measures the wait until the next probe of that member
  * begins, in periods. No member really has to crash: until that probe begins, the others behave the same whether it is
  * alive or not. Each member begins exactly one probe per period. So the wait, rounded up, is the number of the round
- * that finds the crash, which is result (a).
+ * that finds the crash.
  */
 function measureWaits(
   mode: Mode,

@@ -16,7 +16,7 @@ const QUEUE = 'src/node/replicas/proposals/program-queue.ts'
 const WAITERS = 'src/node/replicas/proposals/blocked-command-table.ts'
 const KEYSPACE = 'src/core/redis/storage/keyspace.ts'
 
-/** Bugs in programs, in the trees of collections, and in blocking commands. */
+/** Bugs in programs (Redis commands run by a master), in the trees of collections, and in blocking commands. */
 export const programMutants: readonly Mutant[] = [
   {
     ...ATOMIC,

@@ -2,9 +2,9 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * Common fields of the mutants that remove a guard against confirming a read at once. Only a unit test can detect them:
- * the guards merely force a confirmation round, which the requester's echo completes under the same voters, so a
- * cluster returns the same values without them. (A `DamagedReplica` echoes nothing, but never reads.)
+ * Common fields of the mutants that remove a condition for skipping a read's leadership confirmation round. Only a unit
+ * test can detect them: the requesting follower's own reply would complete that round anyway, so a cluster returns the
+ * same values. (A `DamagedReplica` would not confirm the round, but never requests reads.)
  */
 const REDUNDANT_GUARD = {
   area: 'reads',

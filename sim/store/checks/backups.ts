@@ -15,7 +15,7 @@ const describeCollection = ({ type, pairs, lastId }: Content): unknown => [
   type === 'hash' || type === 'set' ? pairs.toSorted(([a], [b]) => (a < b ? -1 : 1)) : pairs
 ]
 
-/** A text for each key. The parts of a collection are concatenated. */
+/** Serializes each backed-up key for comparison. A collection saved in several parts becomes one string. */
 function describeKeys(keys: readonly SavedKey[]): string[] {
   let content: Content | undefined
   return keys.flatMap((saved) => {
@@ -28,8 +28,8 @@ function describeKeys(keys: readonly SavedKey[]): string[] {
 }
 
 /**
- * Checks that an export has exactly the keys that were visible after the log entry that it names, in order, and is no
- * older than any earlier response.
+ * Checks that a partition's backup export has exactly the keys that were visible at its stated log index, in order. It
+ * must not show an older state than any earlier response did.
  */
 export function checkExport(
   { model, floors, report, totals }: CheckContext,

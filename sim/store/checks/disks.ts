@@ -84,7 +84,7 @@ export class DiskStateChecker {
     }
   }
 
-  /** Keys of cleared databases that are still on one of these disks. */
+  /** Finds a node whose disk still has keys of cleared databases. */
   leftover(nodes: readonly VirtualNode[]): string | undefined {
     const sample = nodes
       .flatMap((node) => readReplicas(node, 0, () => false))
@@ -92,7 +92,7 @@ export class DiskStateChecker {
     return sample === undefined ? undefined : `${sample.node} still has cleared keys of partition ${sample.partition}`
   }
 
-  /** Trees of deleted collections that are still on one of these disks. */
+  /** Finds a node whose disk still has tree records of deleted collections. */
   garbage(nodes: readonly VirtualNode[]): string | undefined {
     const sample = nodes
       .flatMap((node) => readReplicas(node, 0, () => false))
@@ -169,8 +169,8 @@ function difference(
 }
 
 /**
- * Checks that the expiry index lists exactly the records that expire. Blocks derive their index entries by separate
- * code.
+ * Checks that the expiry index lists exactly the records that expire. This matters because bulk writes have their own
+ * code for index entries.
  */
 function checkExpiryIndex(records: readonly DiskEntry[]): string | undefined {
   const [named, expiring] = [new Set<string>(), new Set<string>()]

@@ -122,7 +122,8 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
   }
   const isLate = (): boolean =>
     isMarked(request.steps) && seen.some((item) => !item?.isExpired && isOverdue('read', item?.expiresAtMs, calledUs))
-  // Prefer a matching step at which no key is overdue, because a reply may be the same before and after a key expires.
+  // Prefer a matching model state with no key that should already have expired: the same reply may match the states
+  // before and after the expiry.
   const inTime = steps.find((step) => explains(step) && !isLate())
   const found = inTime ?? steps.find(explains)
   if (found === undefined)

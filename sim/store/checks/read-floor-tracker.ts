@@ -7,14 +7,16 @@
 export class ReadFloorTracker {
   readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()
 
-  /** A response at `atUs` has shown the bucket as it was after `step`. Times must not fall from call to call. */
+  /**
+   * Records that a response at `atUs` showed the bucket's state after model step `step`. `atUs` must never decrease.
+   */
   raise(bucket: number, step: number, atUs: number): void {
     const seen = this.#byBucket.get(bucket)
     if (seen === undefined) this.#byBucket.set(bucket, [{ atUs, step }])
     else if (step > (seen.at(-1)?.step ?? 0)) seen.push({ atUs, step })
   }
 
-  /** The newest step of the bucket that was seen before `atUs`. */
+  /** The newest state of the bucket, as a model step number, that any response showed before `atUs`. */
   before(bucket: number, atUs: number): number {
     return this.#byBucket.get(bucket)?.findLast((seen) => seen.atUs < atUs)?.step ?? 0
   }

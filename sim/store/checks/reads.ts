@@ -29,7 +29,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
   )
   /**
    * Whether the model's state after `step` gives this response. `adapt` changes the items that the read finds. The
-   * revision is taken from the response: it is the partition's, which the keys' own revisions only bound from below.
+   * partition's revision is copied from the response, because the keys' revisions give only a lower bound for it.
    */
   const explains = (step: number, adapt: (item: Item, key: string) => Item = (item) => item): boolean => {
     const find = (key: string): Item | undefined => {
@@ -48,7 +48,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
     ...item,
     isExpired: item.expiresAtMs !== undefined && missing.has(key)
   })
-  // A local read also hides the keys that have expired by its node's own estimate.
+  // A local read may also omit keys that have expired by its node's clock, but not yet by the log's time.
   const hiddenLocally = (item: Item, key: string): Item => (item.isExpired ? item : expiredIfMissing(item, key))
   const step = steps.find((each) => (isLocal ? explains(each, hiddenLocally) : explains(each)))
   if (step === undefined) {

@@ -57,7 +57,7 @@ export function checkPage({ model, floors, report, isOverdue }: CheckContext, ca
 
 /**
  * Checks that a scan's keys come in order, and that none is left out that was visible from the first call to the last
- * response. To be called after all `checkPage`.
+ * response. Call `checkPage` for all pages first.
  */
 export function checkScan({ model, floors, report, totals }: CheckContext, { request, pages, isComplete }: Scan): void {
   const [first] = pages

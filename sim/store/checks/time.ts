@@ -7,8 +7,8 @@ import { trueWallMs } from '../wall-time.js'
 import type { CheckContext, Report } from './check-context.js'
 
 /**
- * How much longer than its time to live a key may be seen, beyond the clocks' error: by reads, and by scans and
- * watches.
+ * How long after its expiry a read may still see a key, in ms, on top of the clock error. `SCAN_LATE_MS_MAX` is the
+ * same for scans and watches.
  */
 export const READ_LATE_MS_MAX = 50
 export const SCAN_LATE_MS_MAX = 2000
@@ -59,9 +59,9 @@ export class ExpiryTimeChecker {
   }
 
   /**
-   * Whether a request must no longer see a key, because it has expired. A read makes the master log the time, or fails.
-   * A scan does not, and nothing expires without a master, so scans are checked for overdue keys only in a healthy
-   * cluster.
+   * Whether a request must no longer see a key, because it has expired. A successful read makes the master log the
+   * current time, which expires keys. A scan does not, and nothing expires without a master, so scans are checked for
+   * overdue keys only in a healthy cluster.
    */
   readonly isOverdue: CheckContext['isOverdue'] = (request, expiresAtMs, calledUs) => {
     if (expiresAtMs === undefined || (request === 'scan' && expiresAtMs < trueWallMs(this.#calmUs))) return false

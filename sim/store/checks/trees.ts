@@ -62,9 +62,9 @@ function walkRoot(forest: Forest, root: Buffer, totals: EventCounters): Buffer[]
 }
 
 /**
- * Checks that each record of a collection's tree is reached exactly once, from a key or from the stack of garbage, and
- * that the counts are exact.
- * @param contentOf what the model has for a key of the present generation
+ * Checks that each record of a collection's tree is reachable exactly once, from a key or from the stack of deleted
+ * trees, and that the stored counts are exact.
+ * @param contentOf returns the model's content for a key written since its database was last cleared
  */
 export function checkTrees(
   records: readonly DiskEntry[],

@@ -8,7 +8,7 @@ import { canonical, nameOf, show, textOf } from '../text.js'
 import type { WatchHistory } from '../workloads/watches.js'
 
 export interface WatchVerdict {
-  /** The first event that the logs do not allow. */
+  /** The first event that the watcher received although the committed logs do not allow it. */
   readonly violation: { readonly atUs: number; readonly text: string } | undefined
   /** A change that has not been delivered yet. */
   readonly awaited: string | undefined
@@ -32,7 +32,10 @@ interface Progress {
    * may be several, because a watch's exact start is unknown until its first change arrives.
    */
   readonly places: Map<Lane, readonly number[]>
-  /** For `latestOnly`, the step of the last change of each key. A clear counts for the empty key of its lane. */
+  /**
+   * For `latestOnly` watches, the model step of each key's last delivered change. A clear is recorded under the empty
+   * key of its database and bucket.
+   */
   readonly latest: Map<string, number>
 }
 
@@ -91,7 +94,7 @@ class WatchEventChecker {
   #progress: Progress = { places: new Map(), latest: new Map() }
   /** The state built from the changes between a `reset` event and the next `current` event. */
   #state: Map<string, KeyChange> | undefined
-  /** The step of the last change of each partition in this connection. */
+  /** For each partition, the model step of the last change delivered on the watcher's current connection. */
   readonly #lastSteps = new Map<number, number>()
   #isBeginning = false
 
@@ -118,7 +121,8 @@ class WatchEventChecker {
 
   event(event: WatchEvent, atUs: number): string | undefined {
     if (this.#isBeginning && (event.kind === 'mark' || event.kind === 'ended')) {
-      // The watch may begin earlier, but must deliver all changes that are logged after its first mark.
+      // The watch's exact start is unknown, so allow any position up to now. All changes logged after this first `mark`
+      // event must be delivered.
       for (const lane of this.#lanes.values())
         this.#progress.places.set(lane, [
           ...Array(lane.changes.filter(({ loggedUs }) => loggedUs <= atUs).length + 1).keys()
@@ -194,7 +198,7 @@ class WatchEventChecker {
   }
 
   /**
-   * The positions in the lane's changes at which its bucket held exactly these keys. Keys that have expired by `atUs`
+   * Finds the positions in a bucket's list of changes at which it held exactly `keys`. Keys that have expired by `atUs`
    * may be missing.
    */
   #placesWith({ database, changes }: Lane, keys: readonly KeyChange[], atUs: number): number[] {
@@ -249,9 +253,9 @@ class WatchEventChecker {
   }
 
   /**
-   * Narrows the watcher's possible positions once a partition's change at `step` was delivered: in none of that
-   * partition's buckets can the watch have begun later.
-   * @returns an earlier change that should have come first
+   * Called when a partition's change at model step `step` was delivered. Discards the candidate positions that assume
+   * that the watch began after that step.
+   * @returns an undelivered change that should have come first
    */
   #passed(partition: number, step: number): Change | undefined {
     for (const [lane, all] of this.#progress.places) {

@@ -14,15 +14,15 @@ import type { AppliedClear, AppliedTransaction } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
 import type { CheckContext } from './check-context.js'
 
-/** For each write with a result, the buckets that it has seen, and the step after which it saw them. */
+/** For each write that returned a result: the buckets it accessed, each with the model step whose state it saw. */
 export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
 
 /** Whether a client was told the model's result. */
 function matchesResult({ response }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
   if (response === undefined) return false
   if (response.kind === 'failed') return result.kind === 'rejected' && result.reason === response.detail.code
-  // Require complete results, even after a retry: a session keeps 64 KiB of them, and the workloads never have that
-  // much in flight.
+  // Compare the complete result, even after a retry: a session caches 64 KiB of results, more than the workloads ever
+  // have in flight.
   const told = canonical({ ...response, ageMsMax: undefined })
   return told === canonical(result) || (isShort && told === canonical(result).replace('created:true', 'created:false'))
 }
@@ -68,7 +68,10 @@ export function checkWrites(checkContext: CheckContext, clients: RecordingStoreC
   return placed
 }
 
-/** Pairs the calls and the commands of one transaction through one node. @returns the commands that no call explains */
+/**
+ * Matches the client calls that sent the same transaction through the same node with their logged commands.
+ * @returns the commands without a matching call
+ */
 function pair(
   { model, report, totals }: CheckContext,
   calls: readonly TransactionCall[],
@@ -111,8 +114,8 @@ function pair(
 }
 
 /**
- * Finds the logged command with the call's idempotency key, if it explains the response. A retry may have no log entry
- * of its own: a master whose log takes no writes still responds from the key's record.
+ * Finds the logged command with the call's idempotency key, if it accounts for the call's response. A retry may have no
+ * log entry of its own: a master whose log takes no writes still responds from the key's record.
  */
 function firstWithKey(call: TransactionCall, commands: readonly AppliedTransaction[]): AppliedTransaction | undefined {
   const { request, returnedUs, response } = call
@@ -160,8 +163,8 @@ function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: Appli
 }
 
 /**
- * Checks that each logged block of deletions belongs to a clear of a prefix, whose response counts the keys that its
- * blocks have deleted.
+ * Checks that each logged bulk deletion belongs to a client's request to clear a prefix, and that the response reports
+ * the right number of deleted keys.
  */
 function checkDeletions({ model, report }: CheckContext, calls: readonly ClearCall[]): void {
   const parts = model.deletions.map((block) => ({ block, owners: calls.filter((call) => isPartOf(call, block)) }))
@@ -191,7 +194,7 @@ function checkClears({ model, report, totals }: CheckContext, calls: readonly Cl
   const parts = new Map<ClearCall, AppliedClear[]>(
     calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []])
   )
-  // Equal calls through one node, for which the logs do not tell which of them has counted the deleted keys.
+  // Identical clear requests through one node. The logs do not show which of them counted the deleted keys.
   const alike = new Set<ClearCall>()
   for (const clear of model.clears) {
     const owners = [...parts].filter(

@@ -6,7 +6,10 @@ import { textOf } from '../text.js'
 import { markIn } from './programs.js'
 import type { LoggedCall } from './programs.js'
 
-/** Splits logged effects into calls, which must be evaluated in order. An unbatched program has one call. */
+/**
+ * Splits the logged effects of a batch of Redis calls into one part per call, to be evaluated in order. An unbatched
+ * program gives one part.
+ */
 export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength: number } {
   const { replies, revisionOffsets } = decodeProgramOutput(effects.result.output as Uint8Array)
   if (revisionOffsets === undefined)
@@ -43,8 +46,8 @@ export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength
 }
 
 /**
- * Splits an effect that merges several changes of one key into one effect per change. The log lacks the collection's
- * intermediate roots. No client sees a root, so the first change gets the final one.
+ * Splits an effect that merges several changes of one key into one effect per change. Only the final root of the
+ * collection's tree is logged. It is assigned to the first change, which is harmless because clients never see roots.
  */
 function splitEffect(effect: KeyEffect): Array<KeyEffect & { readonly offset: number }> {
   const unchanged = { keptStart: Infinity, keptEnd: 0, bytes: new Uint8Array() }

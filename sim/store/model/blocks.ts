@@ -1,4 +1,4 @@
-/** The model of a block's effects and result, written from the contract in `protocols/kv/blocks.ts`. */
+/** The reference model of blocks (bulk writes), written from the contract in `protocols/kv/blocks.ts`. */
 import { toRevision } from '../../../src/base/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { Block, BlockResult, SavedKey } from '../../../protocols/kv/index.js'
@@ -6,32 +6,35 @@ import { textOf } from '../text.js'
 import { visible } from './timelines.js'
 import type { Item, Moment } from './timelines.js'
 
-/** One occurrence of a block in a committed log. A retried block can have several. */
+/** One occurrence of a block (a bulk write) in a committed log. A retried block can occur several times. */
 export interface LoggedBlock extends Moment {
   readonly peer: string
   readonly bucket: number
   /** Identifies the block across its retries (`blockName`). */
   readonly name: string
   readonly result: BlockResult | { readonly kind: 'superseded' }
-  /** Whether this occurrence has taken effect. */
+  /** Whether this log entry of the bulk write took effect. */
   readonly isApplied: boolean
 }
 
-/** A block without an idempotency slot, by which a node deletes keys with a prefix. */
+/** A logged block (bulk write) by which a node deletes keys with a prefix. It has no idempotency slot. */
 export interface AppliedDeletions extends Moment {
   readonly peer: string
   readonly keys: readonly SavedKey[]
   readonly deletedCount: number
 }
 
-/** Identifies a block across its retries. The workload uses no sequence number twice, in any bucket. */
+/**
+ * Identifies a block (a bulk write) across retries. The workload never reuses a sequence number, even in another
+ * bucket.
+ */
 export const blockName = ({ slot, sequence }: Pick<Block, 'slot' | 'sequence'>): string => `${textOf(slot)} ${sequence}`
 
-/** The partition's state before the block is applied. */
+/** The partition's state before a block (a bulk write) is applied. */
 interface Before {
   readonly find: (database: number, key: string) => Item | undefined
   readonly revision: number
-  /** The logged time, and how far it is ahead of the true time. */
+  /** The partition's time according to its log. `aheadMs` is how far that is ahead of the true time. */
   readonly timeMs: number
   readonly aheadMs: number
 }
@@ -41,10 +44,10 @@ interface BlockEvaluation {
   readonly written: ReadonlyArray<{ readonly database: number; readonly key: string; readonly item: Item | undefined }>
 }
 
-/** How far a deadline may be ahead of the logged time. */
+/** How far the deadline of a block (a bulk write) may be ahead of the time in the partition's log, in ms. */
 export const DEADLINE_MS_MAX = 300_000
 
-/** Evaluates a block whose idempotency slot has no stored result for it. */
+/** Evaluates a block (a bulk write) that has no stored result from an earlier attempt. */
 export function evaluateBlock({ slot, keys, mode, deadlineMs }: Block, before: Before): BlockEvaluation {
   const { timeMs, aheadMs } = before
   if (slot.length > 0 && (deadlineMs < timeMs || deadlineMs > timeMs + DEADLINE_MS_MAX))

@@ -21,14 +21,14 @@ import type { Item } from './timelines.js'
 export interface Before {
   readonly find: (key: string) => Item | undefined
   readonly revision: number
-  /** The logged time, and how far it is ahead of the true time. */
+  /** The partition's time according to its log. `aheadMs` is how far that is ahead of the true time. */
   readonly timeMs: number
   readonly aheadMs: number
 }
 
 export interface Evaluation {
   readonly result: TransactionResult
-  /** The new state of each written key. A key that was only renewed has its old revision. */
+  /** The new state of each written key. A key keeps its revision if only its expiry was renewed. */
   readonly written: ReadonlyMap<string, Item | undefined>
 }
 

@@ -52,12 +52,12 @@ export interface AppliedTransaction extends Moment {
   readonly isShort: boolean
 }
 
-/** One partition's part of a clear. */
+/** A clear (the deletion of all keys of one or all databases), as applied by one partition. */
 export interface AppliedClear extends Moment {
   readonly peer: string
   readonly partition: number
   readonly database: number | 'all'
-  /** The databases that had keys in these buckets. Only they change. */
+  /** The databases that had keys in the cleared buckets. The clear changes no others. */
   readonly emptied: readonly number[]
   readonly first: number
   readonly last: number
@@ -118,13 +118,14 @@ export class StoreModel {
       readonly untilMs: number
     }
   >()
-  /** The newest block of each idempotency slot in each bucket. */
+  /** The newest block (bulk write) and its result, per bucket and idempotency slot, to deduplicate retries. */
   readonly #blockSlots = new Map<
     string,
     { readonly sequence: number; readonly result: BlockResult; readonly untilMs: number }
   >()
   /**
-   * How often each database was emptied in each bucket, by `nameOf`. Logged removals refer to this generation number.
+   * How many times each database was cleared in each bucket, keyed by `nameOf`. Log entries that remove keys refer to
+   * this count, the generation.
    */
   readonly #generations = new Map<string, number>()
   /** The keys that are going to expire. */
@@ -152,8 +153,8 @@ export class StoreModel {
   }
 
   /**
-   * Replays what has been committed since the last call. A merge waits until the log of the right partition has come as
-   * far as its seal.
+   * Replays what has been committed since the last call. A merge waits until the right-hand partition's log has been
+   * replayed up to its seal (the entry that closed it).
    */
   advance(): void {
     for (let hasMoved = true; hasMoved;) {
@@ -251,7 +252,7 @@ export class StoreModel {
       })
       for (const { sequence, write, beganMs = Infinity } of origin.commands) {
         const name = `${origin.peer} ${origin.generation} ${sequence}`
-        // Effects bypass the session's deduplication, because later effects build on them.
+        // A program's logged writes (`effects`) skip deduplication, because later effects build on them.
         if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects, aheadMs)
         else if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
         else if (
@@ -351,8 +352,8 @@ export class StoreModel {
   }
 
   /**
-   * Whether effects come from a restore block. No client runs programs in a database into which collections are
-   * restored, and the master's own programs have no replies.
+   * Whether logged effects come from a block (bulk write) that restores collections. They do if they are in a restore's
+   * target database, where no client runs programs, and have replies, which the master's internal programs lack.
    */
   #isOfBlock({ database, result }: Effects): boolean {
     return (
@@ -362,14 +363,14 @@ export class StoreModel {
   }
 
   /**
-   * Replays the effects of a block that restores collections. Without a record for its idempotency slot, the block is a
-   * duplicate, and must change nothing.
+   * Replays the logged effects of a block (bulk write) that restores collections. Effects that write no idempotency
+   * record come from a duplicate block, and must change nothing.
    */
   #blockEffects(partition: PartitionModel, peer: string, effects: Effects, aheadMs: number): void {
     const { bucket, database, slot } = effects
     const { revision } = effects.result
     const moment = this.#step(partition)
-    // A slot's record begins with the sequence number.
+    // An idempotency slot's stored value begins with the block's sequence number.
     const name = slot && blockName({ slot: slot.name, sequence: Buffer.from(slot.value).readDoubleBE() })
     const block = this.#blockCalls.find(({ request }) => blockName(request) === name)?.request
     const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
@@ -385,7 +386,7 @@ export class StoreModel {
     for (const [key, item] of items) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
   }
 
-  /** @returns false if the block is not for this partition */
+  /** Applies a block (bulk write) to the model. @returns false if the partition does not hold its bucket */
   #block(partition: PartitionModel, peer: string, block: Block, aheadMs: number): boolean {
     const bucket = blockBucket(block)
     if (!partition.holds(bucket)) return false
@@ -455,7 +456,10 @@ export class StoreModel {
     else if (visible(before) !== undefined) this.changes.push({ ...change, kind: 'delete', previous })
   }
 
-  /** Applies a removal only after rechecking the key, which may have been rewritten since the master found it. */
+  /**
+   * Replays the removal of an expired key. Rechecks the key first, since it may have been rewritten after the master
+   * found it expired.
+   */
   #remove(partition: PartitionModel, { bucket, record }: Removal): void {
     const named = parseRecordKey(record)
     if (

@@ -25,7 +25,7 @@ export class PartitionModel implements Position {
   last: number
   revision = 0
   timeMs = 0
-  /** The time up to which sessions have been forgotten. Commands that began by then take no effect. */
+  /** Deduplication sessions up to this time have been dropped, so commands begun by then take no effect. */
   forgottenMs = 0
   /**
    * `index` is the last replayed entry. `loggedUs` is the time by which that entry and all earlier ones had been passed
@@ -33,9 +33,9 @@ export class PartitionModel implements Position {
    */
   index = 0
   loggedUs = 0
-  /** The epoch of the seal, while the partition is sealed. */
+  /** While the partition is sealed (frozen for a merge): the cluster map epoch in which the merge began. */
   sealed: number | undefined
-  /** The newest epoch of the map that a split or a step of a merge has followed. */
+  /** The highest cluster map epoch under which this partition has applied a split or a merge step. */
   mapEpoch = 0
   readonly positions = new Map<number, Position>()
   readonly #sessions = new Map<string, Session>()
@@ -80,7 +80,7 @@ export class PartitionModel implements Position {
       if (newestMs > 0 && newestMs <= this.forgottenMs) this.#sessions.delete(peer)
   }
 
-  /** Splits off the right half, which begins as if it had applied one entry. */
+  /** Splits off the buckets from `at` on as a new partition, whose applied log index starts at 1. */
   split(id: number, at: number): PartitionModel {
     const right = new PartitionModel(id, { first: at, last: this.last })
     this.last = at - 1
@@ -92,8 +92,8 @@ export class PartitionModel implements Position {
   }
 
   /**
-   * Takes the maximum of the two partitions' counters, times and floors. `loggedUs` is excluded, because a sealed log
-   * may grow after it was absorbed.
+   * Merges in `other`'s counters, times and sessions, keeping the maximum of each. `loggedUs` is excluded, because the
+   * log of a sealed partition may still grow after a merge has absorbed it.
    */
   inherit(other: PartitionModel): void {
     this.step = Math.max(this.step, other.step)

@@ -1,6 +1,6 @@
 /**
- * The model of a block of collections, written from `src/core/kv/BLOCKS.md`, "Collections". Supports only the mode
- * `replace`.
+ * The reference model of a block (bulk write) that restores collections, written from `src/core/kv/BLOCKS.md`,
+ * "Collections". Supports only the mode `replace`.
  */
 import { decodeElements, decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { Block, BlockCounts, Effects, SavedKey } from '../../../protocols/kv/index.js'
@@ -32,7 +32,7 @@ interface Before {
 }
 
 export class CollectionRestoreModel {
-  /** The temporary keys of partly restored collections, by slot and key. The store chooses them. */
+  /** The temporary keys that the store chose for partly restored collections, by idempotency slot and key. */
   readonly #unfinishedNames = new Map<string, string>()
 
   /**

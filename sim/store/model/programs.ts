@@ -1,6 +1,7 @@
 /**
- * The model of a program's effects and replies. A log has only its effects, so the model finds the call that it came
- * from, runs that call's commands, and compares. From the effects it takes the revisions, and the bytes of roots.
+ * The model of a program's effects and replies. The Raft log holds only the effects, so the model finds the client call
+ * that produced them, runs its commands, and compares. Revisions and the bytes of collections' root nodes are copied
+ * from the effects, not predicted.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { decodeProgramOutput, typeOfTag } from '../../../protocols/kv/index.js'
@@ -13,19 +14,19 @@ import { LIST_KEYS } from './scripts.js'
 import { visible } from './timelines.js'
 import type { Item, Moment } from './timelines.js'
 
-/** A program in a committed log that has run a step. */
+/** A program (batch of Redis commands) that was committed to a Raft log and executed at least one step. */
 export interface AppliedProgram extends Moment {
   readonly bucket: number
   readonly revision: number
   readonly output: ProgramOutput
-  /** The calls that the program may have come from. Only blocking commands can be mistaken for each other. */
+  /** The client calls that may have produced this program. Only blocking commands can match more than one. */
   readonly calls: readonly ProgramCall[]
 }
 
 type Find = (key: string) => Item | undefined
 type Written = Map<string, Content | undefined>
 
-/** A logged program, or one call of a batch. */
+/** The logged outcome of one client call: a whole program, or that call's share of a batch. */
 export interface LoggedCall extends Pick<Effects, 'result'> {
   /** Returns the call's logged effects on keys. @param written the model's writes for the call */
   takeKeys(written: Written): Effects['keys']
@@ -47,9 +48,10 @@ function contentOf(stored: Item | undefined): Content | undefined {
 class HashTagMismatchError extends Error {}
 
 /**
- * Runs a program's steps on the model. With `isFull` (the store stopped for lack of room or for a key listing), runs
- * only the steps that the store has replied to.
+ * Runs a program's steps on the model.
  * @param told the store's replies
+ * @param isFull whether the store stopped early, for lack of room or to list keys. If so, only the steps that it
+ * replied to are run
  */
 export function runSteps(
   { database, steps }: ProgramCall['request'],
@@ -74,7 +76,8 @@ export function runSteps(
     const given = told[replies.length]
     const each: readonly (Reply | undefined)[] = isTransaction && Array.isArray(given) ? given : [given]
     try {
-      // `WATCH` may abort unnecessarily. `checkWatched` finds the aborts that are missing.
+      // Accepts any abort of a `WATCH` transaction, since spurious aborts are allowed. `checkWatched` finds
+      // transactions that should have aborted but did not.
       const isAborted = given === null && checks.some(({ since }) => since !== undefined)
       const holds =
         !isAborted && checks.every(({ kind, key }) => (kind === 'absent') === (keys.get(textOf(key)) === undefined))
@@ -116,7 +119,8 @@ interface Before {
 }
 
 /**
- * Finds the calls that explain a logged program, and compares its effects with the model's.
+ * Finds the client calls that could have produced a program in the Raft log, and compares the program's effects with
+ * the model's.
  * @param possible the calls that the originating node had sent to this bucket and database by then
  */
 export function evaluateEffects(
@@ -133,8 +137,8 @@ export function evaluateEffects(
   const output = decodeProgramOutput(result.output as Uint8Array)
   const [first] = output.replies
   const mark = markIn(first)
-  // A program without a reply matches no call: it has collected garbage, or is a blocking command that found no
-  // element.
+  // Tries the client calls that could have produced this program. There are none if it has no reply: it is then a
+  // garbage collection, or a blocking command that found no element.
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
     .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))
@@ -148,7 +152,10 @@ export function evaluateEffects(
   return { output, calls: fitting.map(({ call }) => call), items, violation: violation ?? mismatch }
 }
 
-/** The keys after the effects. `violation` says how they differ from what the model has `written`. */
+/**
+ * Returns the keys' state after a program's logged effects. `violation` says how the effects differ from the writes
+ * that the model predicted (`written`).
+ */
 export function matchEffects(
   { keys, result }: Pick<Effects, 'keys' | 'result'>,
   written: Written,

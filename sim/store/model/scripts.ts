@@ -28,7 +28,7 @@ export const packScript = (commands: readonly Words[], isRead: boolean): Words =
   ...commands.flatMap((words) => [String(words.length), ...words])
 ]
 
-/** The commands of a call of `SCRIPT`, or undefined for any other command. */
+/** The inverse of `packScript`: extracts the commands passed to `SCRIPT`. Undefined for any other command. */
 export function unpackScript(words: Words): Words[] | undefined {
   if (words[1] !== SCRIPT.sum) return undefined
   const commands: Words[] = []

@@ -7,20 +7,20 @@ import type { Content } from './commands.js'
 
 /** A key as it is stored. */
 export interface Item {
-  /** The stored value. For a collection, the bytes of its root. */
+  /** The stored value. For a collection, the bytes of its tree's root node. */
   readonly value: string
   /** The decoded value. Set only if a program wrote the key. */
   readonly content?: Content
   readonly revision: number
   readonly expiresAtMs: number | undefined
   /**
-   * The logged time has reached `expiresAtMs`. The key is invisible, but stays on the disk and is counted until it is
-   * removed.
+   * Whether the partition's clock has reached `expiresAtMs`. An expired key is invisible, but stays on disk and is
+   * counted until it is removed.
    */
   readonly isExpired: boolean
 }
 
-/** One step of the model. The steps that concern one bucket are numbered in the order of the logs. */
+/** A point in the model's replay of the Raft logs. Within one bucket, `step` increases in log order. */
 export interface Moment {
   readonly step: number
   /** When the step's log entry was first passed to a disk, in virtual µs. No client can see its effect earlier. */
@@ -71,7 +71,7 @@ export class KeyTimeline {
     return this.versions[this.#indexAt(step)]?.item
   }
 
-  /** The version after `step`, and all later ones that were logged by `untilUs`. */
+  /** The key's version as of `step`, and all later versions that were logged by `untilUs`. */
   from(step: number, untilUs: number): Version[] {
     return this.versions
       .slice(this.#indexAt(step))

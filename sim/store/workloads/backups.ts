@@ -28,8 +28,9 @@ export const lostNames = (keys: readonly SavedKey[]): Set<string> =>
   new Set(keys.filter(({ value }) => value === undefined).map(savedName))
 
 /**
- * Reads an export from `bucket` on, with one of `pausesUs` on average before each page.
- * @param over gets nothing if the export could not be held, or was lost
+ * Reads an export (partition snapshot) from `bucket` on. Pauses randomly before each page, with a mean taken from
+ * `pausesUs`.
+ * @param over called with the result, or with undefined if the export could not be opened or was lost
  */
 export function backUp(
   actor: SimulatedClient,

@@ -1,7 +1,7 @@
 /**
- * The workload `blocks`: clients write blocks over the keys of the other workloads, and into empty buckets. They retry
- * a block through other nodes, or abandon it and use its idempotency slot for the next one. Duplicates of old blocks
- * arrive late.
+ * The workload `blocks`: clients write blocks (bulk writes) over the keys of the other workloads, and into empty
+ * buckets. They retry a block through other nodes, or abandon it and use its idempotency slot for the next one.
+ * Duplicates of old blocks arrive late.
  */
 import type { KvErrorDetail } from '../../../src/base/index.js'
 import { compareSavedKeys, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
@@ -24,7 +24,10 @@ const DAY_MS = 86_400_000
 const EXPIRIES_MS = [-1000, 2, 100, 400, 1200, DAY_MS, DAY_MS]
 /** Block deadlines, in ms from now. Most are met, some are missed, and the last is too far ahead to be accepted. */
 const DEADLINES_MS = [1, 50, 500, ...Array.from({ length: 12 }, () => DEADLINE_MS_MAX / 2), 3 * DEADLINE_MS_MAX]
-/** Value sizes just beyond the size from which the real log keeps a value out of the database, and far beyond it. */
+/**
+ * Value sizes just above, and far above, the threshold from which a value is stored only in the log files and not in
+ * the database.
+ */
 const LARGE_VALUE_BYTES = [4100, 4100, 9000, 70_000]
 /** The size of a wall clock jump, in ms. Exceeds the retention time of an idempotency slot. */
 const LEAP_MS = 12 * 60_000
@@ -40,11 +43,14 @@ const placeOf = (database: number, key: string): Place => ({
   key: bytesOf(key)
 })
 
-/** Keys that only blocks create. They are interleaved with the keys of a shared `Space`. */
+/** Keys that only blocks (bulk writes) create. They are interleaved with the keys of a shared `Space`. */
 const ownKeys = (database: number, prefix: string): Place[] =>
   ['a0', 'ac', 'b\x00', 'k1', 'k2', 'z'].map((ending) => placeOf(database, prefix + ending))
 
-/** A tag of database 0 in the bucket of database 1, so that a block can have keys of both. */
+/**
+ * Finds a hash tag that puts keys of database 0 into database 1's bucket, so that one block (bulk write) can have keys
+ * of both databases.
+ */
 function neighbourTag(): string {
   for (let number = 0; ; number++) if (bucketFor(0, `{n${number}}`) === bucketFor(1, '')) return `{n${number}}`
 }
@@ -81,7 +87,8 @@ class BlockWriter extends SimulatedClient {
   }
 
   /**
-   * Sends one block, and a late duplicate of it. One of its keys is set at about the same time, and read afterwards.
+   * Sends one block (bulk write), and a late duplicate of it. One of its keys is set at about the same time, and read
+   * afterwards.
    */
   round(again: () => void): void {
     const { random, stage } = this
@@ -143,7 +150,10 @@ class BlockWriter extends SimulatedClient {
     else this.transact({ database, checks: [], operations: [operation], onFailure: 'abort' }, over)
   }
 
-  /** Sets a key and deletes it. The delete must find the key although no block has written it. */
+  /**
+   * Sets a new key with a plain write and deletes it, to check that deletes also find keys that no block (bulk write)
+   * has written.
+   */
   #setAndDelete({ database, key }: Place, over: () => void): void {
     const own = Buffer.concat([key, bytesOf(this.unique())])
     this.#sendOperation(database, { op: 'set', key: own, value: own }, () => {
@@ -151,7 +161,7 @@ class BlockWriter extends SimulatedClient {
     })
   }
 
-  /** Reads a key right after its block's response, when the block is often not on the disks yet. */
+  /** Reads a key as soon as its block (bulk write) is acknowledged, which is often before it is on disk. */
   #read({ database, key }: Place, over: () => void): void {
     const isInOneBucket = database > 0 || key.includes('{'.charCodeAt(0))
     if (!isInOneBucket || this.random.chance(1, 2)) return this.#sendOperation(database, { op: 'get', key }, over)
@@ -165,7 +175,10 @@ class BlockWriter extends SimulatedClient {
     }, avoided)
   }
 
-  /** Retries a block through different nodes until it has a result, or its slot or its deadline rules one out. */
+  /**
+   * Retries a block (bulk write) through different nodes until it has a result, or fails permanently because of its
+   * idempotency slot or its deadline.
+   */
   writeWithRetry(block: Block, over: () => void, avoided?: string): void {
     this.#send(
       block,
@@ -201,10 +214,10 @@ export class BlockWorkload {
   }
 
   /**
-   * In a third of the runs, all wall clocks jump past the retention time of the idempotency slots, which costs less
-   * than waiting. Then duplicates of successful blocks arrive, as from a node that was frozen so long. Sometimes the
-   * clocks are then set back, and more blocks are written to a log that is ahead of them.
-   * @returns whether all got a response within `limitMs`
+   * In a third of the runs, resends applied blocks (bulk writes) after their idempotency slots have expired, as a
+   * long-frozen node would. All wall clocks jump forward for this, which is cheaper than waiting. Sometimes they are
+   * then set back, and more blocks are written while the log's time is ahead of them.
+   * @returns whether all blocks got a response within `limitMs`
    */
   async deliverOldDuplicates(limitMs: number): Promise<boolean> {
     const { world } = this.#stage

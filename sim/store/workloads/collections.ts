@@ -100,7 +100,7 @@ export class CollectionWorkload extends SimulatedClient {
     this.keepSending(0.06, () => this.withNode((node) => this.#sendBurst(node, this.pick(this.#spaces))))
   }
 
-  /** Starts a client that watches all these keys. Before it connects, their partitions may be unwatched. */
+  /** Starts a watcher of this workload's keys. It connects after a delay, so their partitions may begin unwatched. */
   startWatcher(broken: (text: string) => void): StoreWatcher {
     const targets = this.#spaces.map(
       (space) => ({ database: space.database, kind: 'prefix', key: bytesOf(keyOf(space, '')) }) as const
@@ -170,7 +170,7 @@ export class CollectionWorkload extends SimulatedClient {
     })
   }
 
-  /** Does what the Redis port does for a step that has stopped at `KEYS`: scans, and sends the step again. */
+  /** Imitates the Redis front end when a program step stops at `KEYS`: scans the keys, then resends the step. */
   #list(space: Space, step: ProgramStep, mark: string): void {
     if (this.stage.isClosing) return
     const request = {
@@ -198,7 +198,10 @@ export class CollectionWorkload extends SimulatedClient {
     )
   }
 
-  /** Reads a key as `WATCH` does, and later writes if it is still absent. Often it is created and deleted in between. */
+  /**
+   * Imitates Redis' `WATCH`: checks that a key is absent, and later writes on the condition that it still is. The key
+   * is often created and deleted in between.
+   */
   #watch(space: Space): void {
     const name = keyOf(space, this.pick(['jobs', 'flag1', 'flag2', 'flag3']))
     const key = bytesOf(name)
@@ -488,7 +491,7 @@ export class CollectionWorkload extends SimulatedClient {
         this.stage.totals.add('blocking commands: cancels')
         cancel()
         if (type !== 'list' || this.stage.isClosing) return
-        // Pushes through several nodes, so that one push may overtake the command's claim.
+        // Pushes through several nodes, so that a push may race with the cancelled command's attempt to pop.
         const push = words[0] === 'brpop' ? 'rpush' : 'lpush'
         for (const suffix of 'abc') this.#run(space, [stepOf(space, [[push, jobs, later + suffix]])], false)
       })
@@ -501,8 +504,8 @@ export class CollectionWorkload extends SimulatedClient {
     const key = bytesOf(keyOf(space, this.pick(NAMES)))
     const set: Operation = { op: 'set', key, value: bytesOf(this.unique()) }
     const remove: Operation = { op: 'delete', key }
-    // The unique value identifies the call in the log. The string is often deleted or expires soon, because it makes
-    // the collection commands on this key fail.
+    // Overwrites the key with a unique string, which identifies the call in the log. The string is often deleted or
+    // expires soon, because collection commands on this key fail while it exists.
     const operations = this.pick([
       [set],
       [set],

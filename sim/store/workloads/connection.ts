@@ -13,7 +13,7 @@ export class CheckedConnection implements Requester {
   isClosed = false
   isRevoked = false
   #wasPermitted = false
-  /** Whether the call was routed, and `hasLeft` has not been called since. */
+  /** Whether the node has routed the call since it last checked, with `hasLeft`, that the connection is open. */
   #wasRouted = false
   #violation: string | undefined
 

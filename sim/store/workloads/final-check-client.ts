@@ -57,8 +57,8 @@ export class FinalCheckClient extends SimulatedClient {
     })
     for (const { database, key } of counters) this.#read(database, key)
     if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)
-    // Skip the remaining checks in runs with blocks or collections, which have to be cheap. They only wait for single
-    // keys to expire.
+    // Skips the remaining checks, which only wait for single keys to expire, to keep runs with blocks, collections or
+    // queues cheap.
     if (load.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues'))
       return (await isResponded()) ? undefined : stuck()
     this.#setQuietly('read')

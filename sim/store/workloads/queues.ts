@@ -25,8 +25,8 @@ export const ORDERLY_ACTIONS: ReadonlySet<Action['do']> = new Set([
 ])
 
 /**
- * Whether the scenario allows checking the order of blocked clients. The arrival order is only as exact as the message
- * delay, and long faults exceed any client's timeout.
+ * Whether the scenario is calm enough to check that blocked clients are served in arrival order. Message delays would
+ * blur that order, and long faults would make clients time out.
  */
 export const isOrderly = ({ network, clocks, slowness, steps }: Scenario): boolean =>
   canonical([network, clocks, slowness]) === canonical([calmLink, {}, {}]) &&
@@ -46,8 +46,9 @@ const NOTICE_MS = 1500
 
 export class QueueWorkload extends SimulatedClient {
   /**
-   * The blocking commands, oldest first. Members without replicas are left out, because they pause and are isolated. So
-   * is a node that does not know the master of one of its replicas, as during an election or just after its start.
+   * The blocking pops, oldest first. Omits those sent through members without replicas, which the simulation pauses and
+   * isolates, or through a node that does not know the master of one of its replicas (as in an election or just after
+   * its start).
    */
   readonly pops: ProgramCall[] = []
   readonly isOrderly: boolean
@@ -61,7 +62,7 @@ export class QueueWorkload extends SimulatedClient {
     super(stage, 'queues')
     this.isOrderly = orderly
     this.#report = report
-    // More workers come than jobs, so that a line forms.
+    // Consumers arrive more often than jobs, so that blocked consumers queue up.
     this.keepSending(1, () => this.withNode((node) => this.#consume(node)))
     this.keepSending(0.4, () => this.#run(this.#push('line', this.pick([1, 1, 2, 3]))))
   }
@@ -74,7 +75,7 @@ export class QueueWorkload extends SimulatedClient {
     return this.#openCount === 0
   }
 
-  /** Pushes jobs one at a time, so that their order matters. */
+  /** Pushes `count` jobs one at a time, to expose the order in which blocked workers are served. */
   feed(count = this.#blocked.size): void {
     if (count > 0) this.#run(this.#push('line', 1), () => this.feed(count - 1))
   }
@@ -126,7 +127,7 @@ export class QueueWorkload extends SimulatedClient {
     for (const { disk } of world.nodes.values()) disk.availableBytes = hasReserve ? 0 : -1
     await world.run(NOTICE_MS)
     await expect(false, ...this.#push('backlog', 1))
-    // A worker that takes a job also writes its lock.
+    // Taking a job must succeed even together with a small write, because a real worker also writes a lock.
     await expect(true, ['lmove', backlog, active, 'left', 'right'], ...this.#push('active', 1, 2000))
     for (let count = 0; count < 5; count++) {
       await expect(true, [this.pick(['lpop', 'rpop']), backlog])

@@ -26,7 +26,7 @@ const TARGET_DATABASE = 22
 const ROUNDS_PER_SECOND = 2
 const BLOCK_KEY_COUNT = 32
 const RETRY_AFTER_US = 50_000
-/** Collection sizes below and above the 128 elements of a small table, and the 512 of a part. */
+/** Collection sizes around two limits: 128 elements (small-table encoding) and 512 (one part of a backup). */
 const COUNTS = [3, 3, 130, 520, 1030]
 
 const ADDING = {
@@ -112,7 +112,7 @@ export class RestoreClient extends SimulatedClient {
     })
   }
 
-  /** Writes the blocks one after the other, in one slot. Duplicates of some arrive at once, or late. */
+  /** Writes the blocks (bulk writes) in sequence under one idempotency slot. Some are duplicated, at once or later. */
   #restore([keys, ...rest]: readonly SavedKey[][], over: () => void): void {
     if (keys === undefined) return over()
     const { world, clients } = this.stage

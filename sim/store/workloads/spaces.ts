@@ -36,7 +36,7 @@ export const SPACES: readonly Space[] = [
   spaceOf(65_535, '{t1}')
 ]
 
-/** Keys of database 0 without a tag, which lie in buckets of their own. */
+/** The prefix of keys in database 0 that have no hash tag, and so are spread over the buckets. */
 export const LOOSE_PREFIX = 'loose/'
 export const LOOSE_KEYS: readonly Buffer[] = [
   ...Array.from({ length: 12 }, (_, i) => `${LOOSE_PREFIX}${i}`),

@@ -80,8 +80,8 @@ class TransactionClient extends SimulatedClient {
   }
 
   /**
-   * Makes a transaction unique, because the checker recognizes it in the logs by its content and its node. If this node
-   * has had the same one, adds a unique check that always holds.
+   * Makes a transaction unique, because the checker recognizes it in the logs by its content and its node. If an
+   * identical transaction was already sent through this node, adds a unique check that always holds.
    */
   #distinct(transaction: Transaction, { keys }: Space, node: string): Transaction {
     const text = `${node} ${canonical(transaction)}`
@@ -90,8 +90,8 @@ class TransactionClient extends SimulatedClient {
       return transaction
     }
     const key = textOf(keys[0] as Buffer)
-    // The marker must be in the same bucket as `key`. If `key` has no hash tag, using the whole key as the tag achieves
-    // that.
+    // Adds a check on a unique, absent marker key, which must be in the same bucket as `key`. If `key` has no hash tag,
+    // the whole key becomes the marker's tag.
     const mark = bytesOf(`${key.includes('{') || transaction.database > 0 ? key : `{${key}}`}#${this.unique()}`)
     return { ...transaction, checks: [...transaction.checks, { kind: 'absent', key: mark }] }
   }

@@ -88,7 +88,7 @@ export class StoreWatcher extends SimulatedClient implements WatchHistory {
       if (this.#isStopped) return
       const { world, totals } = this.stage
       if (this.habits.isForgetful) this.#positions.length = 0
-      // Occasionally the watcher drops its newest positions, like a client that restarts from a saved one.
+      // Occasionally the watcher forgets its newest resume positions, like a client that restarts from an older one.
       if (!this.stage.isClosing && this.random.chance(1, 6))
         this.#positions.splice(Math.max(1, this.#positions.length - this.random.below(20)))
       const last = this.#positions.at(-1)

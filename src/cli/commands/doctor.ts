@@ -152,8 +152,7 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
     ...diagnoseDisk(settings.dataDirectory, facts)
   ]
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
-  // Looks for a running node at its port, whatever the stored process id says: an id written inside a container means
-  // nothing here.
+  // Probes the node's port instead of trusting the stored PID, which may come from another PID namespace.
   const reached =
     isUnnamed || (facts !== undefined && 'exists' in facts && facts.exists)
       ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))

@@ -94,7 +94,7 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
     const members = peers.filter(isAdmitted)
     // Looks the member up by id, because a new node may take over its name at any moment.
     const found = members.find(({ memberId }) => memberId === leavingMemberId)
-    // A member can also be lost while it is leaving.
+    // Re-evaluated at each poll, because a member can become unreachable while it is leaving.
     isLost ||= found === undefined ? !isReported : found.peer === '' || isUnreachable(found.health ?? '')
     if (!isReported) {
       isReported = true
@@ -150,8 +150,8 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
 }
 
 /**
- * What happens next to a lost member's name, which the configuration file still assigns replicas to. A new node may
- * already wait for that name.
+ * Tells the user that a lost member's name is free for a replacement node, or that a new node with that name is already
+ * waiting to join. The configuration file still assigns replicas to the name.
  */
 function freeNameLines(member: string, peers: readonly Member[]): readonly string[] {
   return peers.some((each) => each.name === member && !isAdmitted(each) && !isUnreachable(each.health ?? ''))
@@ -186,8 +186,8 @@ function absentText(member: string, others: readonly Member[]): string | undefin
 }
 
 /**
- * The message names two possible causes, a large snapshot transfer and a full disk, because the queried node cannot
- * tell them apart.
+ * The message for a lost member whose removal is slow. It names two possible causes, a large snapshot transfer and a
+ * full disk, because the queried node cannot tell them apart.
  */
 const slowLossText = (member: string): string =>
   `${member} is still being replaced: either large replicas are being transferred, or a partition waits for a node with a full disk. ` +
@@ -207,8 +207,8 @@ async function checkCoordinator(node: NodeClient, member: string): Promise<void>
 }
 
 /**
- * Checks that the queried node is a member. The node's own error says "try again", which is wrong for a node that waits
- * to replace a lost member: once it is admitted, the same command makes the new node leave.
+ * Checks that the queried node has been admitted as a member. The node's own error advises a retry, which is dangerous
+ * if it is waiting to replace a lost member of the same name: after admission, the retry would remove the new node.
  * @throws {Error} if it is not a member; the message names the next command
  */
 function checkAdmitted(peers: readonly Member[], address: string): void {

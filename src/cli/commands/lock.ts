@@ -100,7 +100,7 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
   const { key, ttlMs, waitMs } = action
   const interrupted = new AbortController()
   let onSignal = (signal: NodeJS.Signals): void => {
-    // The first signal leaves time to leave the lock's queue; a second one exits at once.
+    // The first signal aborts gracefully, so that the lock's wait queue can be left. A second exits at once.
     if (interrupted.signal.aborted) process.exit(exitCodeOf(signal))
     interrupted.abort(signal)
   }

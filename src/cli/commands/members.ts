@@ -83,9 +83,9 @@ function collectNotes(members: readonly Member[]): string[] {
 }
 
 /**
- * Returns the queried node's advice on which member to restart, if its configuration file places replicas on it and the
- * cluster follows an older file. Such a node can be ready. Its status then has no reasons, and only its readiness
- * checks have the advice.
+ * Returns advice on which member to restart if the cluster still uses an older configuration file than the queried
+ * node, whose own file assigns it replicas. The advice is read from `/readyz`, because such a node can be ready, and
+ * its status then omits the advice.
  */
 async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus): Promise<string[]> {
   const isAdvice = (text: unknown): text is string =>

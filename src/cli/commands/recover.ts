@@ -17,7 +17,7 @@ const WAIT_TIMEOUT_MS = 60_000
  * and which replicas remain.
  */
 const DECISION_MS_MAX = 30_000
-/** How long to wait for that decision to appear in the cluster map of the node that the command talks to, in ms. */
+/** How long to wait for the recovery to appear in the queried node's cluster map, in ms. */
 const MAP_UPDATE_MS_MAX = 5000
 
 /**

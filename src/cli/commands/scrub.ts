@@ -10,7 +10,7 @@ import { Terminal } from '../output/terminal.js'
 import { countText, jsonText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
-/** How often the members are polled, and how often the progress gets a line if there is no terminal, in ms. */
+/** How often the members are polled, and how often progress is printed without a terminal, in ms. */
 const POLL_INTERVAL_MS = 250
 const LINE_EVERY_MS = 10_000
 /** How long the scrub waits for a member that does not respond, and for one that makes no progress, in ms. */

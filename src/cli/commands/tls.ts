@@ -61,7 +61,7 @@ It prints the lines for config.yaml, and how clients trust the certificate. See 
   run: writeSelfSigned
 })
 
-/** A host as a certificate lists it, or undefined if it is none. A name may begin with `*.`. */
+/** Normalizes a host name or IP address for a certificate; undefined if invalid. Allows a leading `*.`. */
 function normalizeHost(host: string): string | undefined {
   if (isIP(host) === 6) return host.includes('%') ? undefined : new URL(`http://[${host}]`).hostname.slice(1, -1)
   if (isIP(host) === 4) return host

@@ -82,7 +82,7 @@ async function watch({ request, limit }: WatchAction, { backend, database, json,
   return EXIT.done
 }
 
-/** Formats changes as the HTTP API does. The position after a transaction comes with its last change. */
+/** Formats changes as the HTTP API does. Only a transaction's last change carries the resume position. */
 function eventJson(event: FollowedEvent, database: number): readonly JsonObject[] {
   if (event.kind !== 'changes') return [{ ...event }]
   return event.changes.map((change, index) => ({

@@ -99,7 +99,10 @@ export class BackupCommandRunner {
     this.#context.stdio[stream].write(`${sanitizeText(line)}\n`)
   }
 
-  /** @returns the exit code: that of `work` or 0, 1 if nothing was changed, or 5 if a restore has stopped halfway */
+  /**
+   * Runs `work`, and prints any error.
+   * @returns the exit code: `work`'s result (default 0); after an error 1, or 5 if a restore stopped halfway
+   */
   async perform(work: (run: BackupCommandRunner) => Promise<number | void>): Promise<number> {
     try {
       return (await work(this)) ?? EXIT.done
@@ -151,7 +154,7 @@ class ProgressReporter implements ProgressObserver {
     this.#terminal.say(sanitizeText(sentence))
   }
 
-  /** Removes the bar, so that the next output takes its line. */
+  /** Erases the progress bar, so that the next output reuses its line. */
   clear(): void {
     this.#terminal.redraw?.('')
   }

@@ -46,12 +46,15 @@ export interface Machine {
   isExposed(path: string): boolean
   /** The peer id of the key in a data directory, if it has one that can be read. */
   peerOf(directory: string): Promise<string | undefined>
-  /** Whether the node at each address has the secret, or the fallback. The test establishes no peer connection. */
+  /**
+   * Tests whether the node at each address accepts the cluster secret or the fallback secret. Establishes no peer
+   * connection.
+   */
   tryHandshakes(
     multiaddrs: readonly string[],
     secrets: Pick<StartSettings, 'secret' | 'fallback'>
   ): Promise<Array<'accepted' | 'wrong_secret' | 'unresponsive'>>
-  /** The addresses that a multiaddr with a name stands for. */
+  /** Resolves a multiaddr that contains a DNS name. */
   resolveName(multiaddr: string): Promise<Resolved>
   /** What a node with these settings would find on the LAN. The doctor does not announce itself. */
   searchLan(settings: StartSettings): Promise<Resolved>
@@ -61,9 +64,11 @@ export interface Machine {
   interfaces(): ReadonlyArray<{ readonly name: string; readonly address: string }>
   /**
    * Reads the command's token and client certificate.
-   * @param withKey whether `--data` names a key, rather than a node's future directory
+   * @param withKey whether to use the node key in `--data`; false if that directory is for a node not yet started
    */
   getCredentials(withKey: boolean): Promise<ClientCredentials>
-  /** Makes proofs of the key in a data directory. Rejects if it has none. */
+  /**
+   * Returns a function that creates credentials signed with a data directory's node key. Rejects if there is no key.
+   */
   keyProofs(directory: string): Promise<() => string>
 }

@@ -134,8 +134,8 @@ export async function diagnoseReachability(settings: StartSettings, machine: Mac
       machine
     ))
   )
-  // Warns only without a configuration file. A file's nodes may start in any order, but any other node has to find a
-  // running one.
+  // Warns that no peer is listening, unless a configuration file lists the nodes. Listed nodes may start in any order,
+  // but any other node needs a running peer to join.
   if (refused.length > 0 && nodes.length === 0 && open.length === 0)
     found.push(
       reach.warning(

@@ -22,7 +22,7 @@ export interface Contact {
   readonly clock: { readonly aheadMs: number; readonly errorMs: number } | undefined
 }
 
-/** Findings of `/v1/health` that belong to an area of their own. */
+/** Maps finding codes of `/v1/health` to the area (section) of the doctor's report that shows them. */
 const AREA_BY_CODE: Readonly<Record<string, Area>> = {
   disk_full: 'disk',
   disk_short: 'disk',
@@ -48,7 +48,9 @@ const AREA_BY_CODE: Readonly<Record<string, Area>> = {
 const isStatus = (body: unknown): body is Status =>
   isObject(body) && typeof body['name'] === 'string' && Array.isArray(body['multiaddrs'])
 
-/** @throws {Error} if no node responds, or the request is rejected */
+/**
+ * Fetches a node's status, and measures the clock skew. @throws {Error} if no node responds, or the request is rejected
+ */
 export async function contact(node: NodeClient, machine: Machine): Promise<Contact> {
   const sentMs = machine.timeMs()
   const { status, body } = await node.request('/status', 'GET', REQUEST_TIMEOUT_MS)
@@ -118,8 +120,8 @@ function diagnoseClocks({ clock }: Contact, doMembersAgree: boolean): Diagnosis[
 }
 
 /**
- * Extracts diagnoses from a node's readiness checks. A node can be ready although the cluster does not follow its file,
- * or has lost writes that it holds. Only these checks say so.
+ * Extracts diagnoses from a node's readiness checks. Only these report two conditions that leave the node ready: the
+ * cluster does not use this node's configuration file, or the cluster has lost writes that this node still holds.
  */
 function notesIn(body: unknown): Diagnosis[] {
   const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []

@@ -4,7 +4,10 @@ import type { ConfigError } from '../../config/index.js'
 import type { Options } from '../start/options.js'
 import type { ReadFile } from '../start/resolve-start.js'
 
-/** Without a file, `local` runs the smallest cluster that may lose a node, and writes its own file beside the data. */
+/**
+ * The number of nodes that `local` runs without a configuration file: the fewest that tolerate a failure. It then
+ * generates `LOCAL_FILE` next to the data.
+ */
 export const LOCAL_NODE_COUNT_DEFAULT = 3
 const LOCAL_FILE = 'local.yaml'
 

@@ -4,8 +4,8 @@ import type { LocalNode } from './resolve-local.js'
 import type { Supervisor } from './supervisor.js'
 
 /**
- * Reads the key in a node's data directory, and returns a function that makes a proof of it, which stands in for an
- * administrator's token.
+ * Reads the key in a node's data directory, and returns a function that signs a credential with that key, usable in
+ * place of an administrator's token.
  */
 export type KeyProofs = (directory: string) => Promise<() => string>
 
@@ -14,8 +14,8 @@ export interface LocalHost {
   /** The memory that the container allows for all nodes together, or Infinity. */
   readonly containerBytes: number
   /**
-   * The lab's clock. It must keep running while the machine is suspended, or the lab would report keys that expired
-   * meanwhile as lost.
+   * The clock of the fault lab (fault injection). It must keep running while the machine is suspended, or the lab would
+   * report keys that expired meanwhile as lost.
    */
   readonly nowMs: () => number
   readonly keyProofs: KeyProofs
@@ -33,8 +33,8 @@ interface LocalCluster {
 }
 
 /**
- * The fault lab of a supervisor's nodes. Its check presents each node's own key, so that it also works with
- * `network.require_token`.
+ * Creates the fault lab (fault injection) for a local cluster. The lab authenticates to each node with that node's key,
+ * so that it also works with `network.require_token`.
  */
 export function localLab(
   { nodes, layout, supervisor }: LocalCluster,

@@ -39,7 +39,7 @@ export interface SupervisorIo extends Clock {
 export const STOP_LIMIT_MS = 5000
 /** How long the supervisor waits after the start before it warns about nodes that are not ready yet, in ms. */
 export const START_WARNING_MS = 15_000
-/** How often the supervisor checks whether another process runs a node that it does not run itself, in ms. */
+/** How often to check whether a stopped node was restarted outside the supervisor, in ms. */
 export const HOLDER_EVERY_MS = 500
 
 interface Run {
@@ -50,12 +50,13 @@ interface Run {
   http: string | undefined
   lastError: string | undefined
   /**
-   * Set from a kill by the fault lab until the next process starts; `restarting` if that is to happen as soon as the
-   * old one is gone.
+   * Set when the fault lab (fault injection) kills the node, until its next process starts. `restarting`: start it
+   * again as soon as the killed process has exited.
    */
   lab: 'killed' | 'restarting' | undefined
   /**
-   * While the node is stopped: why its process ended by itself, and the process that a user has started in its place.
+   * Why the node's process exited unexpectedly. `holder` is the PID of a process that a user has started in its place.
+   * Both apply only while the node is stopped.
    */
   failure: string | undefined
   holder: number | undefined

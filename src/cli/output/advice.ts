@@ -8,7 +8,7 @@ export interface AdvisedStatus {
   readonly name?: string
   readonly reasons?: readonly string[]
   readonly needsInvites?: boolean
-  /** null if not known yet. */
+  /** How many more node failures the cluster can tolerate; null if not known yet. */
   readonly failureTolerance?: number | null
   readonly clusterVersion?: { readonly current: number; readonly advice?: string | null }
   readonly time?: { readonly warning?: string | null }
@@ -51,8 +51,8 @@ export function buildAdvice(
     ({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)
   ) // including leaving members: one of them may have the only replica of a partition
   const masterless = partitions?.masterless ?? 0
-  // A new node's failure tolerance can rise before the coordinator confirms that no replicas are missing. Until it
-  // does, the advice is to wait.
+  // Whether this new node already reports a failure tolerance above 0, but the coordinator has not yet confirmed that
+  // no replicas are missing. The advice is then to wait.
   const isAwaitingReplicas =
     (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('redundancy: this node is new'))
   // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would
@@ -103,7 +103,10 @@ function unreachedAdvice(members: readonly AdvisedMember[]): readonly string[] {
   })
 }
 
-/** One sentence for each member and each of its relays. A pair is named once. */
+/**
+ * Reports the members that lack a direct connection, in one sentence per member and relay. Each pair of members is
+ * reported once.
+ */
 function relayAdvice(members: readonly AdvisedMember[]): readonly string[] {
   return members.flatMap(({ name, relayed = [] }) => {
     const later = relayed.filter(({ to }) => to > name)
@@ -136,8 +139,8 @@ function missingAdvice(
 }
 
 /**
- * The configuration file assigns replicas to nodes by name. Just starting a node with another name does not reassign
- * them, whatever that node's own file says.
+ * How to replace a member with a differently named node. The configuration file assigns replicas to nodes by name. Just
+ * starting a node with another name does not reassign them, whatever that node's own file says.
  */
 export const OTHER_NAME_ADVICE =
   'to give its replicas to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'

@@ -44,7 +44,7 @@ export interface ScrubResult {
   }>
   /** Damaged records that were repaired, and differing replicas that were replaced. */
   readonly repaired: readonly MemberFinding[]
-  /** This list and the next hold the findings that were not repaired. */
+  /** Damaged records that were not repaired. `differing` lists the unrepaired replica mismatches. */
   readonly damaged: readonly MemberFinding[]
   readonly differing: readonly MemberFinding[]
   /** The lost keys, deduplicated across members. */

@@ -23,7 +23,7 @@ export class Table {
     this.#widths = [...widths]
   }
 
-  /** The lines of these rows; the first time with the header. */
+  /** Renders rows as text. The first call also renders the header. */
   text(rows: ReadonlyArray<readonly Cell[]>): string {
     const all = this.#header === undefined ? rows : [this.#header, ...rows]
     this.#header = undefined

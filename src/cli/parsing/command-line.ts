@@ -30,7 +30,7 @@ export interface UsageError {
 export type CommandLine =
   | Invocation
   | UsageError
-  /** Without a command, the help is about the whole program. */
+  /** A request for help. If `command` is undefined, it is for the whole program. */
   | { readonly kind: 'help'; readonly command: CommandName | undefined }
   | { readonly kind: 'version' }
 
@@ -79,12 +79,13 @@ function invoke(kind: CommandName, line: SplitLine, env: Environment): Invocatio
   return args.errors.length > 0 ? usageError(args.errors, kind) : invocation
 }
 
-/** How each flag was typed last, by its name. */
+/** Maps each flag's name to the spelling of its last occurrence on the command line. */
 type Spellings = ReadonlyMap<string, string>
 
 /**
- * Lets commander split the line. It is told the flags of all commands, since flags may come before the command's name.
- * Its own errors are not used: they end at the first mistake, and quote arguments that may be secrets.
+ * Splits the command line with the commander library, which gets the flags of all commands, since flags may precede the
+ * command's name. Commander's error messages are not used: they stop at the first mistake, and quote arguments that may
+ * be secrets.
  */
 function splitLine(
   argv: readonly string[]
@@ -100,7 +101,7 @@ function splitLine(
   }
   const parser = new Commander()
   for (const [name, { value }] of flags) {
-    // A value is declared as optional, or commander would take the next flag for it.
+    // Declares each flag's value as optional; otherwise commander would consume the next flag as the value.
     parser.addOption(new Option(value === undefined ? `--${name}` : `--${name} [value]`))
     parser.on(`option:${name}`, (text: string | null | undefined) => {
       given.set(name, value === undefined ? [] : [...(given.get(name) ?? []), text ?? MISSING])
@@ -149,7 +150,7 @@ function validateFlags(
 /** The error for a flag that this command does not have. It names the commands that do. */
 function foreignFlag(command: CommandName, name: string): ConfigError {
   const having = COMMAND_NAMES.filter((each) => name in COMMANDS[each].flags)
-  // Omits `doctor` if it only borrows the flag from `start`.
+  // The commands that accept this flag. `doctor` is omitted if it only inherits the flag from `start`.
   const owners = having.filter((each) => each !== 'doctor' || !having.includes('start')).map((each) => `"${each}"`)
   const { flags, usage } = COMMANDS[command]
   const advice = name === 'port' && 'url' in flags ? 'name the node to contact with --url' : `usage: gokeydb ${usage}`

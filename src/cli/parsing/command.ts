@@ -25,8 +25,8 @@ export interface CommandInfo {
   /** The exit code for bad usage, if it is not 2. */
   readonly usageExitCode?: number
   /**
-   * `data`: the arguments are keys and values, so `-v` or `-h` may be meant as one. `unparsed`: they belong to another
-   * program.
+   * How arguments that look like flags are treated. `data`: the arguments are keys and values, so `-v` or `-h` may be a
+   * key or value. `unparsed`: the arguments are for another program.
    */
   readonly arguments?: 'data' | 'unparsed'
 }

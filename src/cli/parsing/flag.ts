@@ -16,7 +16,7 @@ export interface Flag {
   readonly choices?: readonly string[]
   /** The key of the configuration file that the flag overrides; the environment variable is named after this key. */
   readonly key?: SettingKey
-  /** For a flag with a `key` and without a `value`: the text that it gives to the key. */
+  /** For a flag that takes no value: the value that it assigns to the configuration key `key`. */
   readonly sets?: string
   /** The environment variable that corresponds to the flag. Only set for flags without a `key`. */
   readonly variable?: string

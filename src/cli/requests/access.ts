@@ -12,7 +12,7 @@ export type Access = { readonly token: string } | { readonly directory: string }
 /**
  * Chooses the command's credentials. There is no flag for the token, because other users of the machine can see a
  * command line. A token takes precedence over `GOKEYDB_DATA`, since users set one to restrict permissions. A node's
- * `GOKEYDB_STORAGE_PATH` is ignored: every command in its container would send an administrator's proof, to any URL.
+ * `GOKEYDB_STORAGE_PATH` is ignored: every command in its container would send administrator credentials, to any URL.
  */
 export function readAccess(args: ArgumentReader): Access | undefined {
   const [given] = args.texts('data')

@@ -5,7 +5,7 @@ import { AccessDeniedError, NodeClient } from './node-client.js'
 import type { ArgumentReader, Environment } from '../parsing/argument-reader.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 
-/** The file that `npm start` runs. */
+/** The configuration file that `npm start` uses. */
 const CONFIG_FILE = 'config.yaml'
 const PORT_VARIABLE = 'GOKEYDB_NETWORK_PORT'
 
@@ -118,16 +118,16 @@ export async function findResponsiveNode(urls: readonly string[]): Promise<strin
   return urls[0] as string
 }
 
-/** The port that the environment gives to a node on this machine, unless it is 0, which stands for any. */
+/** The local node's port from the environment. Undefined if it is unset or 0 (any free port). */
 function localPort(env: Environment): string | undefined {
   const port = Number(env[PORT_VARIABLE])
   return Number.isInteger(port) && port > 0 && port <= 65_535 ? String(port) : undefined
 }
 
 /**
- * The cluster on this machine: the nodes that a `config.yaml` in the working directory places on the loopback address,
- * or else the default address. `GOKEYDB_NETWORK_PORT` moves both, as it moves the nodes.
- * Neighbouring ports are not simply tried, because a write must not reach another program or another cluster.
+ * The URLs of the cluster on this machine: the nodes that a `config.yaml` in the working directory places on the
+ * loopback address, or else the default address. `GOKEYDB_NETWORK_PORT` overrides the base port in both cases.
+ * Neighbouring ports are not probed, because a write must not reach another program or cluster.
  */
 export function localUrls(
   readFile = (): string => readFileSync(CONFIG_FILE, 'utf8'),

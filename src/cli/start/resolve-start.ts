@@ -107,9 +107,9 @@ function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
   const result = resolveOwn({ ...options, environment: [...options.environment, ...defaults] }, readFile)
   if (!result.ok) return result
   const { settings } = result
-  // A configured secret overrides the invite's, so that the secret can be changed. With only a fallback, the secret is
-  // being removed (`docs/how-to/secret-rotation.md`). The stored invite then loses it, and stays without it even if the
-  // command line repeats the invite.
+  // Decides whether to keep the invite's cluster secret. A configured secret overrides it, which allows rotation. If
+  // only a fallback secret is configured, the secret is being removed (`docs/how-to/secret-rotation.md`): it is dropped
+  // from the stored invite, and passing the same invite again does not bring it back.
   const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
   const isRemoved = settings.secret === undefined && settings.fallback !== undefined
   const kept = isRemoved
@@ -138,7 +138,7 @@ function storedInvite(directory: string, readFile: ReadFile): GivenValue | undef
   }
 }
 
-/** The settings as they are without an invite. */
+/** Resolves the node's start settings, ignoring any invite. */
 function resolveOwn(options: Options, readFile: ReadFile): StartResult {
   const { report, errors } = collectErrors()
   const logLevel = readLogLevel(options.logLevel, report)

@@ -82,8 +82,8 @@ export class ShutdownController {
   /** Why the node stops. Undefined until a stop is requested. */
   #reason: string | undefined
   /**
-   * The node keeps serving until load balancers have noticed that it is stopping, and then stops. It no longer tries to
-   * leave.
+   * Whether the node is serving only until load balancers notice that it is stopping. It then no longer tries to leave
+   * the cluster.
    */
   #isDraining = false
   #isStopping = false

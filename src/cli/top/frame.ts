@@ -57,7 +57,7 @@ function cut(text: string, columns: number): string {
  */
 function fitSections([first = [], ...sections]: readonly Section[], rows: number): Line[] {
   let left = rows - first.length
-  // A section needs an empty line, and a heading with at least one row to be worth showing.
+  // Gives each section its first three lines and a blank separator, or hides it if those do not fit.
   const counts = sections.map(({ length }) => {
     const count = left > Math.min(3, length) ? Math.min(3, length) : 0
     if (count > 0) left -= count + 1

@@ -35,7 +35,7 @@ export class BackupFileManager {
     this.#stdin = stdin
   }
 
-  /** A file without a name, so that nothing is left behind however the process ends. */
+  /** Opens an unlinked temporary file, so that nothing is left behind however the process ends. */
   async temporary(): Promise<FileHandle> {
     const path = join(tmpdir(), `gokeydb-${randomUUID()}`)
     const file = await this.#openFile(path, 'wx+')
@@ -60,8 +60,8 @@ export class BackupFileManager {
   }
 
   /**
-   * Opens what an earlier run has left, only for reading: that run may still be alive, and about to publish it.
-   * Undefined if there is nothing.
+   * Opens the partial backup file of an earlier run, if there is one. Read-only, because that run may still be alive
+   * and about to give the file its final name.
    */
   async existing(path: string): Promise<FileHandle | undefined> {
     return (await stat(path).catch(unlessMissing))?.isFile() === true
@@ -122,7 +122,7 @@ export async function isAt(file: FileHandle, path: string): Promise<boolean> {
   return own.ino === named?.ino && own.dev === named.dev
 }
 
-/** Gives the complete backup its name. Until then, an older file of that name is untouched. */
+/** Renames the finished backup to its final path. Until then, an older file at that path is untouched. */
 export async function publish(file: FileHandle, { path, partialPath }: Target): Promise<void> {
   await file.sync()
   const replaced = new BackupError(
@@ -149,7 +149,7 @@ export async function publish(file: FileHandle, { path, partialPath }: Target): 
  */
 const CANNOT_SYNC: readonly unknown[] = ['EACCES', 'EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP', 'EBADF']
 
-/** Makes the name of a published backup durable, where that is possible. @throws {BackupError} */
+/** Fsyncs the backup's directory, where possible, so that the rename is durable. @throws {BackupError} */
 export async function syncName({ path }: Target): Promise<void> {
   let directory: FileHandle | undefined
   try {

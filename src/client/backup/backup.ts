@@ -30,7 +30,7 @@ import type { Sink } from './writer.js'
 export interface BackupRequest {
   /** The destination: a path or a sink. */
   readonly to: string | Sink
-  /** The backups on top of which an incremental one is made, as for a restore. Empty for a full backup. */
+  /** The paths of the earlier backups that an incremental one builds on, oldest first. Empty for a full one. */
   readonly bases: readonly string[]
   /** Whether the completed partitions of an interrupted backup to the same path are kept. */
   readonly resume: boolean
@@ -40,7 +40,7 @@ export interface BackupRequest {
 
 export interface BackupResult {
   readonly keyCount: number
-  /** The keys and parts in the file: all, or in an incremental backup the changed and the deleted ones. */
+  /** The number of keys and collection parts in the file. An incremental backup has only changed and deleted ones. */
   readonly recordCount: number
   readonly partitionCount: number
   readonly sizeBytes: number
@@ -238,8 +238,8 @@ async function write(
       first: before.first,
       saved: () => readChainPages(chain),
       held: async () => {
-        // A restore that began after the survey may have changed this partition. Its section must not be written, or a
-        // resume would keep it.
+        // Aborts if a restore has begun since the backup's initial check, as it may have changed this partition. This
+        // must happen before the partition is saved, or `--resume` would keep that data.
         if ((await readRestoreMark(cluster)) !== undefined) throw incompleteRestoreError()
       },
       visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {

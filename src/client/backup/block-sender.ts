@@ -21,8 +21,8 @@ import type { BlockOutcome } from './rejected-blocks.js'
  */
 const DEADLINE_MS = 2 * 60_000
 /**
- * An idempotency slot's record is kept for twice `BLOCK_DEADLINE_MS_MAX`. So it outlives the deadline of the block that
- * wrote it by at least this many ms.
+ * The cluster can deduplicate a block (bulk write) for at least this many ms past the block's deadline, because it
+ * keeps an idempotency slot's record for twice `BLOCK_DEADLINE_MS_MAX`.
  */
 const RECORD_BEYOND_DEADLINE_MS = BLOCK_DEADLINE_MS_MAX
 const ROUNDS_PER_BLOCK_MAX = 8
@@ -31,13 +31,13 @@ const ROUNDS_PER_BLOCK_MAX = 8
 export interface UnsentBlock {
   readonly bucket: number
   readonly keys: Buffer
-  /** Set by `discardBlock`. */
+  /** Whether this block only deletes the parts of an unfinished collection (see `discardBlock`). */
   readonly isDiscard?: boolean
 }
 
 /**
- * A block that deletes the parts of an unfinished collection: a last part that has expired. It is sent in the mode
- * `keep`, so the key itself stays as it is.
+ * Builds a block (bulk write) that discards a partly written collection, by giving it a final part that has already
+ * expired. It is sent in the mode `keep`, so an existing value of the key is untouched.
  */
 export function discardBlock({ bucket, database, key }: Pick<SavedKey, 'bucket' | 'database' | 'key'>): UnsentBlock {
   const part = { type: 'list', number: 1, isLast: true } as const
@@ -91,7 +91,8 @@ export class BlockSender {
   }
 
   /**
-   * Resolves once each block has been applied, except for rejected keys, and no duplicate can take effect any more.
+   * Sends blocks (bulk writes). Resolves once each block has been applied, except for rejected keys, and no duplicate
+   * can take effect any more.
    * @param applied is called once for each block
    * @returns false if some blocks had to be sent again, or an attempt had an unknown outcome
    * @throws {GoKeyDbError | BackupError}
@@ -125,13 +126,14 @@ export class BlockSender {
     })
   }
 
-  /** Retries blocks until each has a result. @returns as `send` does */
+  /** Retries blocks until each has a result. @returns false if any was resent or had an unknown outcome */
   async #deliver(
     blocks: readonly PendingBlock[],
     onResult: (block: PendingBlock, result: Result) => void
   ): Promise<boolean> {
     let open = blocks
-    // Each round gets a result or a new deadline for at least one block, or fails after the cluster's timeout.
+    // Resends the pending blocks. Each round either times out, or gets a result or a new deadline for at least one
+    // block.
     for (let round = 1; round <= ROUNDS_PER_BLOCK_MAX * blocks.length; round++) {
       const results = await this.#post(open)
       const isSmooth = round === 1 && !open.some(({ isInDoubt }) => isInDoubt)
@@ -146,7 +148,7 @@ export class BlockSender {
     throw new BackupError('blocks keep arriving after their deadlines; check the clocks of the nodes')
   }
 
-  /** Takes the lowest free slot, because the cluster keeps a record for each. */
+  /** Reserves the bucket's lowest free idempotency slot, because the cluster stores a record per slot used. */
   #takeSlot(bucket: number): number {
     const busy = this.#busySlots.get(bucket) ?? new Set()
     let slot = 0

@@ -23,13 +23,16 @@ import { countKeys } from './pages.js'
 import type { BlockOutcome } from './rejected-blocks.js'
 
 /**
- * Sending begins when `min` bytes of keys are buffered, and `add` waits at the maximum. More would make larger blocks,
- * of which each costs the cluster about as much as a transaction.
+ * Sending begins when `min` bytes of keys are buffered, and `add` waits at `max`. A larger buffer gives fewer, larger
+ * blocks (bulk writes); each block costs the cluster about as much as a transaction.
  */
 const BUFFERED_BYTES = { min: 6 * MIB, max: 12 * MIB } as const
 /** Buffered keys are flushed if no request has begun for this many ms, as with a slow source. */
 const IDLE_MS_MAX = 2000
-/** A request ends with the block that reaches one of these limits. So it stays below `BLOCKS_BODY_BYTES_MAX`. */
+/**
+ * Blocks are added to a request until it reaches one of these limits, which keeps its body below
+ * `BLOCKS_BODY_BYTES_MAX`.
+ */
 const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
 /**
  * The maximum number of requests in flight: enough to keep the nodes busy while some requests wait for disks. More
@@ -37,13 +40,13 @@ const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
  */
 const RUNNING_COUNT_MAX = 6
 /**
- * The load is the number of full requests that may be in flight. A lower one first makes the requests smaller, down to
- * `min` of their size, and then fewer.
+ * The minimum and initial load limit, measured in full-size requests in flight. As the limit falls, requests first
+ * shrink (down to `min` of the full size), and then fewer are sent at once.
  */
 const LOAD = { min: 1 / 8, first: 1.5 } as const
 /**
- * A request slower than this halves the load (see `LOAD`), long before requests miss the 5 s that a node gets and have
- * to be retried.
+ * A request slower than this many ms halves the load limit (`LOAD`), so that the writer backs off well before requests
+ * hit the 5 s timeout and must be retried.
  */
 const SLOW_MS_MIN = 1500
 /**
@@ -60,7 +63,7 @@ const NO_BYTES = Buffer.alloc(0)
 const isSinglePart = ({ part }: NewKey): boolean => part === undefined || (part.number === 0 && part.isLast)
 const hasCollections = (keys: Buffer): boolean => countKeys(keys, ({ part }) => part !== undefined) > 0
 
-/** A key to write. `value: undefined` deletes it, which only a writer that replaces may do. */
+/** A key to write. `value: undefined` deletes it, which requires the writer's `replace` option. */
 export type NewKey = Omit<SavedKey, 'bucket'>
 
 /**
@@ -81,7 +84,7 @@ export interface BlockWriterOptions {
   readonly replace: boolean
   /**
    * Called once for each collection that the cluster rejects, after its last part was added. Its key stays as it was,
-   * and the writer continues. By default the writer fails.
+   * and the writer continues. Without this callback, a rejection fails the writer.
    */
   readonly onRejected?: ((name: KeyName, reason: string) => void) | undefined
 }
@@ -94,9 +97,9 @@ function throwRejected(name: KeyName, reason: string): never {
 interface BucketBuffer {
   bytes: Buffer
   sizeBytes: number
-  /** The bucket's blocks that have no result yet. */
+  /** The number of this bucket's blocks (bulk writes) that have no result yet. */
   openCount: number
-  /** The collection whose last part has not been added yet. After a rejection, its parts are skipped. */
+  /** The multi-part collection that is being added. Once one part is rejected, the remaining ones are skipped. */
   unfinished?: { readonly discard: UnsentBlock; rejection?: string } | undefined
 }
 
@@ -150,9 +153,9 @@ export class BlockWriter {
   }
 
   /**
-   * Takes keys in any order, best some hundreds at a time, and copies them. Waits while its memory is full. The parts
-   * of a collection come in their order, with no parts of another between them. Without its last one, the key stays as
-   * it was, and the other parts are deleted.
+   * Copies keys into the buffer, waiting while it is full. Keys may come in any order, ideally a few hundred per call.
+   * A collection's parts must come in order, not interleaved with another's. If its last part never comes, its earlier
+   * parts are discarded and the key is unchanged.
    * @param keys within the limits of the store (`protocols/kv/limits.ts`)
    * @throws {BackupError} if a block has failed, with the cluster's error as its cause. Nothing is sent after that
    */
@@ -175,8 +178,8 @@ export class BlockWriter {
   }
 
   /**
-   * Like `add`, for encoded keys in the order of `compareSavedKeys`, which are not copied. None of them may be added in
-   * any other call.
+   * Like `add`, but takes encoded keys sorted by `compareSavedKeys`, and does not copy them. These keys must not also
+   * be passed to any other call.
    */
   async addSorted(keys: Buffer): Promise<void> {
     await this.#begin()
@@ -358,7 +361,7 @@ export class BlockWriter {
     return sorted.subarray(0, sizeBytes)
   }
 
-  /** Divides sorted keys into blocks: of strings, or of the collections of one database. */
+  /** Splits sorted keys into blocks (bulk writes), each with either strings or one database's collections. */
   #cut(sorted: Buffer): void {
     const keys = hasCollections(sorted)
       ? encodeSavedKeys(
@@ -394,7 +397,8 @@ export class BlockWriter {
     const [beganMs, load] = [nowMs(), this.#load]
     try {
       const wasSmooth = await this.#sender.send(request, (bucket, outcome) => this.#onApplied(bucket, outcome))
-      // Concurrent slow requests halve the load only once.
+      // Raises the load limit after a fast request without retries, and otherwise halves it. Concurrent slow requests
+      // halve it only once.
       this.#load =
         wasSmooth && nowMs() < beganMs + SLOW_MS_MIN
           ? Math.min(RUNNING_COUNT_MAX, this.#load + this.#requestShare / 2)

@@ -52,7 +52,8 @@ export async function checkFile(input: OpenFile, observer: ProgressObserver): Pr
 }
 
 /**
- * Checks the files, and that each continues the one before it. The bases of the first are looked for beside it.
+ * Opens and verifies backup files, and checks that each is based on the one before it. If the first is incremental, the
+ * backups it depends on are searched for in its directory.
  * @throws {BackupError}
  */
 export async function openChain(
@@ -78,10 +79,10 @@ async function completeChain(files: BackupFileManager, given: Chain, observer: P
 }
 
 /**
- * Checks files as a restore would. Unlike there, they may belong to several chains and come in any order, as a shell's
- * `*` gives them.
- * @param intact called for each file that is intact by itself @throws {BackupError} at the first that cannot be
- * restored
+ * Verifies backup files. Unlike in a restore, they may come in any order and belong to several chains (a full backup
+ * and its incremental ones), as with a shell's `*`.
+ * @param intact called for each file that is intact by itself
+ * @throws {BackupError} at the first file that cannot be restored
  */
 export async function verify(
   files: BackupFileManager,
@@ -137,8 +138,8 @@ export function readChainPages(chain: Chain): Pages {
 }
 
 /**
- * Checks that the chain's files add up to what was read from the cluster, using the hashes of the complete partitions
- * in the last backup.
+ * Checks that applying the incremental backups to the full one reproduces the cluster's keys, by comparing with the
+ * per-partition hashes stored in the last backup.
  */
 async function checkContents(chain: Chain, observer: ProgressObserver): Promise<void> {
   const { name, sections, keyCount } = chain.at(-1) as Backup

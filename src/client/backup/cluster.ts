@@ -29,8 +29,8 @@ const AHEAD_MS_MIN = 5000
 export type Cluster = Pick<NodePool, 'request'>
 
 /**
- * An export that a replica holds: the response to `POST /v1/exports`, but with the time of the members' clocks as
- * `timeMs`.
+ * An open export (a snapshot of a partition on one replica): the response to `POST /v1/exports`, but with the time of
+ * the members' clocks as `timeMs`.
  */
 export interface HeldExport extends SectionBegin {
   readonly id: string
@@ -45,7 +45,7 @@ export interface HeldExport extends SectionBegin {
   readonly lane: number
 }
 
-/** Some of a cluster's keys. A replica reads no others from its disk. */
+/** A filter for the keys of an export. The replica reads only matching keys from its disk. */
 export interface KeySelection {
   /** Default: all databases. */
   readonly database?: number | undefined
@@ -90,8 +90,8 @@ export async function openExport(
 }
 
 /**
- * Converts the keys' expiries from the partition's logged time to wall-clock time. Logged time that is ahead runs at
- * half speed until the clocks catch up.
+ * Converts the keys' expiry times from the partition's clock (the time in its Raft log) to wall-clock time. While the
+ * partition's clock is ahead of the wall clock, it runs at half speed.
  */
 function toWallClockExpiries(page: Buffer, { timeMs, aheadMs }: HeldExport): Buffer {
   if (aheadMs === 0) return page

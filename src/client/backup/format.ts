@@ -25,10 +25,7 @@ export interface Header {
   readonly clusterId: string
   /** When the backup began, by the cluster's clock, as Unix time in ms. */
   readonly timeMs: number
-  /**
-   * Only in an incremental backup: the backup before it, by its last checksum in hex, and by the name that its file
-   * had.
-   */
+  /** Only in an incremental backup: the previous backup's final checksum in hex, and its file name. */
   readonly base?: { readonly checksum: string; readonly file: string }
 }
 
@@ -43,11 +40,13 @@ export interface SectionBegin {
 }
 
 export interface SectionClose {
-  /** The keys and parts in this section of the file. In an incremental backup: the changed and the deleted ones. */
+  /**
+   * The number of keys and collection parts in this section. An incremental backup has only changed and deleted ones.
+   */
   readonly records: number
   /**
-   * The number and the SHA-256 of all keys that the buckets had. In an incremental backup, these are known only
-   * together with its bases.
+   * The number of keys that the section's buckets held; `sha256` is their hash. In an incremental backup, both also
+   * cover the unchanged keys, which only earlier backups contain.
    */
   readonly keys: number
   readonly sha256: string

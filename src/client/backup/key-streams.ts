@@ -9,12 +9,12 @@ import { isLost, isSameKey } from './lost-keys.js'
 
 export type Keys = AsyncIterable<readonly SavedKey[]>
 
-/** Gets a key from one of two streams or from both, and returns what the merged stream has in its place. */
+/** Chooses a key's record for a merged stream, given its record in each input (undefined if absent). */
 export type Choice = (left: SavedKey | undefined, right: SavedKey | undefined) => SavedKey | undefined
 
 /**
- * Merges two batches until one is used up, since its stream may continue with a smaller key than the other's next. An
- * empty batch is the end of its stream.
+ * Merges a batch from each of two sorted streams. Stops when either batch is used up, because that stream's next batch
+ * may hold the next smallest key. An empty batch means that its stream has ended.
  */
 export function merge(
   lefts: readonly SavedKey[],
@@ -62,10 +62,10 @@ export const hasSameValue = (one: SavedKey, other: SavedKey): boolean =>
   Buffer.compare(one.value, other.value) === 0
 
 /**
- * Yields the changes that turn `before` into `now`. It compares contents, because revisions do not show a changed
- * expiry, and are used again after a recovery. A key whose value is lost now stays as it was, because that may be the
- * last copy.
- * @param tap gets, in batches, all keys that `before` and the changes add up to
+ * Yields the changes that turn `before` into `now`. Compares contents, because revisions do not show a changed expiry,
+ * and are reused after a recovery. A key whose value the cluster has lost yields no change, because `before` may have
+ * the last copy.
+ * @param tap receives, in batches, all keys that result from applying the changes to `before`
  */
 export async function* changesBetween(
   before: Keys,
@@ -105,7 +105,7 @@ export class KeyDigest {
   count = 0
   readonly #hash = createHash('sha256')
 
-  /** @param page `count` encoded keys */
+  /** Adds a page that holds `count` encoded keys to the digest. */
   add(page: Buffer, count: number): void {
     this.count += count
     this.#hash.update(page)
@@ -117,7 +117,7 @@ export class KeyDigest {
   }
 }
 
-/** Divides keys into groups of neighbours, each ending with the key that reaches `sizeBytesTarget`. */
+/** Splits keys into consecutive groups. A group ends once its total size reaches `sizeBytesTarget`. */
 export function* groupBySize(keys: readonly SavedKey[], sizeBytesTarget: number): Generator<readonly SavedKey[]> {
   let [start, sizeBytes] = [0, 0]
   for (const [at, saved] of keys.entries()) {

@@ -32,7 +32,7 @@ export class LostKeyList {
       this.named.push({ database, key: Buffer.from(key) })
   }
 
-  /** Forgets all keys but the first `count`, because their partition is read again. */
+  /** Keeps only the first `count` keys. Used to drop the keys of a partition that will be read again. */
   truncate(count: number): void {
     this.count = count
     this.named.splice(count)

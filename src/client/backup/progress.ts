@@ -1,6 +1,6 @@
 /** Receives the progress of a long-running task. */
 export interface ProgressObserver {
-  /** @param done and `total` count the unit. `total` may be an estimate, and is Infinity if it is unknown */
+  /** Reports a step's progress in `unit`. `total` may be an estimate, and is Infinity if unknown. */
   progress(step: string, done: number, total: number, unit: 'keys' | 'elements' | 'bytes'): void
   /** Reports something unusual to the user. */
   note(sentence: string): void

@@ -15,9 +15,9 @@ const ANY_PART = { type: 'list', isLast: true } as const
 
 /**
  * Gives `take` the selected keys in batches, in the order of `compareSavedKeys`, and waits for each call before the
- * next. A key that exists throughout comes exactly once, also if nodes fail. If one fails inside a collection, that
- * begins again with its first part. A lost key or part has no value. Keys and values are views of pages of about 512
- * KiB. Reports its progress as the step `exporting`.
+ * next. A key that exists throughout comes exactly once, also if nodes fail. If a node fails in the middle of a
+ * collection, the collection is delivered again from its first part. A lost key or part has no value. Keys and values
+ * are views of pages of about 512 KiB. Reports its progress as the step `exporting`.
  * @throws {BackupError | GoKeyDbError} and what `take` throws
  */
 export async function readKeys(

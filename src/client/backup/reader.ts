@@ -24,8 +24,8 @@ import type { Header, Section, SectionBegin } from './format.js'
 import { LostKeyList } from './lost-keys.js'
 
 /**
- * An open file, and what messages call it. It stays open, so that every pass reads the same file, even if another one
- * takes its name.
+ * An open file, and its name for use in messages. It stays open, so that every pass reads the same file, even if
+ * another one takes its name.
  */
 export interface Input {
   readonly name: string
@@ -42,7 +42,7 @@ export const START: Mark = { sizeBytes: PREAMBLE.length, checksum: PREAMBLE }
 
 /** Checks that the keys of a section are in order, and each in its bucket. */
 class KeyOrderValidator {
-  /** `count` includes the later parts of collections; `keyCount` does not. */
+  /** The number of records seen. A multi-part collection counts once per part here, but once in `keyCount`. */
   count = 0
   keyCount = 0
   readonly #section: SectionBegin
@@ -57,7 +57,7 @@ class KeyOrderValidator {
     this.#isIncremental = isIncremental
   }
 
-  /** @throws {DecodeError} */
+  /** Counts a page's keys, and checks their order and bucket range. @throws {DecodeError} */
   add(page: Buffer): void {
     const { first, last } = this.#section
     for (const cursor = new SavedKeyCursor(page); cursor.next(); this.count++) {
@@ -89,11 +89,11 @@ class KeyOrderValidator {
 }
 
 /**
- * Reads a backup from its beginning. It returns nothing before its checksum was checked. Damage is thrown as a
- * `BackupError` with its place.
+ * Reads a backup file sequentially. Data is returned only after its checksum is verified. Corruption throws a
+ * `BackupError` that gives its position.
  */
 export class BackupReader {
-  /** Undefined until `pages` has read it. */
+  /** The file's header. Undefined until `pages` has read it. */
   header: Header | undefined
   /** The sections that were read to their ends. */
   readonly sections: Section[] = []
@@ -111,7 +111,7 @@ export class BackupReader {
   #blockAt = 0
   #begun: SectionBegin | undefined
 
-  /** If the file `wasChecked` to its end before, only the checksums of its blocks are checked again. */
+  /** @param wasChecked whether the whole file was verified before. If so, only block checksums are checked */
   constructor(input: Input, { wasChecked = false } = {}) {
     this.#input = input
     this.#wasChecked = wasChecked

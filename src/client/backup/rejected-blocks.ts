@@ -1,4 +1,4 @@
-/** Writes what can be written of a block that the cluster has rejected (`DESIGN.md`, "Rejected blocks"). */
+/** Retries the valid keys of a block (bulk write) that the cluster has rejected (`DESIGN.md`, "Rejected blocks"). */
 import { decodeElements, encodeElement } from '../../../protocols/kv/index.js'
 import type { BlockCounts, BlockRejection, Element, Part, SavedKey } from '../../../protocols/kv/index.js'
 import { isSameKey } from './lost-keys.js'
@@ -23,7 +23,10 @@ export interface BlockOutcome extends BlockCounts {
 
 export const EMPTY_OUTCOME: BlockOutcome = { written: 0, kept: 0, expired: 0, deleted: 0, rejected: [] }
 
-/** Halves a block for as long as it is too large, and skips each key that is invalid or cannot be halved. */
+/**
+ * Retries a rejected block (bulk write), splitting it in half while it is too large. Skips keys that are invalid, or
+ * too large and cannot be split.
+ */
 export async function retryRejected(
   keys: readonly SavedKey[],
   rejection: BlockRejection,

@@ -17,13 +17,13 @@ import { timeText } from './progress.js'
 import type { ProgressObserver } from './progress.js'
 import { walk } from './walk.js'
 
-/** The names of at most this many rejected keys are kept in memory, so that reading back can skip them. */
+/** Maximum number of rejected keys to remember, so that the verification after a restore can skip them. */
 const REJECTED_COUNT_MAX = 10_000
 
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
   readonly paths: readonly string[]
-  /** Whether all keys that the cluster has are overwritten or deleted. Otherwise it must have none. */
+  /** If true, all existing keys are overwritten or deleted. If false, the cluster must be empty. */
   readonly replace: boolean
 }
 
@@ -78,7 +78,7 @@ export async function restore(
   }
 }
 
-/** Returns once all that `write` has added is applied. */
+/** Calls `write` with a new `BlockWriter`, and resolves once the cluster has applied all keys added to it. */
 async function writeBlocks(
   cluster: Cluster,
   write: (writer: BlockWriter) => Promise<void>,
@@ -93,7 +93,10 @@ async function writeBlocks(
   }
 }
 
-/** Sets or deletes `RESTORE_MARK`. Uses a block, so that a delayed duplicate cannot recreate the key. */
+/**
+ * Sets or deletes the key that marks a restore as in progress. Uses a block (a deduplicated bulk write), so that a
+ * delayed duplicate cannot recreate the key.
+ */
 async function changeMark(cluster: Cluster, text: string | undefined): Promise<void> {
   const [key, value] = [Buffer.from(RESTORE_MARK.key), text === undefined ? undefined : Buffer.from(text)]
   await writeBlocks(cluster, (writer) => writer.add([{ ...RESTORE_MARK, key, value, expiresAtMs: undefined }]))
@@ -103,9 +106,9 @@ const hasExpired = ({ expiresAtMs = Infinity }: Pick<SavedKey, 'expiresAtMs'>, t
   expiresAtMs <= timeMs
 
 /**
- * Deletes the keys that `load` will not write, except the mark. Clearing the databases would be quicker. But a frozen
- * node executes a request when it runs again, perhaps long after the restore has ended, and a clear would then delete
- * the restored keys.
+ * Deletes, by name, the keys that `load` will not write, except `RESTORE_MARK`. Clearing the databases would be
+ * quicker, but a frozen node could execute the clear when it resumes, long after the restore, and delete the restored
+ * keys.
  */
 async function deleteOthers(
   cluster: Cluster,
@@ -187,8 +190,8 @@ async function load(
 }
 
 /**
- * Reads all keys back, and compares them with the backup. That finds what no response shows: a second restore, or
- * clients that still write.
+ * Reads all keys back, and compares them with the backup. This detects a concurrent restore or clients that still
+ * write, which the write responses would not reveal.
  */
 async function compare(
   cluster: Cluster,
@@ -209,7 +212,8 @@ async function compare(
         const counted = tapPages(saved, (page) => {
           observer.progress('reading back', (count += countKeys(page)), (chain.at(-1) as Backup).keyCount, 'keys')
         })
-        // A partition whose logged time is ahead of the clocks shifts expiries, so only their presence is compared.
+        // Whether a key was restored correctly. Only the presence of an expiry is compared, because expiry times shift
+        // in a partition whose clock is ahead of the wall clocks.
         const isRestored = (wanted: SavedKey, found: SavedKey | undefined): boolean =>
           hasExpired(wanted, timeMs) ||
           (found !== undefined &&

@@ -11,17 +11,23 @@ import type { Pages } from './pages.js'
 import type { ProgressObserver } from './progress.js'
 
 /**
- * How many exports, bucket ranges of each, and pages of each range are read beyond the one in use. Together they limit
- * the requests to 9, of the 16 that a node takes, and the pages in memory to 30.
+ * The read-ahead depth: how many exports, bucket ranges per export, and pages per range are prefetched. This gives at
+ * most 9 concurrent requests (a node allows 16) and 30 pages in memory.
  */
 const AHEAD = { exports: 2, ranges: 2, pages: 3 } as const
-/** The number of keys per bucket range, if the buckets are even. That is about what its read-ahead holds. */
+/**
+ * The target number of keys per concurrently read bucket range, assuming evenly filled buckets. About this many fit in
+ * a range's read-ahead buffer.
+ */
 const RANGE_KEY_COUNT = 6000
 /**
  * How often held exports are renewed. A node releases one that is not read within its first 15 s, or for 60 s later on.
  */
 const RENEW_EVERY_MS = 5000
-/** An empty range (database 1 is not in bucket 0). Reading it renews an export without touching the disk. */
+/**
+ * A range that never has keys (database 1 is not in bucket 0). Reading it keeps an export from expiring, without disk
+ * I/O.
+ */
 const NO_KEYS = { first: 0, last: 0, database: 1 } as const
 /** The maximum number of attempts for one partition. More consecutive failures indicate a persistent fault. */
 const ATTEMPTS_MAX = 8
@@ -35,9 +41,12 @@ export interface Walk {
   readonly first?: number
   readonly last?: number
   readonly selection?: KeySelection
-  /** Begins to read the backup's keys. It is called again if a partition is begun again. */
+  /** Opens a stream of the backup's keys. Called again if reading a partition has to restart. */
   saved?(): Pages
-  /** Called as soon as an export is held, which may be long before its `visit`. Its error ends the walk there. */
+  /**
+   * Called as soon as an export (partition snapshot) is opened, which may be long before its `visit`. If it throws, the
+   * walk ends at that export.
+   */
   held?(): Promise<void>
   /**
    * Processes one export. `live` has the cluster's keys of its buckets, and `saved` the backup's. Must read both
@@ -45,15 +54,15 @@ export interface Walk {
    */
   visit(exported: HeldExport, pages: { readonly live: Pages; readonly saved: Pages }): Promise<void>
   /**
-   * Called after `visit`, when the export is released. If it was lost, the same buckets are visited again, perhaps
-   * divided otherwise.
+   * Called after `visit`, when the export is released. After `lost`, its buckets are visited again with new exports,
+   * whose bucket ranges may differ.
    */
   leave?(outcome: 'read' | 'lost'): Promise<void>
 }
 
 /**
- * Prefetches a stream: begins at once, and stays `count` items ahead of its reader. An error is thrown in its place in
- * the stream.
+ * Prefetches a stream: begins at once, and stays `count` items ahead of its reader. An error is thrown only after the
+ * items before it were read.
  */
 function readAhead<Item>(source: AsyncIterator<Item>, count: number): AsyncIterable<Item> {
   const next = (): Promise<IteratorResult<Item>> => {
@@ -75,7 +84,10 @@ async function* flatten(ranges: AsyncIterable<Pages>): Pages {
   for await (const pages of ranges) yield* pages
 }
 
-/** Opens the exports from a given bucket on, and renews them while their reader is busy with files or writes. */
+/**
+ * Opens partition exports (snapshots) ahead of the reader, starting at a given bucket. Renews them so that they do not
+ * expire while the reader is busy with files or writes.
+ */
 class ExportPrefetcher {
   readonly #cluster: Cluster
   readonly #plan: Walk

@@ -8,8 +8,8 @@ import { START } from './reader.js'
 import type { Mark } from './reader.js'
 
 /**
- * A block of keys ends with the key that reaches this size. A reader holds one block of each file, and locates damage
- * only to the block.
+ * A block of the file is closed once its keys reach this size. This bounds a reader's memory (one block per file), and
+ * sets how precisely damage can be located.
  */
 const BLOCK_BYTES_TARGET = 256 * 1024
 const COPY_BYTES = 256 * 1024
@@ -30,9 +30,9 @@ async function copyToSink(file: FileHandle, sizeBytes: number, sink: Sink): Prom
 }
 
 /**
- * Writes a backup into a file. What was written since the last `commit` can be rolled back, for a partition whose
- * export is lost. With a `sink`, the file only holds those bytes, and `commit` passes them on. So a slow sink never
- * keeps an export open.
+ * Writes a backup into a file. Data written since the last `commit` can be rolled back if a partition's export
+ * (snapshot) is lost. With a `sink`, the file only buffers uncommitted data, which `commit` forwards to the sink. So a
+ * slow sink never keeps an export open.
  */
 export class BackupWriter {
   readonly #file: FileHandle

@@ -113,7 +113,7 @@ export function checkList<Item>(name: string, given: Iterable<Item>): Item[] {
   return [...given]
 }
 
-/** An option that is one name, an array of them, or absent. */
+/** Validates an option that may be one name, an array of names, or absent. Returns an array. */
 export function checkEach(name: string, given: unknown, check: (name: string, given: unknown) => Bytes): Bytes[] {
   if (given === undefined) return []
   return Array.isArray(given) ? Array.from(given, (each, at) => check(`${name}[${at}]`, each)) : [check(name, given)]

@@ -11,7 +11,7 @@ const PAGE_KEY_COUNT = 1000
 /** An open backend, which all views of a `Database` share. It tracks the calls that `close` has to wait for. */
 export class BackendHandle {
   readonly backend: Backend
-  /** The newest `update` of each key, by database and key. */
+  /** The last queued `update` call for each database and key. The next update of that key waits for it. */
   readonly updates = new Map<string, Promise<unknown>>()
   readonly publisher: MessagePublisher
   readonly #closing = new AbortController()
@@ -29,7 +29,7 @@ export class BackendHandle {
     return this.#closing.signal
   }
 
-  /** Runs a call, unless the database is closed. Once it has begun, it can make all its requests. */
+  /** Runs `body`, or rejects if the database is closed. `close` waits for a running `body` to finish. */
   call<Result>(body: () => Promise<Result>): Promise<Result> {
     return this.closing.aborted ? Promise.reject(closedError()) : this.hold(body)
   }

@@ -19,7 +19,7 @@ export interface RequestOptions {
   readonly timeoutMs?: number | undefined
   /** Once the signal aborts, the request is not retried, and may reject with any error. */
   readonly signal?: AbortSignal | undefined
-  /** Only for reads. */
+  /** The consistency level of a read. Does not apply to writes. */
   readonly consistency?: 'linearizable' | 'local' | undefined
 }
 
@@ -78,7 +78,7 @@ export interface Bound {
 export interface ScanRequest {
   readonly database: number
   readonly prefix?: Bytes | undefined
-  /** The end with the smaller keys, also with `reverse`. */
+  /** The lower bound of the key range. `reverse` does not swap the bounds. */
   readonly lower?: Bound | undefined
   readonly upper?: Bound | undefined
   readonly reverse: boolean
@@ -94,7 +94,7 @@ export interface StoredEntry {
   readonly revision: number
   /** Undefined in a scan without values, and for a collection. */
   readonly value?: Bytes | undefined
-  /** Only for a collection. */
+  /** The collection's type. Undefined unless the key holds a collection. */
   readonly type?: CollectionType | undefined
   readonly expiresAtMs?: number | undefined
 }
@@ -103,7 +103,7 @@ export interface StoredEntry {
 export interface Page {
   readonly entries: readonly StoredEntry[]
   readonly cursor: string | undefined
-  /** Present if the next key's value is lost: the error's message. There are no entries, and `cursor` leads past it. */
+  /** The error message if the next key's value is lost. The page is then empty, and `cursor` skips that key. */
   readonly lost?: string
 }
 
@@ -152,7 +152,7 @@ export interface SubscribeRequest {
   readonly patterns: readonly Bytes[]
 }
 
-/** A subscription begins with `subscribed`. Messages may have been missed before a `gap`. */
+/** An event of a subscription. The first is `subscribed`. A `gap` means that messages may have been missed. */
 export type ChannelEvent =
   | { readonly kind: 'subscribed' }
   | { readonly kind: 'gap' }
@@ -185,11 +185,12 @@ export interface Addresses {
 }
 
 /**
- * Each method retries and fails over until its timeout, and then rejects with a `GoKeyDbError`. Any number of calls may
- * be pending: a backend queues what its nodes cannot take at once.
+ * The interface through which a `Database` sends its requests. Each method retries and fails over until its timeout,
+ * and then rejects with a `GoKeyDbError`. Any number of calls may be pending: a backend queues what its nodes cannot
+ * take at once.
  */
 export interface Backend {
-  /** Undefined unless the node runs in this process. */
+  /** The embedded node's addresses. Undefined unless the node runs in this process. */
   readonly addresses?: Addresses | undefined
   /** The timeout of calls that have none, in ms. Default: `TIMEOUT_MS_DEFAULT`. */
   readonly timeoutMs?: number
@@ -217,6 +218,6 @@ export interface Backend {
   members(options: RequestOptions): Promise<readonly Member[]>
   /** Resolves when the node has left its cluster. Absent if the backend has no node of its own. */
   leave?(): Promise<void>
-  /** Called once, when no request is pending. */
+  /** Closes the backend. Called once, when no request is pending. */
   close(): Promise<void>
 }

@@ -1,4 +1,4 @@
-/** Keys and values on their way to a node and back. A string stands for its UTF-8, so text is never copied. */
+/** A key or value, as sent to or received from a node. A string means its UTF-8 bytes; this avoids a copy. */
 export type Bytes = Uint8Array | string
 
 const encoder = new TextEncoder()
@@ -28,7 +28,7 @@ export function quoteKey(key: Bytes): string {
   return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text)
 }
 
-/** The order of keys in the store. For strings it is not always that of `<`. */
+/** Compares keys in the store's byte order, which for strings may differ from that of `<`. */
 export function compareBytes(one: Bytes, other: Bytes): number {
   const [a, b] = [bytesOf(one), bytesOf(other)]
   const at = a.findIndex((byte, index) => byte !== b[index])

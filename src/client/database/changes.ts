@@ -14,7 +14,7 @@ const REMEMBERED_COUNT_MAX = 200_000
 
 /**
  * The events of a watch, until the signal aborts. Once it has begun, it reconnects indefinitely.
- * @param isContinued whether it takes the place of a watch that has begun
+ * @param isContinued whether this resumes an earlier watch, and so counts as already begun
  * @throws {GoKeyDbError} if the watch is rejected, or cannot begin in time
  */
 export function followChanges(
@@ -33,7 +33,7 @@ export class WatchPositionTracker {
   #position: string | undefined
   /** Whether the watch is receiving a snapshot of the present state: between the events `reset` and `current`. */
   #isInState = false
-  /** The changes that this connection has brought since `#position`. */
+  /** The changes received on this connection since the last resume position (`#position`). */
   #recent: string[] = []
   /**
    * How many redeliveries of each change are expected after a reconnect. It is a count, because a transaction may
@@ -45,7 +45,7 @@ export class WatchPositionTracker {
     this.#position = since
   }
 
-  /** Call this for each new connection. @returns its `since` */
+  /** Prepares for a new connection, which may redeliver recent changes. @returns the position to resume from */
   resume(): string | undefined {
     for (const name of this.#recent) {
       if (this.#duplicates.size < REMEMBERED_COUNT_MAX)
@@ -65,8 +65,8 @@ export class WatchPositionTracker {
     }
     const { position } = event
     const changes = event.kind === 'changes' ? event.changes.filter((each) => this.#isNew(each, position)) : undefined
-    // A watch that ends may repeat the position of its last mark. The changes since that mark will then come again, and
-    // must stay remembered.
+    // Advances only to a new position. The final event of a watch may repeat the previous position; the changes since
+    // then will be redelivered, so they must stay remembered for deduplication.
     if (position !== undefined && position !== this.#position) this.#reach(position)
     if (changes === undefined) return event
     return changes.length === 0 && position !== undefined

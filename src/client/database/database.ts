@@ -61,7 +61,7 @@ const LIST = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', '
 const BATCH_KEY_COUNT = 1000
 /** The backoff of `update` after conflicts, in ms. It stays short, so that the oldest callers do not starve. */
 const conflictBackoff = exponentialDelays(2, 64)
-/** How often `watchMembers` polls, in ms. Gossip is no faster. */
+/** How often `watchMembers` polls, in ms. Gossip does not spread changes any faster. */
 const MEMBERS_POLL_MS = 500
 
 /** Return this from the callback of `update` to delete the key. */

@@ -32,7 +32,7 @@ export interface Encoding<Value> {
    * @throws {GoKeyDbError} `invalid_argument`, also if `decode` would not return an equal value
    */
   encode(name: string, given: unknown, replaced?: Bytes): MaybePromise<Bytes>
-  /** @throws {GoKeyDbError} `invalid_value` */
+  /** Decodes a stored value. @throws {GoKeyDbError} `invalid_value` */
   decode(stored: Bytes, key: Bytes): MaybePromise<Value>
 }
 
@@ -117,7 +117,7 @@ const PLAIN_JSON: Encoding<unknown> = {
   decode: decodeJson
 }
 
-/** Returns the schema's output. */
+/** Validates `input` against the schema, and returns the schema's output. */
 function parse<Value>(
   schema: Schema<unknown, Value>,
   input: unknown,
@@ -160,7 +160,7 @@ export function jsonEncoding<Value>(schema: Schema<unknown, Value> | undefined):
       }
       return andThen(encodeChecked(output, SCHEMA_ADVICE), (encoded) => {
         if (replaced === undefined) return encoded
-        // The stored value is decoded anew, twice: the caller and the schema may both change objects in place.
+        // Decodes the stored value afresh for each use, because the caller and the schema may mutate objects.
         return andThen(parse(schema, decodeJson(replaced, ''), invalid), (read) => {
           const merged = keepUnknownFields(name, { stored: decodeJson(replaced, ''), read, next: output })
           return merged === output ? encoded : encodeChecked(merged, STRIPPED_ADVICE)

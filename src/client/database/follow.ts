@@ -9,9 +9,9 @@ export interface Interruption {
 }
 
 /**
- * Yields the events of successive connections, mapped by `take`, until the signal aborts.
- * @param isContinued whether it takes the place of a stream that has begun
- * @throws {GoKeyDbError} if the stream is rejected, or cannot begin in time
+ * Yields a stream's events, mapped by `take`, and reconnects after failures until the signal aborts.
+ * @param isContinued whether this stream replaces one that was already established
+ * @throws {GoKeyDbError} if the stream is rejected, or cannot be established in time
  */
 export async function* follow<Received, Event>(
   connect: () => AsyncIterable<Received>,
@@ -44,8 +44,8 @@ export async function* follow<Received, Event>(
 }
 
 /**
- * Makes `return` abort the stream. A generator's own `return` waits for the next event, and runs no `finally` before
- * the first.
+ * Patches the generator's `return` to abort `ended` at once. The built-in `return` waits for the next event, and skips
+ * `finally` blocks if the generator has not started.
  */
 export function abortOnReturn<Event>(
   events: AsyncGenerator<Event, void>,

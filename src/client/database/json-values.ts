@@ -11,7 +11,7 @@ export interface Difference {
   readonly read: unknown
 }
 
-/** ` at items.0.price`, or nothing for the value itself. */
+/** Formats a path for an error message, as ` at items.0.price`. Empty for the root value. */
 export const formatPath = (path: readonly PropertyKey[]): string =>
   path.length === 0 ? '' : ` at ${path.map(String).join('.')}`
 
@@ -54,10 +54,10 @@ export function findDifference(written: unknown, read: unknown): Difference | un
   return { path: [], written, read }
 }
 
-/** The three versions of a value in an update. */
+/** A value during an update: as stored, as parsed by the schema (`read`), and as it is to be written (`next`). */
 interface Versions {
   readonly stored: unknown
-  /** The schema's output for `stored`. The fields that it lacks are the unknown ones. */
+  /** `stored` as parsed by the schema. Stored fields that are missing here are unknown to the schema. */
   readonly read: unknown
   readonly next: unknown
 }
@@ -96,7 +96,7 @@ export function keepUnknownFields(name: string, { stored, read, next }: Versions
   return elements ?? next
 }
 
-/** Whether the two agree wherever both have a value. */
+/** Deep equality that ignores fields which are missing on either side. */
 function isSameElement(stored: unknown, read: unknown): boolean {
   if (stored === undefined || read === undefined) return true
   if (!isObject(stored) || !isObject(read)) return stored === read || JSON.stringify(stored) === JSON.stringify(read)

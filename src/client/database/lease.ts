@@ -35,9 +35,10 @@ function renew(request: LeaseRequest, revision: number, options: RequestOptions)
 }
 
 /**
- * Sets the key if it is absent. This is never aborted: it might still take the key, which would then not be released.
- * @returns the lease, or else the revision of the key that is in the way, which is 0 if that is gone already
- * @throws {GoKeyDbError} if the outcome is unknown, the key may be taken, and expires after its ttl
+ * Acquires a lease by setting its key if absent. Cannot be aborted: an aborted request might still set the key, and
+ * nobody would release it.
+ * @returns the lease, or the revision of the conflicting key (0 if that key is already gone)
+ * @throws {GoKeyDbError} on failure. If the outcome is unknown, the key may have been set, and expires after its ttl
  */
 export async function takeLease(request: LeaseRequest): Promise<Lease | number> {
   const { key, value, ttlMs } = request
@@ -64,7 +65,7 @@ export class Lease {
   readonly #request: LeaseRequest
   readonly #lost = new AbortController()
   readonly #ended = new AbortController()
-  /** When the holder must stop unless it is renewed, by `nowMs`. */
+  /** When the lease counts as lost unless it is renewed, on the `nowMs` clock. */
   #deadlineMs = Infinity
   #cancelDeadline = (): void => {}
   #lastFailure = 'no response has arrived, or this process was paused'
@@ -124,7 +125,7 @@ export class Lease {
     }
   }
 
-  /** Tries until the lease ends. @returns when the request that succeeded was sent */
+  /** Renews the lease, retrying until it ends. @returns when the successful request was sent */
   async #renew(): Promise<number> {
     const { signal } = this.#ended
     const timeoutMs = Math.ceil(Math.min(this.#request.ttlMs * RENEW_SHARE, TIMEOUT_MS_DEFAULT))

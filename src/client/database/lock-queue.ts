@@ -160,6 +160,6 @@ function queuePrefixOf(key: Bytes): Bytes {
 const appendSuffix = (start: Bytes, end: string): Bytes =>
   typeof start === 'string' ? start + end : new Uint8Array([...start, ...bytesOf(end)])
 
-/** 16 hex digits. Unlike `randomUUID`, this works in pages without TLS too. */
+/** Returns 16 random hex digits. Avoids `randomUUID`, which browsers offer only in secure contexts. */
 export const randomId = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, '0')).join('')

@@ -1,6 +1,6 @@
 /**
- * A result that is a promise only if the schema is asynchronous. Other values are encoded synchronously, before the
- * caller can change them.
+ * A value or a promise of one. Keeps encoding synchronous unless the schema is asynchronous, so that the caller cannot
+ * mutate a value before it is encoded.
  */
 export type MaybePromise<Value> = Value | Promise<Value>
 

@@ -5,11 +5,9 @@ import { afterInput, onAbort } from './time.js'
 
 /** The maximum number of messages that a node accepts in one request. */
 const BATCH_COUNT_MAX = 128
-/**
- * The maximum length of a batch, which only a single message may exceed. JSON's escapes can make it six times as long.
- */
+/** The maximum length of a batch with several messages, before JSON escaping, which can multiply it by six. */
 const BATCH_LENGTH_MAX = 256 * 1024
-/** After so many requests in a row have failed, the waiting messages fail too, instead of trying in turn. */
+/** After this many consecutive failed requests, all queued messages fail without being sent. */
 const FAILURE_COUNT_MAX = 2
 
 interface Pending {

@@ -42,7 +42,8 @@ export class Subscription<Value = string, Key = string>
     this.#view = view
     const begun = this.#begin(options)
     this.ready = begun.then(() => {})
-    // Avoids an unhandled rejection: the loop throws the same error, and few callers await both.
+    // Avoids an unhandled rejection of `ready`. Iterating the subscription throws the same error, and few callers await
+    // both.
     this.ready.catch(() => {
       this.#ended.abort()
     })

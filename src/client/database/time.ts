@@ -1,4 +1,4 @@
-/** Timers and signals, in every runtime. */
+/** Timer and `AbortSignal` helpers that work in every JavaScript runtime. */
 import { exponentialDelays, withJitter } from '../../base/backoff.js'
 
 // Captured at import time, so that fake timers that a test installs later stop neither requests nor renewals.
@@ -30,8 +30,8 @@ export function afterTick(body: () => void): void {
 }
 
 /**
- * Like `after`, for a response timeout. After the event loop was blocked, timers run before the responses that have
- * arrived meanwhile are read, so this lets those come first.
+ * A response timeout that lets pending I/O run before `body`. After the event loop was blocked, a plain timer would
+ * fire before responses that have already arrived are read.
  */
 export function afterInput(ms: number, body: () => void): () => void {
   let isCancelled = false
@@ -109,8 +109,8 @@ export function abortable<Result>(
 }
 
 /**
- * Settles as the promise does, unless that takes longer than `ms`.
- * @param from if given, the time begins when it aborts
+ * Adds a timeout to a promise: rejects with `errorOf()` after `ms`.
+ * @param from if given, the timeout starts only when this signal aborts
  */
 export function within<Result>(
   promise: Result | Promise<Result>,

@@ -104,7 +104,9 @@ export interface ListOptions extends ReadOptions {
   readonly onLost?: ((error: GoKeyDbError) => void) | undefined
 }
 
-/** A condition of a transaction. An `Entry` is one: its key must still be at its revision. */
+/**
+ * A condition of a transaction. An `Entry` can be passed as a condition: its key must still have the entry's revision.
+ */
 export type Condition<Input = string> = { readonly key: KeyInput } & (
   | { readonly revision: number }
   | { readonly absent: true }
@@ -133,7 +135,7 @@ export interface WatchOptions {
   readonly previous?: boolean | undefined
   /** If true, a reader that falls behind gets only the newest change of each key. Default: false. */
   readonly latest?: boolean | undefined
-  /** Ends the loop, without an error. */
+  /** Aborting it ends the `for await` loop, without an error. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -143,12 +145,12 @@ export type WatchEvent<Value = string, Key = string> = {
   readonly position: string | undefined
 } &
   /**
-   * The key was written. `previous` needs the option `previous`, and is left out if damaged, or beyond 3 MiB in one
-   * event.
+   * The key was written. `previous` is its old value, if the watch has the `previous` option. Old values are omitted if
+   * damaged, or once they exceed 3 MiB in one event.
    */
   (
     | (Omit<Entry<Value, Key>, 'type'> & { readonly type: 'set'; readonly previous: Value | undefined })
-    /** A collection was created or changed. A change never has a collection as its `previous`. */
+    /** A collection was created or changed. `previous` is undefined if the old value was a collection. */
     | (Omit<CollectionEntry<Key>, 'type'> & {
         readonly type: 'collection'
         readonly collectionType: CollectionType
@@ -181,7 +183,7 @@ export interface SubscribeOptions {
   readonly channel?: KeyInput | readonly KeyInput[] | undefined
   /** One pattern of channels or several, as in Redis: `news.*`, `user:?`, `room:[a-c]`. */
   readonly pattern?: KeyInput | readonly KeyInput[] | undefined
-  /** Ends the loop, without an error. */
+  /** Aborting it ends the `for await` loop, without an error. */
   readonly signal?: AbortSignal | undefined
 }
 

@@ -29,7 +29,7 @@ export const wrongType = (key: Bytes, type: CollectionType): GoKeyDbError =>
     `the key ${quoteKey(key)} holds a ${type}, not a plain value; read it with a Redis client, or with POST /v1/commands`
   )
 
-/** The check that makes a write depend on a lock, if it has one. It comes before all others. */
+/** The transaction checks for the `fence` option: that the lock is still held. They go before all other checks. */
 export function fenceChecks(database: number, given: FenceOptions): Check[] {
   checkNotUndefined(given, 'fence', 'give a lock, or omit the option to write without one')
   const { fence } = given
@@ -50,7 +50,7 @@ export const resultLost = (
 ): GoKeyDbError =>
   new GoKeyDbError(`the write has taken effect once, but ${why}`, { code: 'result_lost', outcome: 'committed', cause })
 
-/** The result of an `add`, in the type of its amount. */
+/** Decodes the result of an `add`: a bigint if the increment `by` is a bigint, otherwise a number. */
 export function decodeSum({ value = '' }: OperationResult, by: unknown): number | bigint {
   const sum = BigInt(typeof value === 'string' ? value : String.fromCharCode(...value))
   if (typeof by === 'bigint') return sum

@@ -37,14 +37,17 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     this.#view = view
     const begun = this.#begin(options)
     this.ready = begun.then(() => {})
-    // Avoids an unhandled rejection: the loop throws the same error, and few callers await both.
+    // Avoids an unhandled rejection of `ready`. Iterating the watch throws the same error, and few callers await both.
     this.ready.catch(() => {
       this.#ended.abort()
     })
     this.#events = abortOnReturn(this.#read(begun), this.#ended)
   }
 
-  /** The position to pass as `since` to a later watch, so that it misses no event that the loop has not finished. */
+  /**
+   * The resume position. A later watch that gets it as `since` misses no event that your `for await` loop has not fully
+   * processed.
+   */
   get position(): string | undefined {
     return this.#position
   }

@@ -208,7 +208,7 @@ export class HttpBackend implements Backend {
         `a browser has connections for only ${BROWSER_STREAM_COUNT_MAX} watches and subscriptions; give one of them several keys, prefixes or channels`
       )
     if (isCounted) browserStreams.add(request)
-    // `finally` does not run if the caller never resumes this generator.
+    // Also unregisters the stream on abort, because `finally` does not run if the caller never resumes this generator.
     const stop = onAbort(signal, () => browserStreams.delete(request))
     const decoder = new TextDecoder()
     const parser = new ServerEventParser()
@@ -248,8 +248,8 @@ export class HttpBackend implements Backend {
 }
 
 function buildWatchRequest({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): Request {
-  // A resumed watch gets extra time to respond: the response begins only with its first event, which only a new watch
-  // gets at once.
+  // A resumed watch gets extra time to respond: the response starts with the first event, which a resumed watch may
+  // have to wait for.
   return buildStreamRequest('/v1/watch', since === undefined ? 0 : MARK_MS_MAX, [
     ['db', database],
     ...keys.map((key): QueryField => ['key', key]),

@@ -5,7 +5,7 @@ import type { JsonObject } from './failures.js'
 const isLocal = (url: string): boolean =>
   /^(127\.[\d.]+|0\.0\.0\.0|\[::1?]|\[::ffff:7f\w\w:\w+]|(.*\.)?localhost\.?)$/.test(new URL(url).hostname)
 
-/** `http://HOST:PORT` or `https://HOST:PORT`. Undefined if the text is anything else, or has more. */
+/** Parses `http://HOST:PORT` or `https://HOST:PORT`. Undefined for anything else, including a URL with a path. */
 export function parseOrigin(text: unknown): string | undefined {
   const url = typeof text === 'string' && URL.canParse(text) ? new URL(text) : undefined
   return url !== undefined && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/` ? url.origin : undefined
@@ -15,8 +15,8 @@ export function parseOrigin(text: unknown): string | undefined {
 export const isAdmitted = ({ memberId, revoked }: JsonObject): boolean => memberId !== null && revoked !== true
 
 /**
- * The addresses of the members, which will get the token. A client that was given an address with TLS never falls back
- * to plaintext, and a loopback address is of use only if the node that reports it is on this machine.
+ * The members' URLs that are safe to send the access token to. Omits plaintext URLs if the client uses TLS, and
+ * loopback URLs unless the reporting node is on this machine.
  */
 export function learnedUrls(members: readonly JsonObject[], reporterUrl: string, given: readonly string[]): string[] {
   const needsTls = [reporterUrl, ...given].some((url) => url.startsWith('https:'))

@@ -17,7 +17,7 @@ export interface BufferedResponse extends Omit<Incoming, 'body'> {
   readonly isInDoubt?: boolean
 }
 
-/** One request to one node. It fails if the node is silent for too long while it is waited for. */
+/** One request to one node, with an idle timeout that runs only while the caller waits for data. */
 export class HttpExchange {
   readonly url: string
   /** The idle timeout, in ms. */
@@ -98,8 +98,8 @@ export class HttpExchange {
     if (status >= 200 && status < 300) return response
     const error = parseError(parseObject(body))
     if (error !== undefined && allowedErrorCodes.includes(error.code)) return response
-    // Honours `Retry-After` only with status 429. With others it is a guess, and a full second is longer than most
-    // elections.
+    // Honours `Retry-After` only with status 429. With other statuses the node only guesses the delay, and a full
+    // second is longer than most elections.
     if (error !== undefined && status === 429)
       retryAfterMs.set(error, 1000 * Number(response.header('retry-after')) || 0)
     if (error !== undefined) throw error

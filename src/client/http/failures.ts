@@ -2,7 +2,10 @@
 import { GoKeyDbError, isTemporary, nowMs, backoffMs, TIMEOUT_MS_MAX } from '../database/index.js'
 import type { ErrorCode, Outcome } from '../database/index.js'
 
-/** An attempt gets a third of the timeout, and at most this, so that a frozen node leaves time for others. */
+/**
+ * The longest deadline of one attempt, which otherwise gets a third of the timeout. Leaves time to fail over from a
+ * frozen node.
+ */
 const ATTEMPT_MS_MAX = 5000
 
 /**
@@ -47,9 +50,9 @@ export class RetryTracker {
   }
 
   /**
-   * Records a failure, and decides whether to retry. If no node has ever responded, one round is enough: the address is
-   * wrong.
-   * @returns the pause before the next attempt in ms, which is 0 within a round, or undefined if there is no next one
+   * Records a failure, and decides whether to retry. A round tries each node once. If no node has ever responded, the
+   * addresses are presumably wrong, so there is only one round.
+   * @returns the delay before the next attempt in ms (0 within a round), or undefined to stop
    */
   recordFailure(
     error: GoKeyDbError,

@@ -17,7 +17,7 @@ export function parseObject(given: Bytes): JsonObject | undefined {
 /** Bytes are converted in chunks, because a function call takes a limited number of arguments. */
 const CHUNK_BYTES = 8192
 
-/** One character for each byte. */
+/** Decodes bytes as Latin-1: one character per byte. */
 function latin1Of(bytes: Uint8Array): string {
   let text = ''
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
@@ -28,7 +28,7 @@ function latin1Of(bytes: Uint8Array): string {
 const BASE64_DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 const DIGIT_VALUES = Int8Array.from({ length: 128 }, (_, code) => BASE64_DIGITS.indexOf(String.fromCharCode(code)))
 
-/** Several times as fast as the `atob` of Node.js 20. @throws {GoKeyDbError} if the text is not base64 */
+/** Decodes base64, several times faster than `atob` in Node.js 20. @throws {GoKeyDbError} if the text is not base64 */
 function fromBase64(base64: string): Uint8Array {
   const digitCount = base64.length - (base64.endsWith('==') ? 2 : base64.endsWith('=') ? 1 : 0)
   const bytes = new Uint8Array(Math.floor((3 * digitCount) / 4))
@@ -42,7 +42,9 @@ function fromBase64(base64: string): Uint8Array {
   return bytes
 }
 
-/** The fields that can have any bytes, each with the field that says `base64` if they are not UTF-8. */
+/**
+ * Maps each JSON field that may hold binary data to its companion field, which is `base64` if the data is not UTF-8.
+ */
 const ENCODING_FIELDS = {
   key: 'keyEncoding',
   value: 'encoding',

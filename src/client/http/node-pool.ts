@@ -33,9 +33,7 @@ const FROZEN_MS_MIN = 1000
 const SLOW_MS_MIN = 50
 /** How long an unresponsive node is skipped, in ms. */
 const avoidances = exponentialDelays(2000, 60_000)
-/**
- * The first request after this many ms refreshes the member list. The next constant applies after a node has failed.
- */
+/** How often requests refresh the member list, in ms. After a node failure, `LEARN_EVERY_MS_MIN` applies. */
 const LEARN_EVERY_MS = 30_000
 const LEARN_EVERY_MS_MIN = 1000
 const MEMBERS = { method: 'GET', path: '/v1/members', effect: 'read', deadlineMs: 'none' } as const
@@ -78,7 +76,10 @@ export interface Node {
   readonly avoidance: Backoff
   /** The node's watches and subscriptions, which are ended when another request finds it frozen. */
   readonly streams: Set<HttpExchange>
-  /** When the node last listed the members, which for a learned address also shows that it leads to this cluster. */
+  /**
+   * When the member list was last fetched from this node. That also verifies that a discovered address belongs to this
+   * cluster.
+   */
   learnedAtMs: number
   learning: Promise<void> | undefined
   hasFailed: boolean
@@ -93,7 +94,7 @@ const nodeAt = (url: string): Node => ({
   hasFailed: false
 })
 
-/** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not avoided. */
+/** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not in backoff. */
 export class NodePool {
   readonly timeoutMs: number
   readonly #given: readonly string[]
@@ -226,7 +227,7 @@ export class NodePool {
     const now = nowMs()
     node.hasFailed = true
     const isUnresponsive = error.code === 'unreachable' || error.code === 'tls_failed'
-    // Requests that fail together count once.
+    // Extends the node's backoff only if none is running, so that simultaneous failures count as one.
     if (isUnresponsive && now >= node.avoidance.untilMs) node.avoidance.recordFailure(now)
     if (isUnresponsive && !this.#given.includes(node.url)) node.learnedAtMs = -Infinity // another node may reuse the address
     this.#moveOn(node)
@@ -239,7 +240,7 @@ export class NodePool {
     if (this.#succeededAtMs < sentMs && nowMs() - sentMs >= SLOW_MS_MIN) this.#moveOn(node)
   }
 
-  /** Lets the next request begin at another node, if this is the current one. */
+  /** Fails over to another node for the next request, if `node` is still the current one. */
   #moveOn(node: Node): void {
     if (node !== this.#current) return
     const now = nowMs()

@@ -24,11 +24,11 @@ import { RetryTracker, unexpectedResponse, unreachable } from './failures.js'
 import { readNumber, parseObject, stepJson, parseTransactionResponse } from './json.js'
 
 /**
- * The maximum number of transactions per request. A node takes 1,000, but with fewer it works on one request while the
- * next is written.
+ * The maximum number of transactions per request. A node accepts 1,000, but smaller requests let it process one while
+ * the client sends the next.
  */
 const REQUEST_CALL_COUNT_MAX = 500
-/** The maximum length of a request, in characters of JSON. Only a single transaction may be longer. */
+/** The maximum length of a request, in characters of JSON. A request with only one transaction may exceed it. */
 const REQUEST_LENGTH_MAX = 256 * 1024
 /**
  * The maximum number of requests in flight, each on its own connection. Further calls wait, and form larger batches.
@@ -53,13 +53,19 @@ interface Call {
    * sent first, and odd ones hold local reads.
    */
   readonly lane: number
-  /** Whether the call has the default timeout, which does not run while the queue advances. */
+  /**
+   * Whether the call uses the default timeout. While the call is unsent, that timeout restarts whenever other calls
+   * complete.
+   */
   readonly hasDefaultTimeout: boolean
   readonly resolve: (response: TransactionResponse) => void
   readonly reject: (error: GoKeyDbError) => void
   stopListening: (() => void) | undefined
   hasBegun: boolean
-  /** The retry deadline by `wallMs`. The cluster's idempotency record also expires while this machine sleeps. */
+  /**
+   * The retry deadline on the wall clock, because the cluster's idempotency record can expire while this machine
+   * sleeps.
+   */
   wallEndMs: number
   slot: number
   /** The request in flight that carries this call. */
@@ -102,7 +108,10 @@ export class RequestBatcher {
   #requestCount = 0
   #inFlightCount = 0
   #inFlightLength = 0
-  /** When the queue last moved. Infinity until the tick of its first call is over, however long that takes. */
+  /**
+   * When queued calls last made progress; unsent calls time out relative to this. Infinity until the queue's first
+   * flush.
+   */
   #movedAtMs = Infinity
   #isFlushDue = false
   #sweepAtMs = Infinity

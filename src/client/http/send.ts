@@ -7,7 +7,7 @@ import { isObject, explainTlsError, unreachable } from './failures.js'
 export interface ClientCertificate {
   /** The client's certificate, followed by those of any intermediate authorities. */
   readonly cert: string | Uint8Array
-  /** Its private key, without a passphrase. */
+  /** The client certificate's private key, without a passphrase. */
   readonly key: string | Uint8Array
 }
 
@@ -51,7 +51,7 @@ export interface Sender {
  * connection has an unknown outcome.
  */
 const IDLE_MS_MAX = 4000
-/** The error codes of `fetch` in Node.js and Bun if no connection was made. Browsers do not tell. */
+/** The `fetch` error codes of Node.js and Bun that mean no connection was made. Browsers expose no such codes. */
 const UNCONNECTED_CODES = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT', 'ConnectionRefused']
 
 const { process: host } = globalThis as { readonly process?: Partial<NodeJS.Process> }

@@ -12,7 +12,7 @@ export interface ServerEvent {
   readonly data: string
 }
 
-/** Cuts a stream of text into events. An event that the stream ends within is never returned. */
+/** Splits a text stream into server-sent events. An incomplete event at the end of the stream is dropped. */
 export class ServerEventParser {
   readonly #events: ServerEvent[] = []
   readonly #parser = createParser({

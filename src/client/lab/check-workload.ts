@@ -60,7 +60,7 @@ export class CheckWorkload {
   #retryingCount = 0
   #finishByMs = Infinity
 
-  /** Starts at once. @param prefix of all keys; no key may begin with it yet, and it has no braces */
+  /** Starts the workload. @param prefix prepended to every key; must be unused so far, and contain no braces */
   constructor(world: CheckWorld, prefix: string) {
     this.#world = world
     this.#prefix = prefix
@@ -98,7 +98,8 @@ export class CheckWorkload {
     for (const { name, state } of nodes) if (state !== 'running') this.#faultyAtMs.set(name, this.#world.nowMs())
     const listening = nodes.filter(({ state }) => state === 'running' || state === 'frozen' || state === 'cut')
     const targets = listening.length > 0 ? listening : nodes
-    // The reader's distance from the writer changes each round, so that every node reads the writes of every node.
+    // Picks the writer and the reader node. Their offset changes each round, so that every node reads every node's
+    // writes.
     const writer = targets[count % targets.length]
     const reader = targets[(count + Math.floor(count / targets.length)) % targets.length]
     if (writer !== undefined) void this.#writeUntilAcknowledged(writer.name, `${this.#prefix}{${count}}`)
@@ -191,7 +192,7 @@ export class CheckWorkload {
     return due
   }
 
-  /** Verifies and deletes the keys that can be read. @returns their number */
+  /** Re-reads earlier writes, then verifies and deletes those whose read succeeded. @returns how many were verified */
   async #readAgain(entries: readonly Entry[]): Promise<number> {
     const node = this.#nextHealthyNode()
     const responses = await this.#world.client.getMany(
@@ -217,8 +218,8 @@ export class CheckWorkload {
   }
 
   /**
-   * The nodes that have had no fault for a while, or else the best that there are. One that is just back may need
-   * seconds to find the others.
+   * The nodes that have been fault-free for `SETTLE_MS`, since a recovered node may need seconds to reconnect. If there
+   * are none, the running nodes, or else all nodes.
    */
   #healthyNodes(): string[] {
     const nodes = this.#world.nodes()

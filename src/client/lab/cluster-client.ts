@@ -6,7 +6,7 @@ import type { WriteOutcome } from './history-verifier.js'
 
 /** The deadline that a node is given. It is short, so that a node without a quorum is seen to reject requests. */
 const DEADLINE_MS = 2000
-/** The client-side timeout. A frozen node therefore has the requests of the last seconds waiting when it thaws. */
+/** The client-side request timeout. A frozen node that thaws finds the requests of this last period still pending. */
 const SILENCE_MS = 3000
 
 /**
@@ -14,7 +14,9 @@ const SILENCE_MS = 3000
  */
 export type Found = { readonly value: string | undefined } | undefined
 
-/** The requests of the check. Each goes to one node, once, and never rejects. */
+/**
+ * The client of the lab's consistency check. Each request goes to one node, without retries; its promise never rejects.
+ */
 export interface ClusterClient {
   set(
     node: string,

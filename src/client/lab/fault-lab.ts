@@ -11,17 +11,17 @@ import { scenarioError, scenarioYaml } from './scenario.js'
 import type { Layout } from './scenario.js'
 
 /**
- * How long the node that a client talks to is killed or frozen by default. The client could not request the repair
- * through that node.
+ * The default duration of a kill or freeze of the node that the client is connected to. Such a fault must end by
+ * itself, because the client cannot request a repair through that node.
  */
 export const OWN_FAULT_MS = 5000
 /** How long a fault of the relaying node is delayed, so that the node can deliver the response first. */
 export const DELIVERY_MS_MAX = 1000
-/** The check stops when no client has called the lab for this long. */
+/** The consistency check stops when no client has called the lab for this long. */
 export const UNWATCHED_MS_MAX = 30_000
 /** Beyond this number, the oldest faults that have ended are forgotten. */
 export const FAULTS_MAX = 200
-/** A write that began this long before a fault may have been caught by it. */
+/** A write that began up to this long before a fault may still have been in flight, and so be affected by the fault. */
 const IN_FLIGHT_MS = 100
 
 const STATE_BY_KIND = { kill: 'killed', freeze: 'frozen', cut: 'cut' } as const
@@ -34,7 +34,10 @@ export type ProcessState = Extract<LabNodeState, 'starting' | 'running' | 'stopp
 /** The nodes' processes, by name. */
 export interface Processes {
   stateOf(name: string): ProcessState
-  /** Why a node has stopped by itself, or what the lab can do with one that was started by hand. */
+  /**
+   * A note for the user: why the node exited unexpectedly, or that it was started by hand and the lab cannot control
+   * it.
+   */
   noteOf(name: string): string | undefined
   kill(name: string): void
   /** Starts a node that has stopped or was killed, as soon as its old process is gone. */
@@ -274,8 +277,8 @@ export class FaultLab {
   }
 
   /**
-   * Attributes a write outage to the fault that most recently began or ended before it. Candidates are active faults,
-   * and those that the check has seen and that have just ended.
+   * Attributes a write outage to the fault that most recently began or ended before it. An ended fault is considered
+   * only for `SETTLE_MS`, and only if it already has a measured pause.
    */
   #notePause(sinceMs: number): void {
     const beganMs = sinceMs - this.#startMs

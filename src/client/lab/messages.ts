@@ -16,7 +16,10 @@ export type LabResponse =
   | { readonly kind: 'scenario'; readonly yaml: string }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
-/** Messages over the ipc channel of a node. The field `lab` tells them from those of other process managers. */
+/**
+ * IPC messages from the lab's supervisor to a node. The `lab` field distinguishes them from other process managers'
+ * messages.
+ */
 export type ToNode =
   | { readonly lab: 'hello' }
   | { readonly lab: 'response'; readonly id: number; readonly response: LabResponse }

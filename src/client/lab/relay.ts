@@ -21,8 +21,8 @@ export interface Channel {
 }
 
 /**
- * A node's side of the lab. It sends nothing until the supervisor has said hello, because other process managers open
- * such a channel too.
+ * The node's end of the IPC channel to the fault lab's supervisor. It sends nothing before the supervisor's `hello`,
+ * because the channel might belong to another process manager.
  */
 export class LabRelay {
   /** Called when the lab isolates this node, and when it reconnects it. */

@@ -29,13 +29,16 @@ export type LabNodeState = 'running' | 'starting' | 'killed' | 'frozen' | 'cut' 
 export type ViolationKind = 'lost' | 'stale' | 'phantom'
 
 export interface CheckCounts {
-  /** Writes by their outcome. */
+  /** The number of acknowledged writes. `rejected` and `unknown` count the writes with the other outcomes. */
   readonly acknowledged: number
   readonly rejected: number
   readonly unknown: number
   /** Completed reads of a write that was acknowledged just before. */
   readonly reads: number
-  /** Acknowledged writes that were found again, and rejected ones that were not, some seconds later. */
+  /**
+   * Acknowledged writes that a read confirmed some seconds later. `stayedAbsent` counts rejected writes confirmed
+   * absent.
+   */
   readonly foundAgain: number
   readonly stayedAbsent: number
   /** Writes that could not be read again before the check ended or their keys expired. */
@@ -48,7 +51,7 @@ export interface CheckCounts {
 export interface CheckReport extends CheckCounts {
   /** `finishing`: the check reads its last writes again, and deletes its keys. */
   readonly state: 'running' | 'finishing' | 'stopped'
-  /** All keys of the check begin with this. */
+  /** The prefix of all keys that the lab's consistency check writes. */
   readonly prefix: string
 }
 
@@ -69,5 +72,8 @@ export interface LabReport {
   readonly scenarioError: string | null
 }
 
-/** `GET /v1/lab`. It is no error if there is no lab for this client, so that the web UI can probe for one. */
+/**
+ * The response to `GET /v1/lab`. An unavailable lab is a normal response, not an error, so that the web UI can probe
+ * for it.
+ */
 export type LabStatus = LabReport | { readonly available: false; readonly reason: 'not_local' | 'needs_admin' }

@@ -3,7 +3,10 @@ import type { Fault } from './report.js'
 /** The maximum number of nodes that the simulator supports (`sim/scenarios/README.md`). */
 const NODES_MAX = 16
 const FIRST_STEP_MS = 2000
-/** The longest time between two steps while no fault lasts. It is also what follows the last step. */
+/**
+ * Caps the gap between two scenario steps while no fault is active. The scenario also runs this long after its last
+ * step.
+ */
 export const IDLE_MS_MAX = 5000
 /**
  * The longest time between two steps during a fault: long enough for every election, and for a silent member to be

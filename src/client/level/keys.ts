@@ -4,9 +4,8 @@ export const bufferOf = (bytes: Bytes | undefined): Buffer | undefined =>
   bytes === undefined ? undefined : Buffer.from(bytes)
 
 /**
- * abstract-level has an empty key, and the store has none. So a key that consists only of zero bytes, the empty one
- * included, is stored with one more. These are the smallest keys, so the order stays, and all other keys are stored as
- * they are.
+ * Whether a key is empty or all zero bytes. Such keys are stored with one extra zero byte, because abstract-level
+ * allows an empty key and the store does not. They are the smallest keys, so the order is preserved.
  */
 const isAllZero = (key: Buffer): boolean => key.every((byte) => byte === 0)
 

@@ -32,7 +32,8 @@ export interface ExportResult {
 }
 
 /**
- * Writes a line of JSON for each key, or for each part of a collection. A file gets its name only when it is complete.
+ * Writes a line of JSON for each key, or for each part of a collection. An output file gets its final name only once it
+ * is complete.
  */
 export async function exportKeys(
   cluster: Cluster,

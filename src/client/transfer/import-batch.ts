@@ -47,7 +47,7 @@ export interface Entry {
   readonly part?: Part
 }
 
-/** A run of a collection's elements. The expiry of the last run applies. */
+/** A chunk of consecutive elements of a collection. The collection gets the expiry of its last chunk. */
 export interface Elements extends Omit<Entry, 'value' | 'part'> {
   readonly type: CollectionType
   readonly elements: readonly Element[]
@@ -85,7 +85,7 @@ export class ImportBatch {
   vanishedCount = 0
   /** How much of the source has been read so far, from 0 to 1. Undefined if its size is unknown. */
   share: number | undefined
-  /** While a large collection is read: how many of its elements so far. */
+  /** The progress within a large collection that is being read, in elements. Otherwise undefined. */
   inside: { readonly name: string; readonly doneCount: number; readonly count: number } | undefined
   readonly #selection: Selection
 
@@ -124,7 +124,7 @@ export class ImportBatch {
     return true
   }
 
-  /** Whether `add` would take the key with a value of this size. If a limit is the reason why not, it is rejected. */
+  /** Whether the key has the selected prefix and is within the limits. Records a rejection if it exceeds a limit. */
   admits({ database, key }: Pick<Entry, 'database' | 'key'>, valueBytes: number, line?: number): boolean {
     if (!hasPrefix(key, this.#selection.prefix)) return false
     const fault = checkLimits(this.#selection.database ?? database, key.length, valueBytes)
@@ -141,7 +141,10 @@ export class ImportBatch {
 
 const sizedBytes = ({ length }: string): number => lengthPrefix(length).length + length
 
-/** The bytes of an element in its tree (`src/core/redis/types`). A score takes 8, and an id is not counted. */
+/**
+ * An element's stored size by collection type (`src/core/redis/types`). A score takes 8 bytes; stream ids are not
+ * counted.
+ */
 const STORED_BYTES: Readonly<Record<CollectionType, (element: Element) => number>> = {
   list: ([value = '']) => value.length,
   set: ([member = '']) => sizedBytes(member),

@@ -12,7 +12,7 @@ export interface ImportRequest {
 }
 
 export interface ImportResult {
-  /** The number of accepted keys. Unless it is a dry run or has failed, the next three add up to this. */
+  /** The number of accepted keys. After a successful real import, it is `writtenCount + keptCount + expiredCount`. */
   readonly readCount: number
   readonly writtenCount: number
   readonly keptCount: number

@@ -111,8 +111,8 @@ export function validateInvite(map: ClusterMap, key: PeerId | undefined): string
 }
 
 /**
- * Completes the step that admits `peer`. In a closed cluster, the same step uses up the invite, so that only one of two
- * nodes that have it gets in.
+ * Checks the admission of `peer`, and rejects it if revoked. In an invite-only cluster, also consumes its invite in the
+ * same map change, so that an invite admits only one node.
  */
 export function withInviteUsed(
   map: ClusterMap,

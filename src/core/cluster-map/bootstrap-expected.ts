@@ -110,7 +110,8 @@ export interface BootstrapAssessment {
   /** Why this node can neither propose nor promise, based on local knowledge. Empty if nothing blocks it. */
   readonly blocker: string
   /**
-   * Whether this node has made a promise to a proposer that is no longer a bootstrap peer, and so may never release it.
+   * Whether this node may be stuck with its promise, because the proposer that could release it is no longer a
+   * bootstrap peer.
    */
   readonly isStranded: boolean
   /**

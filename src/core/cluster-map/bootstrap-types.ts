@@ -216,7 +216,7 @@ export type BootstrapInput =
 export type BootstrapEffect =
   | { readonly kind: 'persist'; readonly record: BootstrapRecord }
   | { readonly kind: 'send'; readonly peer: PeerId; readonly message: ClusterMessage }
-  /** Send `ownStatus` of the new state to all connected `expecting` nodes. */
+  /** Send this node's updated bootstrap status (`ownStatus`) to all connected nodes that were started with `expect`. */
   | { readonly kind: 'announce' }
   /** Send this node's newest map to the peer. */
   | { readonly kind: 'offer-map'; readonly peer: PeerId }

@@ -94,7 +94,7 @@ export function membersSharingGroups(map: ClusterMap, member: MemberId): readonl
   return [...new Set(groups.filter((replicas) => replicas.includes(member)).flat())]
 }
 
-/** The cluster version that the cluster's logs may contain (`CLUSTER_VERSION_KNOWN`); 1 without a map. */
+/** The cluster version, which limits the features that logs may use (see `CLUSTER_VERSION_KNOWN`). 1 without a map. */
 export const clusterVersionOf = (map: ClusterMap | undefined): number => map?.clusterVersion ?? 1
 
 /** Whether the cluster admits only invited nodes. */

@@ -126,7 +126,8 @@ export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): re
  */
 export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = assignSuccessors(map, lost)
-  // If no member is lost, the recovery is for groups that disk damage on running members has stopped.
+  // A recovery without lost members restarts groups stopped by disk damage. It is new only if it raises their recovery
+  // terms.
   const isNewRecovery = ({ partition, recovery }: Recover['groups'][number]): boolean =>
     recovery.term > (partitionById(map, partition)?.recovery?.term ?? 0)
   if (lost.length > 0 ? successors.size === 0 : groups.length === 0 || !groups.every(isNewRecovery))

@@ -107,7 +107,10 @@ function configuredShape(
   return { partitionCount, replicaCount, groups: groups.map((group) => group.map(idOf)) }
 }
 
-/** The shape that the last plan leads to, or the current shape if there has never been a plan. */
+/**
+ * The shape (partition count and placement) that the last plan leads to, or the current shape if there has never been a
+ * plan.
+ */
 export const desiredShapeOf = (map: ClusterMap): ClusterShape =>
   map.plan === undefined ? shapeOf(map) : goalOf(map.plan)
 

@@ -50,8 +50,8 @@ export function fullValuesOf({ partitionCount, replicaCount, groups }: NamedShap
 }
 
 /**
- * The values as they are recorded and compared. The end of a long list of groups is replaced by a checksum (FNV-1a) of
- * the whole list.
+ * The cluster's settings as strings, for recording and comparing. An overlong placement is truncated, and ends with a
+ * checksum (FNV-1a) of the full text.
  */
 export function valuesOf(shape: NamedShape): SettingValues {
   const { partitions, placement } = fullValuesOf(shape)
@@ -71,7 +71,7 @@ export const namedShapeOf = (map: ClusterMap, shape: ClusterShape = desiredShape
   groups: shape.groups.map((group) => group.map((id) => memberById(map, id)?.name ?? `member ${id}`))
 })
 
-/** The shape that a file describes. */
+/** The partition count and replica placement that a configuration file specifies. */
 export const fileShapeOf = (
   partitionCount: number,
   { replicaCount, names, groups }: ConfiguredPlacement

@@ -37,7 +37,10 @@ export function fillInChecksum(key: Uint8Array, record: Buffer): Buffer {
 export const computeChecksum = (key: Uint8Array, record: Uint8Array): number =>
   crc32(record, keyCrc(key), CHECKSUM_BYTES)
 
-/** Makes the checksum of a record cover further parts of its payload, which must never change. @returns all parts */
+/**
+ * Updates a record's checksum to also cover the buffers `more`, which must not change afterwards. @returns `[record,
+ * ...more]`
+ */
 export function extendChecksum(record: Buffer, more: readonly Uint8Array[]): Uint8Array[] {
   record.writeUInt32BE(
     more.reduce((crc, part) => crc32OfPart(part, crc), record.readUInt32BE(0)),

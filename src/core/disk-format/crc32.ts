@@ -1,9 +1,9 @@
 import { crc32 as nativeCrc32 } from 'node:zlib'
 
-/** From this size on, the CRC of a part is cached. */
+/** `crc32OfPart` caches the CRC of buffers of at least this many bytes. */
 const CACHED_SIZE_MIN = 16 * 1024
 
-/** Polynomials over GF(2) have the coefficient of x^0 in their highest bit. */
+/** The CRC-32 polynomial, bit-reversed: in this file, the highest bit is the coefficient of x^0. */
 const POLYNOMIAL = 0xedb88320
 const X_TO_THE_8 = 1 << 23
 const timesX = (remainder: number): number => (remainder >>> 1) ^ (-(remainder & 1) & POLYNOMIAL)

@@ -32,7 +32,7 @@ export function decodeHistoryLabel(sequence: number, record: Uint8Array): Histor
   })
 }
 
-/** Encodes the changes as several buffers, so that the disk can refer to large values where the Raft log has them. */
+/** Encodes the changes as several buffers, so that large values can be stored as references into the Raft log. */
 export const encodeHistoryChanges = (sequence: number, span: ChangeSpan): Uint8Array[] =>
   encodeInParts(historyChangesKey(sequence), (writer) => {
     writeChangeSpan(writer, span)

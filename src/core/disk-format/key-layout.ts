@@ -41,7 +41,7 @@ export const KEY_PREFIX = {
    * last applied entry.
    */
   systemMap: 0x06,
-  /** The buckets whose data is on the back side. Missing if there are none. */
+  /** The buckets whose data is in their second storage area (the back side, see `Sides`). Missing if there are none. */
   sides: 0x07,
   /**
    * The cluster version that a release must know to start on this disk. Missing at cluster version 1.
@@ -70,10 +70,7 @@ export const KEY_PREFIX = {
    * valid.
    */
   retired: 0x25,
-  /**
-   * `‖ partition(4)`: both sides of some buckets are in use, one for the partition's old data and one for the snapshot
-   * that replaces it.
-   */
+  /** `‖ partition(4)`: marks buckets that store an incoming snapshot next to the old data that it will replace. */
   draft: 0x26,
   /** `‖ partition(4) ‖ first index(8)`: log entries that were appended together. */
   log: 0x30,
@@ -87,13 +84,13 @@ export const KEY_PREFIX = {
    * `‖ bucket(2) ‖ record key`: a value with its revision. `src/core/kv/record-keys.ts` says what the record key is.
    */
   data: 0x80,
-  /** `‖ bucket(2) ‖ key`: like `data`, but on the bucket's back side. */
+  /** `‖ bucket(2) ‖ key`: like `data`, but in the bucket's second storage area (its back side, see `Sides`). */
   backData: 0x81,
   /**
    * `‖ sequence(8)`: the changes in a chunk of the history. Like clients' data, they are not read when the node starts.
    */
   historyChanges: 0x90,
-  /** `‖ segment(4) ‖ checkpoint(8)`: keys whose values have bytes in that file of the log. */
+  /** `‖ segment(4) ‖ checkpoint(8)`: lists the keys whose values are stored in that log segment file. */
   referrers: 0xa0
 } as const
 
@@ -189,7 +186,7 @@ export function dataKey(bucket: Bucket, key: Uint8Array, isBack = false): Buffer
 export const isDataKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.data || key[0] === KEY_PREFIX.backData
 
 /**
- * Returns the equivalent of a data key on the given side of its bucket. The record's checksum is valid on both sides.
+ * Converts a data key to its bucket's front or back side (one of two storage areas). The record's checksum stays valid.
  */
 export function dataKeyOn(isBack: boolean, key: Uint8Array): Uint8Array {
   const prefix = dataPrefix(isBack)
@@ -205,7 +202,10 @@ export const systemMapRange = (): KeyRange => ({ from: SYSTEM_MAP_KEY, to: singl
 /** Everything except client data and the changes in the history. */
 export const metaRange = (): KeyRange => ({ from: single(0), to: single(KEY_PREFIX.data) })
 
-/** Everything except client data and logs: records of limited size that are overwritten repeatedly. */
+/**
+ * The key ranges of the metadata records (all but client data and logs), which are bounded in size and often
+ * overwritten.
+ */
 export const recordRanges = (): readonly KeyRange[] => [
   { from: single(0), to: single(KEY_PREFIX.log) },
   { from: single(KEY_PREFIX.log + 1), to: single(KEY_PREFIX.data) }
@@ -230,7 +230,7 @@ export const sessionRange = (partition: PartitionId): KeyRange => ({
   to: partitionKey(KEY_PREFIX.session, partition + 1)
 })
 
-/** One side of the buckets `first` to `last`, both included. */
+/** The key range of buckets `first` to `last`, inclusive, on one side (one of a bucket's two storage areas). */
 export function dataRange({ first, last }: BucketRange, isBack = false): KeyRange {
   assert(first <= last && last < BUCKET_COUNT, `an invalid bucket range: ${first} to ${last}`)
   return { from: bucketPrefix(first, isBack), to: bucketPrefix(last + 1, isBack) }

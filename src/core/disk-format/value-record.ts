@@ -58,7 +58,7 @@ export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Arr
   ])
 }
 
-/** Divides an encoded record as `valueRecordParts` does, if its value has at least `bytesMin`. @throws {DecodeError} */
+/** Splits an encoded record into header and value, if the value has at least `bytesMin` bytes. @throws {DecodeError} */
 export function splitValueRecord(key: Uint8Array, record: Uint8Array, bytesMin: number): Uint8Array[] {
   const { value } = decodeValueHeader(key, record)
   return value.length < bytesMin ? [record] : [record.subarray(0, record.length - value.length), value]

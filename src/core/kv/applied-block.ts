@@ -8,7 +8,7 @@ interface ApplyContext {
   readonly bucket: Bucket
   /** The revision of all of the block's changes. */
   readonly revision: Revision
-  /** The logged time, and `CommandEntry.aheadMs`. */
+  /** The partition's logged time, as Unix time in ms. `aheadMs` is how far it is ahead of the estimated true time. */
   readonly timeMs: number
   readonly aheadMs: number
   /** Whether the bucket had no key, not even an expired or cleared one. */
@@ -16,7 +16,8 @@ interface ApplyContext {
 }
 
 /**
- * The changes of an applied block: its bytes in the log entry, and the offsets of the keys that it wrote or deleted.
+ * The changes of an applied block (bulk write): its bytes in the log entry, and the offsets of the keys that it wrote
+ * or deleted.
  */
 export class AppliedBlock {
   readonly bucket: Bucket
@@ -102,7 +103,7 @@ export class AppliedBlock {
   }
 }
 
-/** The newest change of a record in these blocks, of which the oldest comes first. */
+/** Finds a record's newest change in `blocks`, which are ordered oldest first. */
 export function findInBlocks(
   blocks: readonly AppliedBlock[],
   bucket: Bucket,

@@ -45,13 +45,13 @@ const UNBATCHED = Uint8Array.of(0)
 const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
 /**
  * The record of a reused idempotency slot may grow only while all idempotency records take less than this share of
- * their limit. That keeps it out of the master's reserve for small clients. Reuse itself is always allowed.
+ * their limit. The master reserves the rest for small clients. Reusing a slot without growth is always allowed.
  */
 const SLOT_GROWTH_SHARE = 3 / 4
 
 export interface EntryOptions {
   readonly revision: Revision
-  /** See `CommandEntry.aheadMs`. */
+  /** How far the logged time is ahead of the estimated true time, in ms (`CommandEntry.aheadMs`). */
   readonly aheadMs: number
   readonly listsChanges: boolean
   readonly idempotencyBytesMax: number
@@ -137,8 +137,8 @@ export class EntryApplier {
   }
 
   /**
-   * Applies a program's effects. The master computed them against exactly this state, and has already released the
-   * trees of replaced keys.
+   * Applies the logged writes of a program (Redis commands that ran on the master). The master computed them against
+   * exactly this state, and has already released the trees of replaced keys.
    */
   #applyEffects({ bucket, database, keys, trees, treeBytes, garbageCount, result, slot }: Effects): StoreResult {
     const { revision } = result
@@ -265,7 +265,9 @@ export class EntryApplier {
     return result
   }
 
-  /** Changes a key at the newest revision. If the key had expired, watchers get that event first. */
+  /**
+   * Writes or deletes a key at the current revision. If its old value had expired, watchers first get an expiry event.
+   */
   #change(place: KeyLocation, stored: StoredValue | undefined, after: StoredValue | undefined): void {
     if (after === undefined) this.#addTombstone(place, stored)
     if (this.changes !== undefined) this.#list(this.changes, place, stored, after)

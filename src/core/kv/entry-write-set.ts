@@ -23,7 +23,7 @@ export interface KeyLocation {
   readonly database: number
   readonly generation: number
   readonly key: Uint8Array
-  /** The record's key, and `recordText` of it. */
+  /** The storage key within the bucket. `text` is its string form for Maps (`recordText`). */
   readonly record: Uint8Array
   readonly text: string
 }
@@ -31,7 +31,7 @@ export interface KeyLocation {
 /** Bytes that a record takes beyond its key and value: bucket, revision, checksum, and the database's overhead. */
 export const RECORD_OVERHEAD_BYTES = 32
 
-/** Where a key is read and written at present. */
+/** Resolves a client's key to its record key in the database's current generation. */
 export function locateKey(counts: PartitionCounters, bucket: Bucket, database: number, key: Uint8Array): KeyLocation {
   const generation = counts.generation(bucket, database)
   const record = valueRecordKey(database, generation, key)
@@ -84,7 +84,7 @@ export const hasExpired = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, ti
  */
 export class EntryWriteSet {
   readonly writes: KvWrite[] = []
-  /** The blocks that the entry has applied. For any record, `writes` is newer than these. */
+  /** The blocks (bulk writes) that the entry has applied. A record in `writes` overrides the same record in these. */
   readonly blocks: AppliedBlock[] = []
   /**
    * The entry's patches of tree records, which take effect before `writes`. They are only collected here, so an entry
@@ -107,7 +107,10 @@ export class EntryWriteSet {
     this.#read = read
   }
 
-  /** The newest value of a record, even if it has expired. It ignores `patches`: no command reads a tree. */
+  /**
+   * The newest value of a record, even if it has expired. Pending `patches` are ignored: they only change collections'
+   * tree records, which no applied command reads.
+   */
   readonly read: ValueReader = (bucket, record, text) => {
     if (this.#isWritten(text)) return this.#written.get(text)
     const found = findInBlocks(this.blocks, bucket, record)
@@ -123,9 +126,9 @@ export class EntryWriteSet {
   }
 
   /**
-   * Does what `replace` does, without reading the record.
-   * @param sizeOf knows records as they were before the entry
-   * @returns false, and does nothing, if the record has to be read
+   * Overwrites a key without reading its old record, if the old value's size is known.
+   * @param sizeOf returns a value's size as it was before this log entry
+   * @returns false, without any change, if the record has to be read
    */
   overwrite(
     { bucket, database, generation, record, text }: KeyLocation,
@@ -147,8 +150,8 @@ export class EntryWriteSet {
   }
 
   /**
-   * Does what `replace` does, for the key of a block at which the cursor is. The caller has to add the block to
-   * `blocks` after its last key.
+   * Writes or deletes the key at cursor `at` of a block (bulk write), like `replace`. After the block's last key, the
+   * caller must add the block to `blocks`.
    */
   replaceInBlock(
     block: AppliedBlock,
@@ -157,7 +160,8 @@ export class EntryWriteSet {
     before: StoredValue | undefined,
     after: StoredValue | undefined
   ): void {
-    // Falls back to a single write: a block cannot delete the old expiry index entry, or supersede a single write.
+    // Writes this key individually: a block (bulk write) can neither delete an old expiry index entry nor override an
+    // individual write.
     if (before?.expiresAtMs !== undefined || this.#isWritten(place.text)) return this.replace(place, before, after)
     this.#count(place, before, after)
     block.add(at, place.generation, after?.expiresAtMs)
@@ -181,7 +185,7 @@ export class EntryWriteSet {
     )
   }
 
-  /** Changes or deletes a record of a tree. The caller counts it. */
+  /** Patches or deletes a record of a collection's tree. The caller must update the partition's counters. */
   patchTree(bucket: Bucket, database: number, id: Uint8Array, patch: Patch | undefined, revision: Revision): void {
     const text = treeRecordText(bucket, database, id)
     const keepsBytes = patch !== undefined && patch.keptStart + patch.keptEnd > 0
@@ -200,9 +204,8 @@ export class EntryWriteSet {
   }
 
   /**
-   * Schedules the removal of a collection's tree records, if it has any, by pushing its root onto the garbage stack,
-   * which the master empties. To be called when anything but a program replaces or deletes a key. A lost root cannot be
-   * pushed.
+   * Queues a collection's tree records for deletion by the master, by pushing the root onto the garbage stack. Call it
+   * when a key is replaced or deleted other than by a Redis program. Does nothing if the root is unreadable.
    */
   dropTrees({ bucket, database }: KeyLocation, before: StoredValue | undefined): void {
     if (before?.typeTag === undefined || before instanceof UnloadedValue) return
@@ -226,7 +229,7 @@ export class EntryWriteSet {
     before: StoredValue | undefined,
     after: StoredValue | undefined
   ): void {
-    // Most writes of an idempotency slot leave the counts and the expiry index unchanged.
+    // Fast path: with the same expiry and size, neither the counts nor the expiry index need an update.
     if (before?.expiresAtMs === after?.expiresAtMs && valueBytesOf(before) === valueBytesOf(after)) {
       this.writes.push({ bucket, key: record, text, value: after })
       return

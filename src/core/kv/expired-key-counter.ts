@@ -3,17 +3,22 @@ import type { Bucket, BucketRange, Catalog } from '../../base/index.js'
 import { expiryRecordKey, indexedValueBytes, parseRecordKey } from './record-keys.js'
 import type { Amount, StoredValue } from './types.js'
 
-/** The number of one-second counters that a partition may keep per bucket, across all databases. */
+/**
+ * Expiring keys are counted per second of expiry. A partition keeps at most this many counters per bucket, across all
+ * databases.
+ */
 const SECONDS_PER_BUCKET = 64
-/** The expiry index is read this many ms before keys expire. Counters within twice this time are never dropped. */
+/**
+ * How far ahead the expiry index is read, in ms. Counts of keys that expire within twice this time are never dropped.
+ */
 const AHEAD_MS = 60_000
 
 const NOTHING: Amount = { keyCount: 0, sizeBytes: 0 }
 const NO_RECORD = new Uint8Array(0)
 
-/** What is known about the partition. `PartitionCounters` implements this interface. */
+/** What `ExpiredKeyCounter` needs to know about its partition. Implemented by `PartitionCounters`. */
 interface Partition extends BucketRange {
-  /** The logged time. */
+  /** The partition's replicated clock, which log entries advance, as Unix time in ms. */
   readonly timeMs: number
   readonly entries: Pick<Catalog, 'buckets'>
   generation(bucket: Bucket, database: number): number
@@ -40,7 +45,7 @@ interface Sum {
 interface Database {
   /** Totals by expiry time, rounded up to a Unix time in seconds. */
   readonly seconds: Map<number, Sum>
-  /** The sum of `seconds` up to `upToSecond`. */
+  /** The total of the keys that have already expired: the sum of the entries of `seconds` up to `upToSecond`. */
   readonly past: Sum
   upToSecond: number
 }
@@ -190,7 +195,8 @@ export class ExpiredKeyCounter {
   }
 
   /**
-   * Call this at the instant whose state is read from the positions that `unread` returns.
+   * Starts tracking the changes made during a read of the expiry index. Call it at the moment when that read takes its
+   * snapshot.
    * @returns a callback for the pages read, which must be called even if there are none. It throws {DecodeError}
    */
   beginReading(): (parts: readonly ExpiryIndexPage[]) => void {
@@ -198,7 +204,7 @@ export class ExpiredKeyCounter {
     return (parts) => {
       if (this.#changesDuringRead !== meanwhile) return
       this.#changesDuringRead = undefined
-      // All is parsed first, so that a damaged key changes nothing.
+      // Parses all pages before any count is updated, so that a damaged key leaves the state unchanged.
       const parsed = parts.map(({ bucket, records, rest }) => ({
         bucket,
         found: records.map(({ key, stored }): Change => {

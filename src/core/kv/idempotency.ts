@@ -21,10 +21,7 @@ import { hasExpired } from './entry-write-set.js'
 export const IDEMPOTENCY_MS = 10 * 60_000
 /** If a result has more bytes of values than this, a retry is only told that the transaction was committed. */
 export const KEPT_VALUE_BYTES_MAX = 64 * 1024
-/**
- * An idempotency slot's record is kept this much longer, so that a busy slot moves in the expiry index only once a
- * minute.
- */
+/** Extra lifetime of an idempotency slot's record, so that a busy slot's expiry needs updating only once a minute. */
 const SLOT_EXTRA_MS = 60_000
 /**
  * A result of up to this size is never truncated. Any single operation's result fits, unless it contains a stored
@@ -32,8 +29,8 @@ const SLOT_EXTRA_MS = 60_000
  */
 const SMALL_RESULT_BYTES = 40
 /**
- * A block gets a new idempotency slot only while all idempotency records take less than this share of their limit. The
- * rest is reserved for clients.
+ * A block (bulk write) gets a new idempotency slot only while all idempotency records take less than this share of
+ * their limit. The rest is reserved for clients.
  */
 const BLOCK_SLOT_SHARE = 1 / 2
 const SEQUENCE_BYTES = 8
@@ -52,11 +49,11 @@ export type RetryableWrite = Transaction | Block
 const sequenceOf = (write: RetryableWrite): number =>
   'keys' in write ? write.sequence : (write.idempotencySequence ?? 0)
 
-/** The result without the results of its operations, which is all that can make it large. */
+/** Strips the per-operation results, the only part of a transaction's result that can be large. */
 export const withoutResults = (result: StoreResult): StoreResult =>
   result.kind === 'committed' ? { ...result, results: undefined } : result
 
-/** The key of the record in the write's bucket. Undefined if it has no idempotency key. */
+/** The key of the write's idempotency record within its bucket. Undefined if the write has no idempotency key. */
 export function recordKeyOf(write: RetryableWrite): Buffer | undefined {
   if ('keys' in write) return hasSlot(write) ? idempotencyRecordKey(0, write.slot, true) : undefined
   const { database, idempotencyKey, idempotencySequence } = write
@@ -90,8 +87,8 @@ export function encodeFirstResult(write: RetryableWrite, result: StoreResult, si
 }
 
 /**
- * The result for a write whose idempotency key has this record. Undefined if the write is the next one in its
- * idempotency slot.
+ * The result for a retried write, given its stored idempotency record `value`. Undefined if the write has a higher
+ * sequence number, and so is not a retry.
  * @throws {DecodeError}
  */
 export function resultForRetry(write: RetryableWrite, value: Uint8Array): StoreResult | undefined {
@@ -107,8 +104,8 @@ export function resultForRetry(write: RetryableWrite, value: Uint8Array): StoreR
 }
 
 /**
- * Returns the result for a block that must not be applied, or undefined. The idempotency slot's record outlives every
- * deadline that is accepted here, so a duplicate of an applied block finds either that record or its deadline passed.
+ * Returns the result for a block (bulk write) that must not be applied, otherwise undefined. A duplicate is always
+ * caught: its idempotency record is kept until after the block's deadline, and late blocks are rejected.
  * @throws {DecodeError}
  */
 export function checkBlockPreconditions(

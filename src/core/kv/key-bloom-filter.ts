@@ -2,9 +2,9 @@ import { BUCKET_COUNT, textHash } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 
 /**
- * A Bloom filter of the records of some buckets, which spares the read of LevelDB for an absent key. A key's four bits
- * share a word, so a lookup is one access to memory. With ten bits for each key it is wrong about 3 % of the absent
- * ones, which are then read. A full filter only stops helping.
+ * A Bloom filter of the record keys in some buckets, which avoids LevelDB reads for absent keys. A key's four bits
+ * share a word, so a lookup is one memory access. At ten bits per key, the false positive rate is about 3 %. An
+ * overfull filter stays correct, but saves no reads.
  */
 export class KeyBloomFilter {
   readonly #words: Int32Array
@@ -33,7 +33,7 @@ export class KeyBloomFilter {
     return this.#words[at] !== before
   }
 
-  /** True only if the bucket is covered, and this record was never added. */
+  /** Whether the record certainly does not exist: the filter is enabled for its bucket, and it was never added. */
   lacks(bucket: Bucket, text: string): boolean {
     if (this.#isCovered[bucket] === 0) return false
     const hash = textHash(text)

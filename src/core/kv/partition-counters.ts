@@ -33,11 +33,9 @@ export class PartitionCounters {
   readonly #databases = new Map<number, Mutable<DatabaseCounts>>()
   readonly #buckets = new Map<Bucket, Mutable<BucketCounts>>()
   readonly #trees = new Map<number, TreeCounts>()
-  /**
-   * The entries of both maps in the catalog's order, or undefined if one was added or removed since they were sorted.
-   */
+  /** A sorted cache of the entries of `#databases` and `#buckets`. Reset to undefined when one is added or removed. */
   #sorted: Pick<Catalog, 'databases' | 'buckets'> | undefined
-  /** Sums over all buckets. */
+  /** This field and the next two are totals over all of the partition's buckets. */
   #expiryBytes = 0
   #idempotencyBytes = 0
   #clearedCount = 0
@@ -74,7 +72,7 @@ export class PartitionCounters {
     return this.#keyCount
   }
 
-  /** The keys that clients can read, as far as `expired` knows. */
+  /** The number of keys that clients can read: all stored keys, minus cleared ones and those known to have expired. */
   get liveKeyCount(): number {
     return Math.max(0, this.#keyCount - this.#clearedCount - this.expired.keyCount)
   }
@@ -101,7 +99,7 @@ export class PartitionCounters {
     return this.#clearedCount
   }
 
-  /** The counters as a slice. Its arrays are live views, which change with this object. */
+  /** The bucket range and its counters, in `Slice` format. The arrays are not copies, and change with this object. */
   get slice(): CountedSlice {
     const counted = {
       range: { first: this.first, last: this.last },
@@ -125,7 +123,7 @@ export class PartitionCounters {
     return this.#trees.get(idOf(bucket, database)) ?? { bucket, database, treeBytes: 0, garbageCount: 0 }
   }
 
-  /** Replaces what `treesOf` returns. Trees count towards `sizeBytes`. */
+  /** Stores new counts for the collection trees of one bucket and database, and adjusts `sizeBytes`. */
   countTrees(after: TreeCounts): void {
     const { bucket, database, treeBytes } = after
     this.#sizeBytes = Math.max(0, this.#sizeBytes + treeBytes - this.treesOf(bucket, database).treeBytes)
@@ -151,7 +149,7 @@ export class PartitionCounters {
     return this.#keyCounts[bucket - this.first] ?? 0
   }
 
-  /** The generation in which the database's keys of this bucket are read and written. */
+  /** The database's current generation in this bucket. Keys of older generations count as cleared. */
   generation(bucket: Bucket, database: number): number {
     return this.#databases.size === 0 ? 0 : (this.#databases.get(idOf(bucket, database))?.generation ?? 0)
   }
@@ -242,8 +240,8 @@ export class PartitionCounters {
   }
 
   /**
-   * The keys of a database in those of these buckets that the partition has. Expired keys, and the trees of deleted
-   * collections, are counted until they are removed.
+   * The number and bytes of a database's keys in the given buckets, as far as this partition holds them. Expired keys,
+   * and the trees of deleted collections, count until they are removed.
    */
   amountOf(database: number, { first, last }: BucketRange): Amount {
     if (database !== 0) {
@@ -265,8 +263,8 @@ export class PartitionCounters {
   }
 
   /**
-   * Like `amountOf`, minus the keys known to have expired. `expired` does not count per bucket, so it is used only if
-   * `buckets` covers all of the database's buckets here.
+   * A database's keys and bytes in `buckets`, minus those known to have expired. Expired keys are not counted per
+   * bucket, so they are subtracted only if `buckets` includes all of the database's buckets in this partition.
    */
   liveAmountOf(database: number, buckets: BucketRange): Amount {
     const all = this.amountOf(database, buckets)
@@ -277,8 +275,9 @@ export class PartitionCounters {
   }
 
   /**
-   * Begins a new generation wherever the database has keys in these buckets, all of which the partition must have.
-   * @returns how many keys each database had, if it had any
+   * Clears one database, or all, in these buckets by starting a new generation. The partition must hold all of the
+   * buckets.
+   * @returns the number of cleared keys of each non-empty database
    */
   clear(which: number | 'all', { first, last }: BucketRange): ReadonlyMap<number, number> {
     if (which === 0 || which === 'all') {
@@ -312,8 +311,8 @@ export class PartitionCounters {
     const databases = this.entries.databases.filter(({ bucket }) => bucket >= at)
     const buckets = this.entries.buckets.filter(({ bucket }) => bucket >= at).map((each) => ({ ...each }))
     const plainCount = plain.keyCounts.slice(at - this.first).reduce((sum, each) => sum + each, 0)
-    // Without databases, the bytes are split exactly as by releases that predate databases, which may hold other
-    // replicas of this partition.
+    // Estimates the bytes that are split off. With only plain keys, uses the same formula as older releases, which may
+    // run other replicas of this partition.
     let sizeBytes =
       this.#databases.size + this.#trees.size > 0
         ? Math.floor(plainCount * plain.bytesPerKey)
@@ -353,7 +352,7 @@ export class PartitionCounters {
     this.#enter({ ...right.entries, trees: right.trees })
   }
 
-  /** Adds empty buckets up to the one before `end`. */
+  /** Appends zero key counts for all missing buckets below `end`. */
   padUntil(end: number): void {
     while (this.first + this.#keyCounts.length < end) this.#keyCounts.push(0)
   }

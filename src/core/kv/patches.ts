@@ -1,4 +1,4 @@
-/** Applies the patches that programs log (`Patch`). */
+/** Applies a `Patch`: a logged partial update of a record, made by Redis commands. */
 import { DecodeError } from '../../base/index.js'
 import { OVERWRITE_BYTES, overwriteOffsetAt } from '../../../protocols/kv/index.js'
 import type { Patch } from '../../../protocols/kv/index.js'

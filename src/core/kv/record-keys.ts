@@ -86,7 +86,7 @@ export function expiryIndexValue({ value }: StoredValue): StoredValue {
 /** Decodes the value size, in bytes, from an entry of the expiry index. */
 export const indexedValueBytes = (value: Uint8Array): number => numberAt(value, 0, value.length)
 
-/** The first record key after all that hold clients' keys. */
+/** The exclusive upper bound of the record keys under which clients' values are stored. */
 export const VALUE_RECORDS_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.expiry)
 
 /** The first record key after the expiry index. */
@@ -147,16 +147,16 @@ function numberAt(bytes: Uint8Array, start: number, count: number): number {
 }
 
 /**
- * A record's node-wide unique string, for use as a Map key. A plain key determines its bucket. Other record keys may
- * occur in every bucket.
+ * A string that identifies a record on this node, for use as a Map key. It includes the bucket, except for plain client
+ * keys, whose hash implies the bucket.
  */
 export const recordText = (bucket: Bucket, record: Uint8Array): string =>
   record[0] === ESCAPE ? String.fromCharCode(ESCAPE, bucket >>> 8, bucket & 0xff) + keyText(record) : keyText(record)
 
-/** Reused arguments of `String.fromCharCode`, by the length of the id. */
+/** Scratch arrays of character codes that `treeRecordText` reuses, indexed by the id's length. */
 const treeCodes: number[][] = []
 
-/** `recordText` of `treeRecordKey`, without allocating the key. @param id bytes, or one character for each */
+/** Returns `recordText(bucket, treeRecordKey(…))` without allocating the key. @param id bytes, or a Latin-1 string */
 export function treeRecordText(bucket: Bucket, database: number, id: Uint8Array | string): string {
   const codes = (treeCodes[id.length] ??= [ESCAPE, 0, 0, ESCAPE, KIND.tree, 0, 0])
   codes[1] = bucket >>> 8
@@ -172,11 +172,11 @@ export function treeRecordText(bucket: Bucket, database: number, id: Uint8Array 
 export const isExpiryText = (text: string): boolean =>
   text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.expiry
 
-/** `isValueRecord` for a `recordText`. */
+/** Whether a record key in string form (`recordText`) belongs to a client's value. */
 export const isValueText = (text: string): boolean =>
   text.charCodeAt(0) !== ESCAPE || text.charCodeAt(4) <= KIND.database
 
-/** The database of a client's key, from its `recordText`. 0 for all other records too. */
+/** Extracts the database number from a `recordText` string. Returns 0 if the record is not a client's key. */
 export const databaseOfText = (text: string): number =>
   text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.database
     ? (text.charCodeAt(5) << 8) | text.charCodeAt(6)

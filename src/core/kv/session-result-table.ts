@@ -123,7 +123,7 @@ export class SessionResultTable {
     for (let position = 0; held.output > OUTPUT_BYTES_MAX; position++) this.#empty(this.sequenceAt(position), 'output')
   }
 
-  /** Drops the output of a program, because its origin has it. */
+  /** Drops a program's stored output, once the node that sent the program has received it. */
   release(sequence: number): void {
     this.#empty(sequence, 'output')
   }

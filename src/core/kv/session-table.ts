@@ -87,8 +87,8 @@ export class SessionTable {
   }
 
   /**
-   * Removes the sessions whose commands all began up to `forgottenMs`. The caller has to reject such commands
-   * permanently.
+   * Removes the sessions whose newest command began at or before `forgottenMs`. The caller must reject such old
+   * commands from then on.
    * @param changedSessions the peers of removed sessions are added to this set
    */
   forget(forgottenMs: number, changedSessions: Set<PeerId>): void {
@@ -119,8 +119,8 @@ export class SessionTable {
   }
 
   /**
-   * Stamps order the sessions by their last change. The counter is recomputed, because the session with the highest
-   * stamp may be gone. A replica that loads the sessions from a snapshot computes the same value.
+   * Recomputes the active session count and the highest stamp (the logical time of a session's last change), which may
+   * have been removed. A replica that loads the sessions from a snapshot gets the same values.
    */
   #recount(): void {
     this.#stamp = this.#activeCount = 0

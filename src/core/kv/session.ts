@@ -29,7 +29,10 @@ export class Session {
    * stamps are evicted first.
    */
   stamp: number
-  /** The highest `Command.beganMs` of the origin's commands. 0 if they have none: the session then stays for ever. */
+  /**
+   * When the session's newest command began (`Command.beganMs`). 0 if no command carries a time; such a session is
+   * never removed.
+   */
   newestMs: number
 
   constructor(init: {

@@ -19,11 +19,11 @@ const SLOT_COUNT_MIN = 64
 const PROBE_COUNT_MAX = 32
 
 /**
- * The sizes of recently written values. That is all that a plain set needs of the value that it replaces, so it need
- * not be read from the database. Unlike in `ValueCache`, an entry is small whatever the value, and is changed in place.
- * A full cache doubles, or at its limit begins again empty.
+ * Caches the sizes of recently written values. A plain set needs only the size of the value that it replaces, so a hit
+ * saves a database read. Unlike in `ValueCache`, entries are always small, and are updated in place. A full cache
+ * doubles in size or, at its limit, is emptied.
  *
- * No slot is ever freed by itself, so `put` finds every entry that `get` could find.
+ * Index slots are never freed individually, so `put` finds every entry that `get` could find.
  */
 export class SizeCache {
   readonly #slotCountMax: number
@@ -69,7 +69,10 @@ export class SizeCache {
     return slot < 0 ? 0 : (this.#index[slot + 1] as number)
   }
 
-  /** The key's slot, or else the free one that it would get, or -1. @param text undefined for a key that has no slot */
+  /**
+   * Returns the key's index slot, or else a free slot for it, or -1 if probing finds neither.
+   * @param text the key, or undefined to look only for a free slot
+   */
   #slotOf(hash: number, text: string | undefined): number {
     const index = this.#index
     if (index.length === 0) return -1

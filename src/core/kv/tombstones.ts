@@ -3,8 +3,8 @@ import type { BucketRange } from '../../base/index.js'
 import type { ByteString } from '../../../protocols/kv/index.js'
 
 /**
- * A cache keeps between one and two times this many keys, at about 40 bytes each. The capacity follows the partition's
- * buckets, so a node's total hardly depends on the number of partitions.
+ * The capacity of a partition's tombstone cache, in keys of about 40 bytes each; it may hold up to twice as many. It
+ * scales with the bucket count, so a node's total hardly depends on the number of partitions.
  */
 const CAPACITY = { perBucket: 32, min: 128 } as const
 /** No client's key is empty, so the empty key stands for all keys of its database. */
@@ -13,15 +13,15 @@ const ALL_KEYS = ''
 const hashOf = (database: number, key: ByteString): number => textHash(key) ^ (Math.imul(database, 0x9e3779b1) >>> 2)
 
 /**
- * Recent changes that leave no revision in a key's record, for `WATCH` (`TOMBSTONES.md`). It is in memory
- * only and differs between replicas, so applying an entry must never depend on it.
+ * Lets `WATCH` detect recent changes, such as deletions, that leave no revision in a key's record (`TOMBSTONES.md`). It
+ * is in memory only and differs between replicas, so applying an entry must never depend on it.
  */
 export class TombstoneCache {
   readonly #buckets: BucketRange
   /** The revision of each key's latest change, by key hash, in two generations. */
   #young = new Map<number, number>()
   #old = new Map<number, number>()
-  /** Any key may have changed at this revision or earlier. */
+  /** Changes up to this revision are not tracked, so any key must be assumed to have changed by then. */
   #lowWaterMark: number
 
   /** @param revision the partition's newest revision. Nothing is known of the changes up to it */
@@ -41,7 +41,7 @@ export class TombstoneCache {
     this.#young = new Map()
   }
 
-  /** Declares that the changes up to this revision are not all known. */
+  /** Marks changes up to this revision as untracked, so that any key is assumed to have changed by then. */
   forgetUpTo(revision: number): void {
     this.#lowWaterMark = Math.max(this.#lowWaterMark, revision)
   }
@@ -62,6 +62,9 @@ export class TombstoneCache {
  */
 export interface Tombstones {
   readonly deletions: TombstoneCache
-  /** Changes that may have restored a key's earlier expiry (`mayRestoreExpiry`). */
+  /**
+   * Recent expiry changes that `WATCH` could otherwise miss, because they may restore an earlier expiry
+   * (`mayRestoreExpiry`).
+   */
   readonly expiries: TombstoneCache
 }

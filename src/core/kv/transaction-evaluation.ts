@@ -54,7 +54,7 @@ class TouchedKey implements KeyEditor {
     this.#totals = totals
   }
 
-  /** The key as a check or an operation finds it. */
+  /** The key's current value within the transaction. Undefined if the key is absent or has expired. */
   get visible(): StoredValue | undefined {
     return this.now === undefined || hasExpired(this.now, this.#situation.timeMs) ? undefined : this.now
   }

@@ -13,8 +13,8 @@ export interface ValueReader {
 }
 
 /**
- * The bytes of a record's newest applied value, if it is known without reading that the record exists, is a string, and
- * does not expire. Otherwise undefined.
+ * Returns the size in bytes of a record's newest applied value, without a disk read. Undefined unless the record is
+ * known to exist as a string without expiry.
  * @param text `recordText` of the record
  */
 export type SizeReader = (text: string) => number | undefined
@@ -28,15 +28,17 @@ export interface Amount {
 /** One change of a record; an undefined `value` deletes it. */
 export interface KvWrite {
   readonly bucket: Bucket
-  /** The record's key (`record-keys.ts`), and `recordText` of it. */
+  /** The record's key (`record-keys.ts`). `text` is its string form for Maps (`recordText`). */
   readonly key: Uint8Array
   readonly text: string
   readonly value: StoredValue | undefined
 }
 
-/** A change of a dirty record of a tree, which `WriteBuffer.patch` makes in place. The patch fits the record. */
+/**
+ * An already validated change to an unflushed record of a collection's tree. `WriteBuffer.patch` applies it in place.
+ */
 export interface KvPatch {
-  /** `recordText` of the record. */
+  /** The record's key as a string, for use in Maps (`recordText`). */
   readonly text: string
   readonly patch: Patch
   readonly revision: Revision
@@ -60,8 +62,8 @@ export interface KvChange {
   readonly typeTag?: number
   readonly expiresAtMs?: number
   /**
-   * The value before the change, if the key existed. It is `omitted` for a collection, and if the entry's earlier
-   * changes have listed too many bytes of them.
+   * The value before the change, if the key existed. It is `omitted` for a collection, and once the log entry has
+   * reached its byte limit for previous values.
    */
   readonly previous: Uint8Array | 'omitted' | undefined
 }

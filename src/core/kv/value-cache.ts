@@ -32,8 +32,8 @@ const SET_BYTES = SET_LENGTH * Float64Array.BYTES_PER_ELEMENT
 const INDEX_SHARE = 1 / 3
 const RENEWAL_COUNT_MAX = 1024
 /**
- * The oldest slab is emptied early while more than this share of the log is replaced entries. A lower share saves
- * memory and copies more.
+ * The oldest slab is compacted early while overwritten entries exceed this share of the cache. A lower share saves
+ * memory, but copies more.
  */
 const REPLACED_SHARE_MAX = 2 / 3
 
@@ -49,7 +49,7 @@ interface Slab {
   readonly bytes: Buffer
   readonly view: DataView
   usedBytes: number
-  /** Bytes of the entries whose keys have a newer one. */
+  /** Bytes of entries that a newer entry for the same key has superseded. */
   replacedBytes: number
 }
 
@@ -71,11 +71,14 @@ export class ValueCache {
   readonly #slabBytes: number
   readonly #setCountMax: number
   #slabs: Slab[] = []
-  /** The addresses of the oldest slab and of the next entry. Lower addresses, such as 0, mark slots that are free. */
+  /**
+   * `#start` is the oldest slab's address, `#end` the next entry's. An index slot with an address below `#start` is
+   * free.
+   */
   #start: number
   #end: number
   #index = new Float64Array(SET_LENGTH)
-  /** How many keys have got a slot since the index last grew. */
+  /** The number of keys added to the hash index since it last grew. */
   #addedCount = 0
   /**
    * How many entries may be re-appended after a hit. Each `put` into a full cache allows one, so reads alone never
@@ -162,7 +165,7 @@ export class ValueCache {
     this.#replacedBytes += bytes
   }
 
-  /** Drops the oldest slab, and appends those of its entries anew that the index still refers to. */
+  /** Drops the oldest slab, and re-appends its live entries (those still in the index). */
   #emptyOldest(): void {
     const slab = this.#slabs[0] as Slab
     const address = this.#start
@@ -194,8 +197,8 @@ export class ValueCache {
   }
 
   /**
-   * The slot with the oldest entry of a set. Before a live entry is evicted for it, the index grows if it is a quarter
-   * full.
+   * Picks the index slot for a new key: the one with the oldest entry in the hash's set. If that would evict a live
+   * entry and the index is a quarter full, the index grows first.
    */
   #newSlot(hash: number): number {
     const index = this.#index

@@ -19,7 +19,7 @@ export function transactionBucket(
   return bucket
 }
 
-/** The bucket whose partition executes a write, or undefined for a transaction whose keys have several. */
+/** The bucket by which a write is routed to its partition. Undefined if a transaction's keys span several buckets. */
 export function writeBucket(write: LoggedWrite, bucketOf: BucketOf): Bucket | undefined {
   switch (write.op) {
     case 'set':

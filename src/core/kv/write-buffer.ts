@@ -9,9 +9,12 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 
 /** The additional memory for the cache of value sizes, as a share of the value cache's memory. */
 const SIZES_SHARE = 1 / 4
-/** The key filter may take this additional share of the value cache's memory, while blocks fill empty buckets. */
+/**
+ * Extra memory for the key Bloom filter, as a share of the value cache's. Only used during bulk writes into empty
+ * buckets.
+ */
 const FILTER_SHARE = 1 / 4
-/** The filter is dropped after this many single writes without a block, so that writes stop paying for its upkeep. */
+/** The key Bloom filter is dropped after this many writes in a row without a block (bulk write), to save its upkeep. */
 const FILTER_IDLE_COUNT = 65_536
 /**
  * How many flushed writes move from the write buffer to the cache in one step, at about 2 µs each. Once a later batch
@@ -28,7 +31,7 @@ interface StoredWrites {
 /** Another cache of the applied state, which has to follow every change of a client's key. */
 export interface WriteBufferObserver {
   onWrite(write: KvWrite): void
-  /** Equivalent to reporting each write of `block.forEachWrite`. */
+  /** Reports a block (bulk write). Equivalent to calling `onWrite` for each of its writes. */
   onBlockWrite(block: AppliedBlock): void
   /** Invalidates the cache, because the state has changed other than by writes. */
   forget(): void
@@ -44,7 +47,7 @@ export class WriteBuffer {
   readonly #writes = new Map<string, UnflushedWrite>()
   /** The writes of each storage batch, oldest batch first. A key that was written again later occurs several times. */
   readonly #batches: StoredWrites[] = []
-  /** Writes that are in the database, and how many of them have been moved to the cache. */
+  /** Flushed writes that are being moved to the value cache. `#releasedCount` of them have been moved. */
   #releasing: StoredWrites | undefined
   #releasedCount = 0
   /**
@@ -77,7 +80,7 @@ export class WriteBuffer {
     return this.#sizeBytes
   }
 
-  /** `sizeBytes` without the frozen writes. */
+  /** The buffered bytes, excluding the frozen writes (those already being flushed). */
   get dirtyBytes(): number {
     return this.#sizeBytes - this.#frozenBytes
   }
@@ -108,9 +111,9 @@ export class WriteBuffer {
   }
 
   /**
-   * Adds a block, which the caller has to put into a batch before any single write that is still waiting for one.
-   * @returns single writes for a batch, as `put` does. If a record of the block has a buffered single write, that gets
-   * the block's value too
+   * Buffers a block (bulk write). The caller must put it into a storage batch ahead of any pending single write.
+   * Buffered single writes of the block's records are updated to the block's values.
+   * @returns the new single writes that the caller must put into a batch, as `put` does
    */
   putBlock(block: AppliedBlock): UnflushedWrite[] {
     const { bucket, sizeBytes } = block
@@ -207,7 +210,7 @@ export class WriteBuffer {
     return this.#blocks.size === 0 ? undefined : findInBlocks(this.blocksOf(bucket), bucket, key)
   }
 
-  /** True only if there is certainly no such record. Then not even `get` is needed. */
+  /** True only if the record certainly does not exist, so the caller can skip reading it. */
   lacks(bucket: Bucket, key: Uint8Array, text: string): boolean {
     return this.#filter !== undefined && isValueRecord(key) && this.#filter.lacks(bucket, text)
   }
@@ -226,15 +229,17 @@ export class WriteBuffer {
   readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
 
   /**
-   * The size of a value that `patch` may change: a dirty one that is not frozen, so that nothing but its bytes has to
-   * be updated. Any other record is changed by `put`.
+   * The size of a record's value if `patch` can change it in place, which requires a buffered write that is not frozen.
+   * Otherwise undefined, and the caller must use `put`.
    */
   readonly patchableSizeOf: SizeReader = (text) => {
     const write = this.#writes.get(text)
     return write?.isFrozen === false ? write.valueBytes : undefined
   }
 
-  /** Changes a record of a tree that `patchableSizeOf` knows. */
+  /**
+   * Patches a buffered record of a collection's tree in place. `patchableSizeOf` must return a size for that record.
+   */
   patch(change: KvPatch): void {
     const write = this.#writes.get(change.text)
     assert(write !== undefined, 'only a dirty record is patched')
@@ -244,7 +249,7 @@ export class WriteBuffer {
     this.#writtenBytes += change.patch.bytes.length
   }
 
-  /** The record's write, if the database may not have it yet. A later write of the record may change this object. */
+  /** The record's buffered write, if any. A later write of the same record may mutate the returned object. */
   unflushedWrite(text: string): Pick<UnflushedWrite, 'valueBytes' | 'copyText'> | undefined {
     return this.#writes.get(text)
   }
@@ -255,15 +260,16 @@ export class WriteBuffer {
   }
 
   /**
-   * All single writes that are not in the database yet, and some that just arrived there, in no order. A later write of
-   * a key may change its object.
+   * The buffered writes (without blocks), unordered. A few may have just been flushed. A later write of the same key
+   * may mutate a returned object.
    */
   get unflushed(): Iterable<KvWrite> {
     return this.#writes.values()
   }
 
   /**
-   * The bucket's blocks that are not in the database yet, oldest first. `unflushed` is newer. The list never changes.
+   * The bucket's unflushed blocks (bulk writes), oldest first. Writes in `unflushed` override them. The returned list
+   * is immutable.
    */
   blocksOf(bucket: Bucket): readonly AppliedBlock[] {
     return this.#blocks.get(bucket) ?? NO_BLOCKS
@@ -304,7 +310,7 @@ export class WriteBuffer {
     }
   }
 
-  /** To be called in every turn. Moves some more of the writes that are in the database to the cache. */
+  /** Moves up to `countMax` already flushed writes from the buffer to the value cache. Call it in every turn. */
   releaseMore(countMax = RELEASE_STEP_COUNT): void {
     if (this.#releasing === undefined) return
     const { writes } = this.#releasing

@@ -60,11 +60,9 @@ export class FailureDetector {
   readonly #health: LocalHealth
   readonly #options: MembershipOptions
   readonly #probes = new Map<number, Probe>()
-  /**
-   * The time at which a hint last caused a probe of the peer. Entries are dropped once they are a probe interval old.
-   */
+  /** When each peer was last probed out of turn (see `hint`). Entries are dropped after a probe interval. */
   readonly #hintedMs = new Map<PeerId, number>()
-  /** Peers whose hint arrived while too many probes were in flight. They are probed once there are fewer. */
+  /** Peers whose out-of-turn probe (see `hint`) has to wait until fewer probes are in flight. */
   readonly #waitingHints = new Set<PeerId>()
   #nextProbeMs: number
 

@@ -41,7 +41,7 @@ export class GossipOverlay {
     this.#watched = new ProbeRing(parts.random)
   }
 
-  /** Whether only neighbours are watched. */
+  /** Whether this node probes and gossips to only its overlay neighbours, instead of all members. */
   get isOn(): boolean {
     return this.#isOn
   }

@@ -47,7 +47,7 @@ export class LocalView {
   readonly addressBook: AddressBook
   /** The updates that this node still has to spread. */
   readonly broadcasts = new BroadcastQueue()
-  /** Connected peers that follow the list without being in it (`Membership.onListenerConnected`). */
+  /** Connected peers that receive membership updates without being members (`Membership.onListenerConnected`). */
   readonly listeners = new Set<PeerId>()
   readonly #options: MembershipOptions
   readonly #effects: MembershipEffectCollector

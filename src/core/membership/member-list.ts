@@ -34,7 +34,7 @@ const RTT_GAIN = 1 / 8
 export class MemberList {
   readonly #members = new Map<PeerId, Member>()
   readonly #suspects = new Set<PeerId>()
-  /** All present members. */
+  /** All alive and suspect members, except this node. */
   readonly ring: ProbeRing
   /** When there are too many members to watch them all, selects the subset that this node watches: its neighbours. */
   readonly overlay: GossipOverlay

@@ -133,8 +133,8 @@ export class Membership {
   #handleListenerMessage(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'digest' && message.reply) this.#sender.respondToDigest(from, message, false)
     if (message.kind === 'digest' || message.kind === 'sync') return
-    // Of a listener's updates, handle only the one about this node. Without a refutation, the listener would consider
-    // this node dead from then on.
+    // From a listener (a non-member that observes the cluster), accept only an update about this node. Unless this node
+    // refutes it, the listener would keep considering it dead.
     const accusation = message.updates.find(({ peer }) => peer === this.#own.record.peer)
     if (accusation !== undefined) this.#view.receive([accusation], from, 'gossip', nowMs)
     if (message.kind === 'ping') this.#sender.ack(from, message.sequence)

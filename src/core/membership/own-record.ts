@@ -14,7 +14,7 @@ export interface MembershipSelf {
    * higher than the generation of any earlier process.
    */
   readonly generation: Generation
-  /** Only the first 16 that fit the wire format are announced. */
+  /** This node's libp2p addresses. Only the first 16 that fit the wire format are announced. */
   readonly multiaddrs: readonly Multiaddr[]
   readonly http: string
 }

@@ -79,7 +79,10 @@ export class ViewExchange {
     if (this.#isAlone) this.#start(peer, pending, nowMs)
   }
 
-  /** Ends the first exchange with a peer, because the peer cannot be reached or has responded to this node's digest. */
+  /**
+   * Ends the initial exchange of member lists with a peer, because the peer cannot be reached or has responded to this
+   * node's digest.
+   */
   endExchange(peer: PeerId): void {
     this.#pending.delete(peer)
   }

@@ -22,10 +22,7 @@ export interface BalanceInput<Member> {
   readonly replicaCount: number
   /** Only creates missing replicas and replaces replicas on removed members, without balancing. */
   readonly repairsOnly?: boolean
-  /**
-   * Whether a repair also moves replicas that could be spread over the zones more evenly. Default: unless
-   * `repairsOnly`.
-   */
+  /** Whether a repair also moves replicas that could be spread over the zones more evenly. Default: `!repairsOnly`. */
   readonly spreads?: boolean
   /** Gives each member's zone. Default: no member has a zone. */
   readonly zoneOf?: ZoneOf<Member>

@@ -32,8 +32,8 @@ export interface AssignmentResult {
   /** For each partition, its members. */
   readonly given: number[][]
   /**
-   * The members whose share of the replicas is too small for every partition to get all its members. Empty if the
-   * assignment is complete.
+   * The members that would have to exceed their share of replicas to fill every replica set. Empty if all sets are
+   * full.
    */
   readonly overloaded: ReadonlySet<number>
 }
@@ -72,7 +72,7 @@ class AssignmentSolver {
   readonly #input: AssignmentInput
   readonly #spread: ZoneSpreadConstraint | undefined
   readonly #stride: number
-  /** The node of member 0. */
+  /** The number of the flow graph's node for member 0. The other members follow it. */
   readonly #firstMember: number
   /** For each member, the partitions assigned to it so far. */
   readonly #held: Array<Set<number>>
@@ -158,7 +158,7 @@ class AssignmentSolver {
     return new Set([...this.#held.keys()].filter((member) => dead[this.#firstMember + member] === 1))
   }
 
-  /** The partitions that lack their first member, then those that lack their second, and so on. */
+  /** Yields the partitions that lack their first member, then those that lack their second, and so on. */
   *#rounds(): Generator<number> {
     for (let count = 1; count <= this.#input.perPartition; count++) {
       for (const partition of this.#input.order) if (at(this.given, partition).length < count) yield partition
@@ -220,7 +220,7 @@ class AssignmentSolver {
     costs[start] = 0
     this.#cameFrom[start] = NOWHERE
     for (const node of queue) {
-      // the queue grows meanwhile: a node whose cost falls is revisited
+      // The loop appends to the queue: a node is visited again whenever a cheaper path to it is found.
       const cost = costs[node] as number
       if (node < firstMember) {
         const partition = Math.floor(node / stride)
@@ -261,8 +261,8 @@ class AssignmentSolver {
   }
 
   /**
-   * Makes the exchanges along a path. Starts at the path's end, so that a full member gives up a partition before it
-   * gets another one.
+   * Reassigns partitions along the augmenting path that `#search` found. Starts at the path's end, so that a full
+   * member gives up a partition before it gets another one.
    */
   #follow(end: number): void {
     for (

@@ -14,7 +14,7 @@ export interface MoveLimits {
   readonly bytesPerMemberMax?: number
 }
 
-/** The partitions that are moving: all of them, or those that move to one member. */
+/** The number and total size of moving partitions, cluster-wide or for one destination. */
 interface Load {
   count: number
   bytes: number

@@ -12,7 +12,7 @@ export interface VotersInput<Member> {
   readonly countMax: number
   /** Gives each member's zone. Default: no member has a zone. */
   readonly zoneOf?: ZoneOf<Member>
-  /** If a reachable member is in this zone, the first voter is one of them. */
+  /** The zone from which the first voter is chosen, provided that it has a reachable member. */
   readonly preferredZone?: string | undefined
   /**
    * Whether to choose only three voters if these would keep a quorum after the loss of any zone, and the larger set
@@ -38,8 +38,8 @@ const SAFE_COUNT = 3
  *   with a quorum of two, every committed entry is on two disks.
  * - One voter that is running but isolated from the master keeps its vote if that makes the number odd. This costs no
  *   fault tolerance, and if the master is lost, the remaining voters may still reach that voter.
- * - The voters are spread over the zones as evenly as possible. But while one cannot be reached, none gives up its vote
- *   for that.
+ * - The voters are spread over the zones as evenly as possible. But while a voter is unreachable, no voter is replaced
+ *   just to improve the spread.
  */
 export function chooseVoters<Member>({
   currentVoters,

@@ -9,7 +9,7 @@ export function othersInZone<Member>(members: readonly Member[], member: Member,
   return zone === undefined ? 0 : members.filter((other) => other !== member && zoneOf(other) === zone).length
 }
 
-/** The number of pairs that share a zone. Of two sets of one size, the one with fewer is spread more evenly. */
+/** Counts the pairs of members that share a zone. For sets of equal size, fewer pairs mean a more even spread. */
 export const pairsInZones = <Member>(members: readonly Member[], zoneOf: ZoneOf<Member>): number =>
   members.reduce((sum, member) => sum + othersInZone(members, member, zoneOf), 0) / 2
 
@@ -35,7 +35,10 @@ export function spreadOver<Member>(
   return members.filter((member) => chosen.some((each) => each.member === member))
 }
 
-/** Sets of members, each of which shares a number of replicas equally. Members and pools are numbered from 0. */
+/**
+ * A division of the members into pools. A pool's replicas are shared equally among its members. Members and pools are
+ * numbered from 0.
+ */
 export interface Pools {
   /** For each member, its pool. */
   readonly poolOf: readonly number[]
@@ -48,15 +51,15 @@ export interface Pools {
  * "Zones"). Members are numbered from 0.
  */
 export class ZoneSpreadConstraint {
-  /** False if every set is spread evenly: there is only one zone, or no two members share one. */
+  /** Whether zones rule out any replica set. False if there is only one zone, or no two members share one. */
   readonly restricts: boolean
   readonly #replicasPerSet: number
   /** For each member, the number of its zone; and for each zone, the number of its members. */
   readonly #zones: readonly number[]
   readonly #sizes: readonly number[]
   /**
-   * The most replicas of one set in a zone. In a set, `#fullestCount` zones have `#level` replicas. The others have one
-   * fewer, or one on each of their members.
+   * Maximum replicas of one replica set in any zone. `#fullestCount` zones hold that many. The others hold one fewer
+   * or, if they are too small for that, one per member.
    */
   readonly #level: number
   readonly #fullestCount: number
@@ -96,8 +99,9 @@ export class ZoneSpreadConstraint {
   }
 
   /**
-   * The most equal shares that evenly spread sets allow. A zone that must hold more than its members' equal shares, or
-   * cannot hold as much, is a pool of its own. All other zones form pool 0.
+   * Divides the members into pools, so that their replica counts are as equal as spreading over zones allows. A zone
+   * that must hold more than its members' equal shares, or cannot hold as much, is a pool of its own. All other zones
+   * form pool 0.
    */
   pools(partitionCount: number): Pools {
     const total = partitionCount * this.#replicasPerSet

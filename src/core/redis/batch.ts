@@ -1,4 +1,7 @@
-/** Runs the calls of several clients that their origin has batched into one program (`DESIGN.md`, "Batches"). */
+/**
+ * Runs a batch: calls of several clients, which the node that received them has combined into one program (`DESIGN.md`,
+ * "Batches").
+ */
 import { SKIPPED_CALL, wordsBytes } from '../../../protocols/kv/index.js'
 import type { ByteString, Program, ProgramOutput } from '../../../protocols/kv/index.js'
 import type { Host } from './commands/command.js'
@@ -11,9 +14,9 @@ export interface BatchConditions {
   readonly forCall: Conditions
   /** The partition's newest revision. */
   readonly revision: number
-  /** No further call runs once the changes and replies may take this many bytes. */
+  /** The batch stops running calls once the estimated size of its changes and replies reaches this. */
   readonly bytesMax: number
-  /** Whether the log takes only calls that remove something and add nothing. */
+  /** Whether only calls that remove data and add none are accepted. Others fail as `disk-full`. */
   readonly mustShrink: boolean
   /** Whether an exception of the keyspace's source or clock affects only the call that has caused it. */
   readonly isCallError: (error: unknown) => boolean
@@ -59,7 +62,7 @@ export function runBatch(
   }
 }
 
-/** @returns the replies, or why the call has to be undone */
+/** Runs one call of a batch. Returns its replies, or the reason why it must be undone. */
 function runCall(
   call: Program,
   keys: Keyspace,

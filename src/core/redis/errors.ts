@@ -4,7 +4,7 @@
  */
 import type { ProgramStop } from '../../../protocols/kv/index.js'
 
-/** The command fails, and has changed nothing. The `MULTI` or script around it keeps its earlier writes. */
+/** Fails one command, which has changed nothing. An enclosing `MULTI` or script keeps its earlier writes. */
 export class CommandError extends Error {
   override readonly name = 'CommandError'
 }
@@ -12,7 +12,7 @@ export class CommandError extends Error {
 /** The kind of limit that was exceeded. `time` and `memory` apply only to scripts. */
 export type Limit = 'size' | 'work' | 'time' | 'memory'
 
-/** The whole step fails with this error, and changes nothing. A script cannot catch it. */
+/** Thrown when a limit is exceeded. The whole step fails and changes nothing. A script cannot catch it. */
 export class LimitError extends Error {
   override readonly name = 'LimitError'
   readonly what: string
@@ -32,7 +32,7 @@ export class LimitError extends Error {
 export class RollbackError extends Error {
   override readonly name = 'RollbackError'
 
-  /** @param text the command's error */
+  /** @param text the error message of the command that causes the rollback */
   constructor(text: string) {
     super(`${text}; nothing was changed`)
   }
@@ -43,7 +43,7 @@ export class RollbackError extends Error {
  */
 export const needsRollback = (text: string): boolean => /^(?:LIMIT|UNSUPPORTED|CROSSSLOT) /.test(text)
 
-/** The step is undone, and the program ends before it. A script cannot catch it. */
+/** Thrown to undo the current step and end the program before that step. A script cannot catch it. */
 export class StepInterruption extends Error {
   override readonly name = 'Interruption'
   readonly stop: ProgramStop

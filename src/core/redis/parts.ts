@@ -35,7 +35,7 @@ import { COST, WorkMeter } from './work-meter.js'
 /** A collection that gets no further part for this many ms is discarded. */
 const UNFINISHED_MS = 10 * 60_000
 
-/** How the elements of a type are read and added. */
+/** How one collection type's elements are validated, read and added when it is copied in parts. */
 interface Form {
   fits(wordCount: number): boolean
   at(collection: Collection, rank: number): Element
@@ -111,7 +111,8 @@ function setHistory(collection: Collection, [last, deleted, added]: Element): vo
 }
 
 /**
- * The part of a stored collection that begins at a rank, and the rank of the next one, unless it is the last.
+ * Reads one part of a stored collection, starting at element `rank`. `nextRank` is where the next part starts, or
+ * undefined after the last.
  * @throws what `treeRecord` throws, and {DecodeError}
  */
 export function readPart(

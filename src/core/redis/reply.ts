@@ -25,9 +25,9 @@ export type Reply<Other = never> =
   | typeof NO_ARRAY
   | ReadonlyArray<Reply<Other>>
   | ErrorReply
-  /** A simple string; a double, which is a bulk string in RESP2. */
+  /** `status` is a RESP simple string. `double` is a RESP3 double, sent as a bulk string in RESP2. */
   | { readonly kind: 'status' | 'double'; readonly text: ByteString }
-  /** All are flat arrays in RESP2. In RESP3, `pairs` is an array of arrays of two. */
+  /** RESP2 encodes all three kinds as flat arrays. RESP3 encodes `pairs` as an array of two-element arrays. */
   | { readonly kind: 'map' | 'set' | 'pairs'; readonly flat: ReadonlyArray<Reply<Other>> }
 
 export const status = (text: ByteString): Reply => ({ kind: 'status', text })

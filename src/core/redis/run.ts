@@ -50,14 +50,14 @@ const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 const DEFECT =
   'INTERNAL the command has met a bug in GoKeyDB; nothing was changed; please report it, with the log of the node that ran it'
 
-/** How a program runs. */
+/** The circumstances that restrict what a program may do, such as the free disk space. */
 export interface Conditions {
   /** Whether the program's effects go into the Raft log. If not, it may have only commands that read. */
   readonly isLogged: boolean
   readonly freeSpace: FreeSpace
   /**
-   * If set, a blocking command must stop instead of taking an element, because the master has no open offer of one to
-   * it. Its client may have left before the element was pushed.
+   * If set, a blocking command must stop instead of popping an element, because the master is not currently offering it
+   * one. The command's client may have disconnected before the element was pushed.
    */
   readonly needsOffer?: boolean
   /** Whether a blocked command waits to pop from this key. See `Keyspace.removesFromWritten`. */
@@ -106,8 +106,8 @@ export function runProgram(
     keys.keepStep()
   }
   /**
-   * If a read step in a logged program has too long a reply, the origin retries it as an unlogged read, and may split
-   * it.
+   * Whether a step only reads, but follows other steps in a program that goes into the Raft log. If its reply is too
+   * long, the sending node retries it as an unlogged read, and may split it.
    */
   const isLoggedRead = (step: ProgramStep): boolean => conditions.isLogged && replies.length > 0 && !hasWrites([step])
   const spentBefore = work.spent

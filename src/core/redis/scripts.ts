@@ -20,7 +20,7 @@ export interface ScriptCall {
    * Runs a command, whose name may be in any case. A command's error is a reply. Whatever this throws ends the script,
    * which cannot catch it, and is thrown by `run`.
    * @param protocol the version of RESP that the script has chosen
-   * @param isReadOnly also if the script itself says that it only reads
+   * @param isReadOnly whether writes are forbidden, by the client's command or by the script's own declaration
    */
   call(words: Words, protocol: Protocol, isReadOnly: boolean): Reply
   /** Whether the client has permission for a command. */
@@ -30,7 +30,7 @@ export interface ScriptCall {
 }
 
 export interface ScriptEngine {
-  /** Compiles a script, in a later turn. The error begins with its code. */
+  /** Checks asynchronously that a script compiles. The error text, if any, begins with a Redis error code. */
   check(text: ByteString, done: (error: ByteString | undefined) => void): void
   has(sum: string): boolean
   /** Caches a script under its SHA-1. It may evict others, but not those of the present program. */

@@ -24,13 +24,13 @@ export class WorkMeter {
   }
 
   endStep(): void {
-    // Cap the count at the limit, because work beyond it was charged but never done. Counting it would throttle the
-    // node's programs for as long as it might have taken.
+    // Cap the count at the limit, because work beyond it was charged but never done. Otherwise the node would throttle
+    // later programs to make up for work that never ran.
     this.spent = Math.min(this.spent, this.#limit)
     this.#limit = Infinity
   }
 
-  /** @throws {LimitError} */
+  /** Charges work units. @throws {LimitError} if the step exceeds its limit */
   spend(amount: number): void {
     if ((this.spent += amount) > this.#limit)
       throw new LimitError(

@@ -60,7 +60,7 @@ export class CheckQuorum {
     return this.#isSuspended && nowMs - heardMs < electionTimeoutMsMin && nowMs - contactMs < 2 * electionTimeoutMsMin
   }
 
-  /** Whether the leader stays in office even without a recent reply from a quorum. */
+  /** Whether the check-quorum deadline is still ahead. Until then, the leader needs no new reply from a quorum. */
   mayLead(nowMs: number): boolean {
     return nowMs < this.#endsAtMs
   }

@@ -38,7 +38,7 @@ export class DamagedReplica {
     return this.#retiredIndex
   }
 
-  /** @returns the reply, if any */
+  /** Handles an append or a removal notice, and ignores other messages. Returns the reply, if any. */
   step(from: MemberId, message: ReplicationMessage): ReplicationMessage | undefined {
     if (message.kind === 'removal-notice' && message.index > this.#heardIndex) this.#retiredIndex = message.index
     if (message.kind !== 'append') return undefined

@@ -99,7 +99,10 @@ export class DurabilityTracker {
     this.#limit(toLogIndex(0), log)
   }
 
-  /** Records that entries after `to` were truncated, so that no pending persist proves them durable any more. */
+  /**
+   * Caps the durable index, and the last index of each pending disk write, at `to`, because later entries were
+   * truncated.
+   */
   #limit(to: LogIndex, log: RetainedLog): void {
     if (this.#durableIndex > to) this.#durableIndex = to
     for (const pending of this.#pending) {
@@ -136,7 +139,7 @@ export class DurabilityTracker {
     return persist
   }
 
-  /** The persist `token` and all before it are durable. */
+  /** To be called when the disk write with this `token`, and all earlier ones, are durable. */
   onPersisted(token: number, log: RetainedLog): void {
     assert(token > this.#durableToken && token <= this.#newestToken, 'tokens become durable once, in order')
     this.#durableToken = token

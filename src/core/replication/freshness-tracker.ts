@@ -15,7 +15,7 @@ export class FreshnessTracker {
   #asOfMs = -Infinity
   /** Once everything up to `index` is applied, the state contains everything that was committed at `asOfMs`. */
   #next: { readonly index: LogIndex; readonly asOfMs: number } | undefined
-  /** The term that the rounds below belong to. */
+  /** The Raft term to which `#repliedRound` and `#timed` refer. */
   #term = 0
   /**
    * The newest round that this replica has acknowledged in this term. The number is kept while this replica requests

@@ -85,7 +85,7 @@ export class ReplicationGroup extends GroupView {
   /**
    * Appends an entry to the log, if this replica leads.
    * @param mayLag whether voters that are not needed to commit it may get it up to half a heartbeat later, because
-   * nothing there waits for it
+   * nothing on their nodes waits for the entry
    */
   propose(kind: EntryKind, payload: Uint8Array, mayLag = false): Proposal {
     const role = this.#roles.current
@@ -302,7 +302,8 @@ export class ReplicationGroup extends GroupView {
 
   /**
    * Frees the memory of log entries up to `toIndex`, which the durable state must contain. If a follower needs them,
-   * they are read with `GroupBoot.reader`; if that fails, they are compacted. This call has no effects to take.
+   * they are read with `GroupBoot.reader`; if that fails, they are compacted. This call produces nothing for
+   * `takeEffects`.
    */
   release(toIndex: LogIndex): void {
     this.#state.release(toIndex)

@@ -2,7 +2,7 @@ import type { ReplicaState } from './replica-state.js'
 
 /** A node sends heartbeats to about this many peers per `heartbeatMs`, so three nodes are never throttled. */
 const PEERS_PER_INTERVAL = 2
-/** Throttling leaves at least this many heartbeats per election timeout, which is more than a quiescent group gets. */
+/** Even a throttled leader sends at least this many heartbeats per election timeout. A quiescent group gets fewer. */
 const HEARTBEATS_PER_TIMEOUT_MIN = 3
 
 /**

@@ -72,8 +72,8 @@ export class LeaderRole {
    */
   #deferredEntriesMs = Infinity
   /**
-   * When to send the read round to all followers, not only the quickest. Infinity if no reads are waiting, or it was
-   * already sent to all.
+   * When to send the appends that confirm pending reads to all followers, not only the quickest. Infinity if no reads
+   * are waiting, or the appends were already sent to all.
    */
   #broadcastReadRoundMs = Infinity
   #mustNotifyCommit = false
@@ -192,7 +192,7 @@ export class LeaderRole {
     return this.#followersSpace.isAmple
   }
 
-  /** See `QuorumSpaceTracker.hasReserve`. */
+  /** Whether this leader and a quorum still have the disk space that is reserved for deletions. */
   get hasReserve(): boolean {
     if (this.#followersSpace.isAnyShort) this.#readLiveness()
     return this.#followersSpace.hasReserve

@@ -167,7 +167,10 @@ export class LeadershipTransfer {
     this.#transfer = undefined
   }
 
-  /** To be called at every heartbeat once this leader has committed an entry of its term. */
+  /**
+   * Checks whether to transfer leadership to the preferred voter. To be called at every heartbeat once this leader has
+   * committed an entry of its term.
+   */
   onHeartbeat(): void {
     if (this.#transfer !== undefined) this.#transfer.isDue = true
     const { nowMs, options, commitIndex, isStopping, voters, returnDelay } = this.#state

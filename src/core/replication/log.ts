@@ -102,7 +102,7 @@ export class RetainedLog {
     return this.#bytes
   }
 
-  /** An entry that is in memory. */
+  /** Returns the entry at `index`, which must still be in memory. */
   entryAt(index: LogIndex): LogEntry {
     const entry = index > this.#releasedIndex && index <= this.#lastIndex ? this.#slots[this.#slot(index)] : undefined
     assert(entry !== undefined && entry.index === index, 'the log does not contain the requested entry')
@@ -210,8 +210,8 @@ export class RetainedLog {
   }
 
   /**
-   * Like `batch`, for released entries. Ends before a record that cannot be read; if that is the first, returns its
-   * last index and no entries.
+   * Like `batch`, for entries that are only on disk. Stops before an unreadable record. If the very first record is
+   * unreadable, returns that record's last index and no entries.
    */
   readBatch(from: LogIndex, entriesMax: number, bytesMax: number): StoredRun {
     assert(from > this.#start.index && from <= this.#releasedIndex, 'only released entries are read')

@@ -21,7 +21,7 @@ export interface WakeUp {
 /** What `NodeLiveness` requests from its caller. */
 export interface LivenessEffects {
   readonly heartbeats: ReadonlyArray<{ readonly to: MemberId; readonly heartbeat: NodeHeartbeat }>
-  /** To be passed to `ReplicationGroup.onWoken` of each group. */
+  /** The quiescent groups that must wake. Pass each entry to its group's `ReplicationGroup.onWoken`. */
   readonly wakeUps: readonly WakeUp[]
 }
 
@@ -87,7 +87,7 @@ class HeartbeatLink {
   }
 
   /**
-   * Whether this node replies to the peer's heartbeats instead of sending first. The node with the greater session
+   * Whether this node replies to the peer's heartbeats instead of sending first. The node with the greater session id
    * sends first.
    */
   get isResponder(): boolean {
@@ -150,7 +150,7 @@ export class NodeLiveness {
     return (Math.floor(nowMs / this.#intervalMs) + 1) * this.#intervalMs
   }
 
-  /** A leader offers quiescence to a follower. Returns the session to send with the offer. */
+  /** To be called when a leader offers a follower to quiesce. Returns the session id to send with the offer. */
   offerQuiescence(member: MemberId, partition: PartitionId, term: Term, nowMs: number): number {
     const link = this.#open(member, nowMs)
     link.quiescent.set(partition, term)
@@ -158,7 +158,7 @@ export class NodeLiveness {
     return link.session
   }
 
-  /** A follower accepts its leader's offer. Returns the session to send with the reply. */
+  /** To be called on a follower that accepts its leader's offer to quiesce. Returns the session id for the reply. */
   acceptQuiescence(member: MemberId, peerSession: number, partition: PartitionId, term: Term, nowMs: number): number {
     this.#enterSession(member, this.#open(member, nowMs), peerSession, nowMs)
     // If a wake-up is still queued for this group and member, it comes from an earlier session. This offer supersedes
@@ -167,7 +167,10 @@ export class NodeLiveness {
     return this.offerQuiescence(member, partition, term, nowMs)
   }
 
-  /** A follower accepted the offer. Returns whether the heartbeats of its node vouch for the group from now on. */
+  /**
+   * To be called when a follower agrees to quiesce. Returns whether the heartbeats of its node now replace those of the
+   * group.
+   */
   onQuiescenceAccepted(member: MemberId, peerSession: number, partition: PartitionId, nowMs: number): boolean {
     const link = this.#links.get(member)
     if (link === undefined) return false
@@ -204,8 +207,8 @@ export class NodeLiveness {
   }
 
   /**
-   * To be called when this node's replica wakes, or no longer leads or follows as before. The next heartbeats tell the
-   * member.
+   * Makes the next node heartbeats tell `member` that the group is no longer quiescent. To be called when the local
+   * replica wakes, or no longer leads or follows as before.
    */
   announceWake(member: MemberId, partition: PartitionId): void {
     const link = this.#links.get(member)
@@ -215,15 +218,15 @@ export class NodeLiveness {
     link.woken.set(partition, { term, round: link.rounds.newest + 1 })
   }
 
-  /** The time at which the member's heartbeats last vouched for a group, or -Infinity if they do not vouch for it. */
+  /** When the member's last node heartbeat arrived, or -Infinity if the group is not quiescent with that member. */
   heardMs(member: MemberId, partition: PartitionId): number {
     const link = this.#links.get(member)
     return link?.quiescent.has(partition) === true ? link.heardMs : -Infinity
   }
 
   /**
-   * The time at which this node sent the newest heartbeat that the member has echoed, or -Infinity if the member does
-   * not vouch for the group.
+   * The time at which this node sent the newest heartbeat that the member has echoed, or -Infinity if the group is not
+   * quiescent with that member.
    */
   contactMs(member: MemberId, partition: PartitionId): number {
     const link = this.#links.get(member)
@@ -246,7 +249,7 @@ export class NodeLiveness {
     for (const [partition, { round }] of link.woken) if (round <= heartbeat.echo) link.woken.delete(partition)
     link.heardMs = nowMs
     link.contactMs = Math.max(link.contactMs, link.rounds.beganMs(heartbeat.echo))
-    // Sends the next heartbeat now, as a reply. An idle process then runs only once per interval, not once to receive
+    // Sends the next heartbeat now, as a reply. An idle process then wakes only once per interval, not once to receive
     // and again to send.
     if (link.isNeeded && nowMs - link.sentMs >= this.#intervalMs / 2) this.#send(from, link, nowMs)
   }

@@ -86,7 +86,7 @@ export interface GroupTuning {
 /** Settings of one replica of one group. */
 export interface GroupOptions extends GroupTuning {
   readonly partition: PartitionId
-  /** This replica's member. */
+  /** The member id of this replica's node. */
   readonly self: MemberId
   /**
    * The voter to which leadership returns, until `setPreferred` names another voter. If undefined, leadership stays

@@ -9,8 +9,9 @@ import type { GroupTuning } from './options.js'
  */
 const RETRY_FACTOR = 10
 /**
- * The longest delay in ms. Once the delay has reached this cap, returns are at least this far apart, however often they
- * fail. A voter that led for at least this long before it lost leadership gets it back without a delay.
+ * The longest delay in ms before leadership returns to the preferred voter. At this cap, attempts are at least this far
+ * apart, however often they fail. A voter that led for at least this long before it lost leadership gets it back
+ * without a delay.
  */
 const DELAY_MS_MAX = 5 * 60_000
 
@@ -45,9 +46,9 @@ export class PreferredLeaderBackoff {
   }
 
   /**
-   * To be called when the leader of a new term is known. Also to be called with the preferred voter as `leader` when a
-   * return begins, and with this replica as `leader` if the return fails. A failed return thus looks as if the
-   * preferred voter had led briefly.
+   * Records the leader of a new term. Also called when a transfer to the preferred voter begins (with that voter as
+   * `leader`) and if it fails (with this replica). A failed transfer thus looks as if the preferred voter had led
+   * briefly.
    */
   recordLeader(leader: MemberId, preferred: MemberId | undefined, nowMs: number): void {
     if (leader === this.#leader) return

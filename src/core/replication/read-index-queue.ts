@@ -17,7 +17,7 @@ const GATHER_MS = 2
 /** Maximum number of batches that wait for their rounds. Further reads are added to the newest batch. */
 const BATCHES_MAX = 256
 
-/** Reads that share a round. */
+/** Reads that are confirmed together, by one round of appends that a quorum acknowledges. */
 interface Batch {
   /** The round that confirms these reads, or Infinity if it has not begun yet. */
   round: number

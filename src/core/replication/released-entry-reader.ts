@@ -25,12 +25,12 @@ export class ReleasedEntryReader {
     this.#reader = reader
   }
 
-  /** Adds the entry after the last one. */
+  /** Records the term of an entry that leaves memory. Entries must be added in log order. */
   add({ index, term }: LogEntry): void {
     if (this.#terms.at(-1)?.term !== term) this.#terms.push({ index, term })
   }
 
-  /** Forgets the terms that have no entry from `index` on. */
+  /** Forgets the Raft terms whose entries all lie before `index`. */
   dropBefore(index: LogIndex): void {
     this.#terms.splice(
       0,

@@ -60,8 +60,8 @@ export class ReplicaState {
    */
   readonly promiseMs: number
   /**
-   * The end of the newest promise. Before that time, this replica neither votes nor campaigns, even if its leader is
-   * lost or the term has changed.
+   * When this replica's newest promise to elect no other leader (the basis of leases) ends. Before that time, this
+   * replica neither votes nor campaigns, even if its leader is lost or the term has changed.
    */
   promisedUntilMs: number
   /** Whether this replica has no applied state, and installs a snapshot or waits for one. */
@@ -84,7 +84,7 @@ export class ReplicaState {
    * would have to apply them all at once.
    */
   hasBacklog = false
-  /** The voter that leadership returns to. */
+  /** The preferred leader: the voter to which other leaders transfer leadership when it can lead. */
   preferred: MemberId | undefined
   /**
    * A committed index at which this replica is not a member of the group. It comes from the newest removal notice that

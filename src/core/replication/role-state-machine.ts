@@ -270,8 +270,8 @@ export class RoleStateMachine {
   }
 
   /**
-   * Yields to a rival, so that the votes are not split. A follower waits for another election timeout. A pre-candidate
-   * withdraws if the rival ranks higher.
+   * Gives way to another candidate, so that the votes are not split. A follower waits for another election timeout. A
+   * pre-candidate withdraws if the rival ranks higher.
    */
   #yieldTo(rival: MemberId, request: VoteRequest): void {
     const role = this.#current

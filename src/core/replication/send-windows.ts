@@ -155,7 +155,7 @@ export class SendWindow {
     this.heardMs = nowMs
     if (!isSoon) this.#lower(sentMs, nowMs)
     else if (sentMs >= Math.max(this.#raisedMs, this.#loweredMs, this.#overtakingUntilMs)) {
-      // a heartbeat that overtook the entries has not tested the limit
+      // Heartbeats on the urgent stream are excluded above: they bypass the entries, so say nothing about the limit.
       if (this.#wasFull) {
         this.#raisedMs = nowMs
         this.#bytesAllowed = Math.min(2 * this.#bytesAllowed, this.#bytesMax)
@@ -171,7 +171,7 @@ export class SendWindow {
   }
 }
 
-/** The windows to all members that this node sends entries to. */
+/** One `SendWindow` (a limit on bytes in flight) for each member that this node sends entries to. */
 export class SendWindowTable {
   readonly #windows = new Map<MemberId, SendWindow>()
 

@@ -8,7 +8,7 @@ export class BatchMeter {
   readonly records = new Histogram([1, 4, 16, 64, 256, 1024, 4096, 16_384])
   readonly bytes = new Histogram([256, 1024, 4096, 16_384, 65_536, 262_144, 1_048_576, 4_194_304])
 
-  /** To be called when a batch is handed to the disk. @returns a replacement for `done` */
+  /** Records the size of a batch that is handed to the disk. Returns `done`, wrapped to record the duration too. */
   measure(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): typeof done {
     const beganMs = performance.now()
     let bytes = 0

@@ -12,7 +12,10 @@ const CLAIM_FILE = 'node.claim'
 /** A claimant polls this many times, this many ms apart, for competing claims to be withdrawn. */
 const POLL_COUNT_MAX = 50
 const LOOK_EVERY_MS = 20
-/** If the system cannot list descriptors, as on Windows, this many numbers above the claimant's own are probed too. */
+/**
+ * Where open file descriptors cannot be listed (Windows), the search for another thread's claim tries descriptor
+ * numbers up to this far above its own.
+ */
 const TRIED_DESCRIPTORS = 4096
 
 /**

@@ -18,7 +18,7 @@ const OPERATION_BYTES = 64
  */
 export class CompactionBacklog {
   readonly #database: Database
-  /** The memory of a full cache and a full write buffer. */
+  /** LevelDB's memory use in bytes when its cache and one write buffer are full. */
   readonly #fullBytes: number
   /**
    * LevelDB replaces a full write buffer only when the next write begins, so a buffer can exceed its limit by the size

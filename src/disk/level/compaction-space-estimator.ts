@@ -30,7 +30,7 @@ export class CompactionSpaceEstimator {
 
   /**
    * `compactionBytes` is the free space that the next compaction may need. `isShrinking` tells whether a compaction of
-   * these levels is running or due.
+   * LevelDB's level 0 or 1 is running or due.
    */
   measure(): { readonly compactionBytes: number; readonly isShrinking: boolean } {
     let compactionBytes = this.#startBytes

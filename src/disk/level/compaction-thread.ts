@@ -27,7 +27,7 @@ export async function openWithLowPriorityCompactions(database: Database): Promis
   await database.open()
   if (before.size === 0) return
   try {
-    // There is nothing to compact, but this starts the thread.
+    // If LevelDB has no compaction thread yet, make it start one by compacting an empty range.
     if (since(before).length === 0) await database.compactRange(NOTHING, NOTHING)
     const [thread, ...others] = since(before)
     if (thread !== undefined && others.length === 0) setPriority(thread, NICENESS)

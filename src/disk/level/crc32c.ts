@@ -20,8 +20,8 @@ export function crc32c(bytes: Uint8Array): number {
 export const maskCrc = (crc: number): number => (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0
 
 /**
- * Finds the one bit that makes a checksum wrong. In less than 256 MiB, each bit changes the checksum in its own way,
- * and no two bits together do the same as one. Other damage to n bytes passes for one bit with a chance of n in 2^29.
+ * Locates a single flipped bit from a checksum mismatch. Below 256 MiB, every one-bit error gives a distinct mismatch,
+ * which no two-bit error gives. Other damage to n bytes is mistaken for one flipped bit with a chance of n in 2^29.
  * @param checked bytes that are followed by their masked checksum
  * @returns the bit's position, counted from the lowest bit of the first byte, or undefined if no single bit explains it
  */

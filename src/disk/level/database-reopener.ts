@@ -60,7 +60,7 @@ export class DatabaseReopener {
     this.#onUnavailable?.(isUnavailable)
   }
 
-  /** Stops waiting for space. */
+  /** Makes a recovery fail instead of waiting any longer for free disk space. */
   stopWaiting(): void {
     this.#hasStoppedWaiting = true
   }
@@ -102,7 +102,7 @@ export class DatabaseReopener {
     }
   }
 
-  /** @returns false if there is no longer enough space, because other programs have taken it */
+  /** Reopens the database. Returns false if other programs have meanwhile taken the disk space that this needs. */
   async #open(): Promise<boolean> {
     try {
       // The ballast is a file that reserves space for opening the database. It is shrunk only now that the database is

@@ -25,7 +25,10 @@ export class FileDescriptorCache {
     this.#countMax = countMax
   }
 
-  /** @throws the error of open(2) */
+  /**
+   * Returns the file's cached descriptor, or opens it. The caller must release it.
+   * @throws the error of open(2)
+   */
   use(path: string): OpenFile {
     const file = this.#kept.get(path) ?? this.#open(path)
     file.userCount++

@@ -184,7 +184,7 @@ export class LevelDisk implements Disk {
       .then(
         () => (tables.hasCorrected ? this.writeNoop() : undefined), // the write reopens the database
         (thrown: unknown) => {
-          // Other errors, such as too many open files, leave the rest to the next check.
+          // Ignore other errors, such as too many open files: the next check covers the remaining tables.
           if (thrown instanceof DiskError) this.#tablesFailed?.(thrown)
         }
       )

@@ -8,15 +8,15 @@ import { CHUNK_ENTRIES_MAX } from './level-entries.js'
 import type { Database } from './level-entries.js'
 
 /**
- * How many reads of one call are in progress together. Each read waits for at least one pass of the event loop, so with
- * fewer, 1,024 reads take long on a busy node. With more, a write waits longer for a thread of the pool, and the limit
- * on bytes is exceeded by more.
+ * Maximum concurrent range reads in one `readRanges` call. Each takes at least one event loop iteration, so a lower
+ * value makes 1,024 reads slow on a busy node. A higher one makes writes wait longer for the thread pool, and
+ * overshoots the byte limit further.
  */
 const LANE_COUNT = 8
 
 /**
  * A range read of at most this many entries counts as short. Creating an iterator costs several times as much as such a
- * read, so if a call has many of them, each lane moves one iterator from range to range.
+ * read, so if a call has many of them, each concurrent reader reuses one iterator.
  */
 const SHORT_COUNT_MAX = 8
 const SHORT_READS_MIN = 16
@@ -44,8 +44,8 @@ const isShort = (read: RangeRead): boolean =>
 let passEnd: Promise<void> | undefined
 
 /**
- * Resolves for all lanes together, at the end of this pass of the event loop. Waking a thread of the pool costs more
- * than a short read, and reads that begin together find the threads awake.
+ * Resolves at the end of this event loop iteration, for all concurrent readers at once. Their reads then reach the
+ * thread pool together, which saves wake-ups: waking a thread costs more than a short read.
  */
 const endOfPass = (): Promise<void> =>
   (passEnd ??= new Promise((resolve) => {
@@ -158,8 +158,8 @@ function assertOpen(snapshot: Snapshot): void {
 }
 
 /**
- * One iterator for several reads in the same direction. It remembers every damaged block that it has skipped, so their
- * results only count after `runIntoEnd`.
+ * One iterator for several reads in the same direction. LevelDB reports skipped damaged blocks only at the iterator's
+ * end, so trust no result until `runIntoEnd` has succeeded.
  */
 class ReusableIterator {
   readonly #iterator: Iterator<Database, Uint8Array, Uint8Array>
@@ -205,7 +205,9 @@ class ReusableIterator {
     }
   }
 
-  /** Rejects if any read has skipped a damaged block. */
+  /**
+   * Runs the iterator to its end, where LevelDB reports damaged blocks that were skipped. Rejects if there were any.
+   */
   async runIntoEnd(): Promise<void> {
     this.#iterator.seek(this.#end)
     while ((await this.#iterator.nextv(2)).length > 0);

@@ -12,7 +12,7 @@ const READ_MS_MAX = 2000
  */
 export interface LogExamination {
   readonly fileCount: number
-  /** The paths of the files that do not begin with their own first record. */
+  /** The paths of the segment files whose first record header is damaged or belongs elsewhere. */
   readonly damaged: readonly string[]
   /**
    * The log is on another file system than the data directory, whose free space is the only one that a node watches.

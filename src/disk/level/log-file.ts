@@ -12,9 +12,9 @@ const FIRST = 2
 const LAST = 4
 
 /**
- * The complete records of a file. Damage at the very end does not prove a loss, because that record may never have been
- * completed.
- * @returns undefined if a record begins after damage. Each is durable before the next one is written, so one is lost
+ * Parses the complete records of a LevelDB log file. Damage at the very end is ignored, because it may be a torn write.
+ * @returns undefined if another record follows the damage. That proves a loss, because each record is durable before
+ * the next is written
  */
 export function parseLogRecords(file: Buffer): Buffer[] | undefined {
   const records: Buffer[] = []

@@ -45,7 +45,7 @@ export const FOREIGN_FORMAT = {
 
 /** What the files in a directory say about its history. Has to be read before LevelDB opens the database. */
 export interface DirectoryState {
-  /** Whether the marker exists. */
+  /** Whether the marker file exists, which records that the database contains data. */
   readonly marked: boolean
   /** Whether LevelDB's CURRENT file exists. Without it, LevelDB would create a new, empty database. */
   readonly current: boolean

@@ -9,7 +9,10 @@
  * buffers, and `MemoryGuard` sees them too.
  */
 const STAND_IN_BYTES = 1024 * 1024
-/** The most dummy buffers that are kept: several times as many as V8 accumulates before it starts a full collection. */
+/**
+ * The most dummy buffers (see `STAND_IN_BYTES`) that are kept: several times as many as V8 accumulates before it starts
+ * a full collection.
+ */
 const STAND_IN_COUNT_MAX = 256
 /**
  * Estimated native memory in bytes: of an iterator with the first page of its entry list, and of an entry (two
@@ -26,7 +29,10 @@ const standIns: Array<WeakRef<Buffer>> = []
 let standInCount = 0
 let unreportedBytes = 0
 
-/** Call this when an iterator has been closed, with what it has read, or an upper bound of its last chunk. */
+/**
+ * Reports a closed iterator's native memory as garbage. Pass the entries and bytes that it has read, or an upper bound
+ * for its last chunk.
+ */
 export function reportClosedIterator(entryCount: number, sizeBytes: number): void {
   reportNativeGarbage(ITERATOR_BYTES + entryCount * ENTRY_BYTES + sizeBytes)
 }

@@ -54,7 +54,7 @@ export async function openNodeDisk(
   }
 }
 
-/** The `Disk` of a running node: a `SegmentLog` on real files and LevelDB, with a clock. */
+/** The `Disk` of a running node: a `SegmentLog` on real files and LevelDB, with a timer for its periodic work. */
 export class NodeDisk extends SegmentLog {
   /** The LevelDB database behind the log. Callers may write to it directly only after `finish`. */
   readonly database: LevelDisk

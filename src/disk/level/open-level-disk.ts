@@ -94,7 +94,7 @@ async function openClaimed(
   const tables = new TableVerifier(directory, log)
   await tables.run('start')
   tables.hasCorrected = false
-  // LevelDB takes no mode, so only this folder keeps its files private.
+  // Create the folder with owner-only access, because LevelDB has no option for its files' permissions.
   await makeDirectory(databaseDirectory(directory))
   const database = await makeDatabase(directory, options, !marked)
   await openWithLowPriorityCompactions(database).catch(async (thrown: unknown) => {

@@ -2,8 +2,8 @@ import { closeSync, openSync, readFile } from 'node:fs'
 import { promisify } from 'node:util'
 
 /**
- * Like `readFile` of `node:fs/promises`, which can leave its file open if the thread exits meanwhile. A thread closes
- * what `openSync` has opened.
+ * Replaces `readFile` of `node:fs/promises`, which can leak its descriptor if the thread exits during the read.
+ * Descriptors from `openSync` are closed when their thread exits.
  */
 export async function readEntireFile(path: string): Promise<Buffer> {
   const descriptor = openSync(path, 'r')

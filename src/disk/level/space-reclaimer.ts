@@ -153,7 +153,7 @@ export class SpaceReclaimer {
     for (const range of ranges) if (!(await this.#compact(range))) return
     const isWorthIt = (await this.#sizeOf(ranges)) < (1 - GARBAGE_SHARE_MIN / 2) * beforeBytes
     const msMax = this.#free.isShort ? SEARCH_INTERVAL_MS_MAX_SHORT : SEARCH_INTERVAL_MS_MAX
-    // The limit varies, so the backoff doubles the last interval instead of counting failures.
+    // Back off by doubling the last interval instead of counting failures, because `msMax` varies.
     this.#intervalMs = isWorthIt ? this.#intervalMsMin : exponentialDelays(this.#intervalMs, msMax)(2)
   }
 

@@ -17,15 +17,15 @@ import { readEntireFile } from './read-file.js'
 const TRY_COUNT = 4
 const PAUSE_MS = 200
 
-/** `NodeDisk` implements this interface. */
+/** The part of `NodeDisk` that `StartupFileChecker` uses. */
 interface CheckedDisk {
   readonly database: { rotateLog(): Promise<void> }
   findReplayError(): string | undefined
 }
 
 /**
- * Repeats the startup checks while the node runs, because a running node never reads these files again. Data that is
- * still in memory is rewritten (`DESIGN.md`, "When a file is damaged").
+ * Rechecks the files that are otherwise only read at startup, to find damage before the next restart. Damaged data that
+ * is still in memory is rewritten (`DESIGN.md`, "When a file is damaged").
  */
 export class StartupFileChecker {
   readonly #directory: string
@@ -63,7 +63,7 @@ export class StartupFileChecker {
 
   async #run(): Promise<string | undefined> {
     if (this.#isClosed) return undefined
-    // LevelDB's log is always rotated, because a truncated log looks intact.
+    // Start a new LevelDB log instead of checking the current one, whose truncation could not be detected.
     await this.#disk.database.rotateLog()
     let error = await this.#findError()
     for (let count = 1; error !== undefined && count < TRY_COUNT; count++) {

@@ -8,7 +8,7 @@ import { decodeOrCorrupt } from './errors.js'
 import { extentsOf } from './record.js'
 import type { Position } from './reference.js'
 
-/** The database has every batch before this position. */
+/** A position in the log before which every batch has been written to the database. */
 export interface Checkpoint extends Position {
   readonly salt: number
 }
@@ -80,7 +80,7 @@ export const referrersRange = (first: number, last: number): KeyRange => ({
   to: referrersKey(last + 1)
 })
 
-/** Builds one referrer list for each segment that the operations of a checkpoint refer to. */
+/** Builds a checkpoint's referrer lists: for each segment, the keys in `operations` whose values are stored there. */
 export function putReferrers(operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
   const lists = new Map<number, Referrer[]>()
   for (const operation of operations) {
@@ -104,8 +104,8 @@ export function putReferrers(operations: readonly DiskOperation[], checkpoint: P
 const LENGTH_FIELD = 2
 
 /**
- * Stores a segment's final length. This is the first of the segment's lists, without any key, so it is deleted with
- * them.
+ * Builds the write that stores a segment's final length. It is stored as the segment's first, empty referrer list, so
+ * it is deleted along with the others.
  */
 export function putLength({ segment, offset }: Position): DiskOperation {
   const key = referrersKey(segment)

@@ -27,7 +27,7 @@ const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 
 const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
 /** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
 const SAMPLE_COUNT = 64
-/** A step of emptying usually looks up this many keys, because each lookup blocks the event loop. */
+/** The usual limit on key lookups per step while emptying a segment. Each lookup blocks the event loop. */
 const LOOKUPS = 512
 /**
  * To keep up, the cleaner processes its segment this many times as fast as other writes fill one, with at most
@@ -70,7 +70,7 @@ interface CleaningJob {
   readonly keys: Uint8Array[]
   /** The initial number of keys to look up. */
   readonly keyCount: number
-  /** `LogWriter.appendedBytes` at the last step. */
+  /** The log's total appended bytes as of this job's last step. The growth since then sets the next step's size. */
   appendedBytes: number
   hasMoved: boolean
   /** Why a live value could not be read. The segment then stays, but its other values are moved. */
@@ -113,8 +113,8 @@ export class SegmentCleaner {
   #move: { readonly segment: number; tickCount: number } | undefined
   #isShort = false
   /**
-   * How many segments are still to be surveyed as on a full disk, even if it has some free space again: a snapshot may
-   * need more.
+   * How many more segments the cleaner examines in its aggressive `full` mode. The mode outlasts a full disk, because
+   * an incoming snapshot may need more space.
    */
   #fullSurveysLeft = 0
   #quietTicks = 0
@@ -187,8 +187,8 @@ export class SegmentCleaner {
       if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
       const segment = this.#round.pop() as number
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
-      // In a quiet log, a segment after a gap in the numbering is surveyed even if it is not settled, which the newest
-      // may never be. That finds the referrer lists left in the gap.
+      // When the log is quiet, also examine a segment that follows a gap in the numbering but is not fully checkpointed
+      // (the newest may never be). That finds the key lists which the missing segments left behind.
       const followsGap = this.#quietTicks >= QUIET_TICKS && segment > this.#previous + 1
       if (segments.isSettled(segment, segments.checkpoint) || followsGap) {
         this.#survey(segment)
@@ -199,9 +199,10 @@ export class SegmentCleaner {
   }
 
   /**
-   * Estimates how much of a segment is live, and empties it if that is worthwhile. Referrer lists of earlier segments
-   * that have no file are handled first. Usually a crash has left them, and they are deleted. But if a key still needs
-   * the file, they are kept and reported: the file may be restored, and would look dead without its lists.
+   * Estimates how much of a segment is live, and empties it if that is worthwhile. Each segment has referrer lists,
+   * which name the keys that point into it. Lists of earlier segments that have no file are handled first. Usually a
+   * crash has left them, and they are deleted. But if a key still needs the file, they are kept and reported: the file
+   * may be restored, and would look dead without its lists.
    */
   #survey(segment: number, hasFile = true): void {
     const { segments, memtable } = this.#writer
@@ -261,8 +262,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Runs `work`, and leaves the segment for the next round if that returns false or fails. So unreadable data is never
-   * discarded.
+   * Runs one cleaning step. If it fails or returns false, the segment is kept until the next round, so unreadable data
+   * is never discarded.
    */
   #continue(segment: number, work: () => boolean): void {
     const outcome = this.#writer.isRunning && attempt(work)
@@ -293,7 +294,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Estimates the live share by sampling keys at evenly spaced byte offsets of the referrer lists. @throws {DiskError}
+   * Whether little enough of the segment is live to empty it. Estimated from a size-weighted sample of its keys.
+   * @throws {DiskError}
    */
   #isWorthEmptying(segment: number, referrers: readonly Referrer[]): boolean {
     const writtenBytes = attempt(() => this.#writer.segments.writtenBytes(segment))
@@ -330,7 +332,7 @@ export class SegmentCleaner {
     )
   }
 
-  /** A key's reference, if it has bytes in the segment. @throws {DiskError} */
+  /** Looks up where a key's value is stored. Undefined unless part of it is in `segment`. @throws {DiskError} */
   #referenceInto(segment: number, key: Uint8Array): Reference | undefined {
     const value = getStoredValue(this.#writer.memtable, this.#lookups, key)
     if (value === undefined) return undefined
@@ -339,7 +341,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Reads and moves the next live values: as many bytes as other writes have appended since the last step.
+   * Copies the segment's next live values to the end of the log: `moveBytes`, or as many bytes as other writes have
+   * appended since the last step if that is more.
    * @throws {DiskError}
    */
   #step(emptying: CleaningJob): boolean {
@@ -392,8 +395,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Queues a move. Neither callback runs once the move has timed out: its segment takes references again, so its values
-   * may be out of date.
+   * Queues the write that copies live values out of a segment. After it has timed out, neither callback runs: new
+   * writes may refer to the segment again, so the copied values may be stale.
    */
   #append(segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
     const move = (this.#move = { segment, tickCount: 0 })

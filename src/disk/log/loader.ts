@@ -8,7 +8,7 @@ import type { Chunk } from './reference.js'
 const EMPTY = new Uint8Array(0)
 
 interface ExtentRead extends SegmentRead {
-  /** The key and its reference. */
+  /** The key being loaded, and its stored reference to the value's bytes in the segments. */
   readonly stored: DiskEntry
   readonly crc: number
 }
@@ -30,7 +30,9 @@ export class ValueLoader {
     return this.#reads.length === 0
   }
 
-  /** The entry with its value in place of a reference. */
+  /**
+   * If the entry's value is in a segment, queues its read, and returns an entry with the buffer that will receive it.
+   */
   entry(stored: RangeEntry): RangeEntry {
     if (stored.isHead === true || !isReference(stored.value)) return stored
     const chunks = attempt(() => decodeChunks(stored))
@@ -85,7 +87,7 @@ export class ValueLoader {
     })
   }
 
-  /** Finds out which reads have made a call fail. */
+  /** Retries the reads of a failed batch one by one, to find out which values are damaged. */
   #readEach(reads: Iterator<ExtentRead, undefined>, done: DiskDone): void {
     const read = reads.next().value
     if (read === undefined) return done(undefined)
@@ -105,7 +107,10 @@ export class ValueLoader {
     this.damaged.set(stored.key, describeDamage(stored, reason))
   }
 
-  /** After `loadAsync`: the results of `entry`, with the damaged ones marked. @throws {DamageError} unless `givesDamage` */
+  /**
+   * Replaces each entry whose value could not be loaded with one that describes the damage. Call it after `loadAsync`.
+   * @throws {DamageError} instead, unless `givesDamage` is set
+   */
   markDamaged(entries: readonly RangeEntry[], givesDamage = false): readonly RangeEntry[] {
     if (this.damaged.size === 0) return entries
     return entries.map((entry) => {

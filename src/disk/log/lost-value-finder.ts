@@ -13,9 +13,9 @@ const RANGES_MAX = 64
 /** One step looks up this many keys, because lookups block the event loop. */
 const LOOKUPS = 512
 
-/** The referrer lists of segments whose files have lost their bytes from `sizeBytes` on. */
+/** Segments whose files are missing or truncated, given as the database range that lists the keys stored in them. */
 interface Suspect extends KeyRange {
-  /** Undefined if the files are missing. */
+  /** The size of the truncated segment file. Undefined if the files are missing altogether. */
   readonly sizeBytes?: number
 }
 
@@ -30,11 +30,11 @@ export class LostValueFinder {
   readonly #files: SegmentFiles
   readonly #log: Logger
   readonly #suspects: Suspect[] = []
-  /** The list in progress, with the keys that have not been looked up yet. */
+  /** The referrer list (keys that point into one segment) being checked, with the keys still to look up. */
   #list: { readonly segment: number; readonly sizeBytes: number | undefined; readonly keys: Uint8Array[] } | undefined
   readonly #logged = new Set<number>()
 
-  /** Costs one database lookup and one size query per segment file. */
+  /** Finds the missing and truncated segments, with one database lookup and one size query per file. */
   constructor(writer: LogWriter, database: Disk, files: SegmentFiles, log: Logger) {
     this.#writer = writer
     this.#database = database
@@ -90,7 +90,7 @@ export class LostValueFinder {
     this.#list = { segment: segmentOfList(list.key), sizeBytes: suspect.sizeBytes, keys }
   }
 
-  /** @throws {DiskError} */
+  /** Looks up the next keys of the current list, and returns those whose values are lost. @throws {DiskError} */
   #lookUp(): Damage[] {
     if (this.#list === undefined) return []
     const { segment, sizeBytes, keys } = this.#list

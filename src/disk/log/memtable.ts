@@ -20,8 +20,9 @@ class MemtableLayer {
   /** The records that no reader has needed yet. */
   readonly #records: KeptRecord[] = []
   /**
-   * The changes of bulk records, by `groupOf` their keys, and all later ones of those groups. A read indexes only the
-   * group of its key, so the keys of an import usually reach the database without being indexed.
+   * Unindexed changes by key group (`groupOf`): those from very large log records, and all later changes in the same
+   * groups. A read indexes only the group of its key, so the keys of an import usually reach the database without being
+   * indexed.
    */
   readonly #groups = new Map<number, DiskOperation[]>()
   readonly #decoded: DiskOperation[] = []
@@ -48,7 +49,7 @@ class MemtableLayer {
     return changes
   }
 
-  /** Moves the changes of the first records to the index or to their groups. */
+  /** Decodes the oldest `recordCount` log records, and indexes each change or files it in `#groups`. */
   #open(recordCount: number): void {
     if (recordCount === 0) return
     const groups = this.#groups
@@ -101,7 +102,7 @@ class MemtableLayer {
   }
 }
 
-/** A key's first three bytes, which for a client's key are its side and bucket. */
+/** A key's group: its first three bytes, as a number. For a client's key, they include its bucket. */
 const groupOf = (key: Uint8Array): number => ((key[0] ?? 0) << 16) | ((key[1] ?? 0) << 8) | (key[2] ?? 0)
 
 const operationsOf = (record: KeptRecord): readonly DiskOperation[] =>
@@ -137,7 +138,7 @@ export class Memtable {
     return this.#waiting.get(key, text) ?? this.#taken.get(key, text)
   }
 
-  /** The changes for a checkpoint. They can be read here until `release`. */
+  /** Returns the pending changes for a checkpoint. They stay readable in the memtable until `release`. */
   take(): DiskOperation[] {
     const taken = (this.#taken = this.#waiting)
     this.#waiting = new MemtableLayer()
@@ -149,7 +150,7 @@ export class Memtable {
     this.#taken.clear()
   }
 
-  /** @param range only these keys will be read; default: all */
+  /** Takes an immutable snapshot of the memtable. @param range the keys to include; default: all */
   freeze(range?: KeyRange): FrozenMemtable {
     const changes = new Map<string, DiskOperation>()
     for (const layer of [this.#taken, this.#waiting]) layer.copyTo(changes, range)

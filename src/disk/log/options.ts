@@ -41,8 +41,8 @@ export interface SegmentLogOptions {
    */
   readonly youngCount: number
   /**
-   * The cleaner moves this many bytes in one record, which other writes wait for. It moves more only to keep up with
-   * them.
+   * The bytes of live values that the cleaner copies per log record. Other writes wait for that record. The cleaner
+   * copies more only to keep up with them.
    */
   readonly moveBytes: number
 }

@@ -20,7 +20,10 @@ export function divideAfter({ from, to }: KeyRange, last: Uint8Array, reverse = 
       ]
 }
 
-/** One read in progress. It needs another round if the memtable has deleted what the database found. */
+/**
+ * A range read that merges the database with the memtable. It reads the database again if the memtable has deleted the
+ * entries found.
+ */
 class MergedRangeRead {
   readonly entries: RangeEntry[] = []
   sizeBytes = 0
@@ -47,7 +50,7 @@ class MergedRangeRead {
     }
   }
 
-  /** Consumes the database's result for the read `next`. @throws {DiskError} */
+  /** Merges the database's result for the range in `next` into this read. @throws {DiskError} */
   take({ entries, isExhausted }: RangeResult): void {
     const { reverse, countMax, bytesMax } = this.#read
     const last = entries.at(-1)

@@ -27,7 +27,7 @@ export function getStoredValue(
   return change.kind === 'put' ? change.value : undefined
 }
 
-/** Resolves a stored form to its value. Blocks while a reference is loaded. @throws {DiskError} */
+/** Returns `stored` itself or, if it refers to a segment, reads the value synchronously. @throws {DiskError} */
 export function loadValue(
   files: SegmentFiles,
   key: Uint8Array,
@@ -46,7 +46,7 @@ export class LogReadView implements ReadView {
   readonly #files: SegmentFiles
   readonly #memtable: FrozenMemtable
   readonly #readView: ReadView
-  /** Undefined once the read view is closed. */
+  /** Releases this view's hold on the segment files. Undefined once the view is closed. */
   #releaseSegments: (() => void) | undefined
 
   /** @throws {DiskError} */
@@ -89,7 +89,7 @@ export class LogReadView implements ReadView {
     }
   }
 
-  /** Like `range`, but leaves references as they are. */
+  /** Like `range`, but does not load values from segments: it yields their stored references instead. */
   async *storedRange(range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
     if (this.#closed !== undefined) throw this.#closed
     let rest = range
@@ -101,7 +101,7 @@ export class LogReadView implements ReadView {
     yield this.#memtable.mergeWith([], rest)
   }
 
-  /** For `Disk.readRanges`. */
+  /** Implements `Disk.readRanges` on this view, merging the memtable with the database. */
   readRanges(reads: readonly RangeRead[], done: RangesDone): void {
     readMerged(
       reads,

@@ -14,7 +14,7 @@ import type { SegmentManager } from './segment-manager.js'
  */
 const VALUE_HEAD_BYTES_MAX = 20
 
-/** Remembers where large parts of Raft log records were written, for as long as their memory lives. */
+/** Maps the buffers of large Raft log payloads to their positions on disk, until they are garbage-collected. */
 export class WrittenBufferIndex {
   readonly #places = new WeakMap<ArrayBufferLike, Array<Position & { readonly start: number; readonly end: number }>>()
 

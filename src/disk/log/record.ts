@@ -1,6 +1,7 @@
 /**
- * A batch as it lies in a segment: header ‖ extents ‖ operations. The operations are those that the database will get,
- * so with references. The header has their checksum, and they have the checksums of the extents.
+ * The format of one batch in a segment: header, extents (the bytes of large values), operations. In the operations,
+ * large values are replaced by references, as in the database. The header holds the operations' checksum, and the
+ * references hold those of the extents.
  */
 import { Reader, Writer } from '../../base/index.js'
 import { crc32 } from '../../core/disk-format/index.js'
@@ -46,7 +47,7 @@ export function encodeOperations(operations: readonly DiskOperation[]): Uint8Arr
   return writer.finish()
 }
 
-/** Keys and values are views of `encoded`. */
+/** Decodes a log record's puts and deletes. Their keys and values share memory with `encoded`. */
 export function decodeOperations(encoded: Uint8Array): DiskOperation[] {
   const reader = new Reader(encoded)
   const operations: DiskOperation[] = []
@@ -63,7 +64,8 @@ const after = (segment: number, end: number, isLast: boolean): Position =>
   isLast ? { segment: segment + 1, offset: 0 } : { segment, offset: end }
 
 /**
- * @param salt this log's random number. Clients do not know it, so no value can pass for a header
+ * @param salt this log's random number. Clients do not know it, so they cannot store a value that looks like a record
+ * header
  * @param endsAt the record is the last one of its segment if it reaches this offset
  */
 export function encodeRecord(
@@ -140,7 +142,7 @@ export function hasRecordAfter(salt: number, file: Buffer, end: Position): boole
   return false
 }
 
-/** Whether these `HEADER_BYTES` are the intact first header of a segment, in any log. */
+/** Whether `header` is an intact header of the first record of `segment`. The log's salt is not checked. */
 export function beginsSegment(header: Buffer, segment: number): boolean {
   const claimed = claimedPosition(header.readUInt32BE(SALT), header, 0)
   return claimed?.segment === segment && claimed.offset === 0

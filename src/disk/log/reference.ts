@@ -26,9 +26,9 @@ export const isExtent = (chunk: Chunk): chunk is Extent => !(chunk instanceof Ui
 export const sizeOf = (chunks: readonly Chunk[]): number => chunks.reduce((sum, { length }) => sum + length, 0)
 
 /**
- * A reference is checksum(4), `MARK`, then the chunks. Other records have a format byte or a protobuf tag after their
- * checksum, and `MARK` is neither. So other values need no mark. A value that has the mark by chance is stored as a
- * reference, however small it is.
+ * The byte that identifies a stored value as a reference into the segments: checksum(4), `MARK`, chunks. Other records
+ * have a format byte or a protobuf tag there, which never equals `MARK`. A value that has this byte by chance is itself
+ * stored through a reference, however small it is.
  */
 const MARK = 0x7f
 const MARK_AT = 4

@@ -39,7 +39,7 @@ export interface SegmentLogParts {
   readonly database: Disk
   readonly files: SegmentFiles
   readonly log: Logger
-  /** A random number of 32 bits, in case the disk has no log yet. */
+  /** A random 32-bit number. If the disk has no log yet, it becomes the salt that marks the log's record headers. */
   readonly freshSalt: number
 }
 
@@ -59,8 +59,8 @@ export class SegmentLog implements Disk {
   #tickCount = 0
 
   /**
-   * Replays the records after the last checkpoint. Changes nothing before the first write or clear, which also begins
-   * the log of a new database.
+   * Replays the records after the last checkpoint. Nothing is written to disk until the first write or clear; only then
+   * does a new database get its log.
    * @throws {DiskError} `corrupt` with the name of the damaged or missing file
    */
   constructor(parts: SegmentLogParts, options: SegmentLogOptions) {
@@ -105,7 +105,7 @@ export class SegmentLog implements Disk {
     this.#writer.add({ kind: 'clear', range, done, isAwaited })
   }
 
-  /** @param range only these keys will be read; default: all */
+  /** Opens a point-in-time view of the disk. @param range the only keys that will be read; default: all */
   readView(range?: KeyRange): LogReadView {
     const { memtable, segments } = this.#writer
     return new LogReadView(this.#parts.database, this.#parts.files, memtable.freeze(range), segments)
@@ -172,8 +172,8 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Begins the search for the values of missing and shortened files. To be called once, at the start. The search waits
-   * for the listener of `reportDamageTo`, and other work may go on meanwhile.
+   * Starts searching for keys whose values were in segment files that are now missing or truncated. To be called once,
+   * at the start. The search waits for the listener of `reportDamageTo`, and other work may go on meanwhile.
    * @param known called, perhaps at once, as soon as `hasUnreportedDamage` says whether there are any
    */
   findLostValues(known = (): void => {}): void {
@@ -206,7 +206,10 @@ export class SegmentLog implements Disk {
     return this.#writer.memtable.waitingBytes
   }
 
-  /** To be called once a second. @param isShort whether free space is so short that more may be copied to gain some */
+  /**
+   * Drives checkpoints and the segment cleaner. To be called once a second.
+   * @param isShort whether disk space is low. The cleaner then copies more live data to free segments
+   */
   tick(isShort: boolean): void {
     if (!this.#writer.isRunning) return
     if (++this.#tickCount % CHECKPOINT_TICKS === 0 || isShort) this.#writer.checkpoint()

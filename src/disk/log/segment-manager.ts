@@ -35,7 +35,7 @@ export class SegmentManager {
    */
   readonly #inUse = new Map<number, Position | undefined>()
   readonly #readers = new Set<Reader>()
-  /** Emptied segments, and the readers that each is kept for. */
+  /** Emptied segments whose files must stay, each with the readers that may still need it. */
   readonly #held = new Map<number, Set<Reader>>()
   readonly #spares: number[] = []
   #spareCountMax: number
@@ -62,16 +62,16 @@ export class SegmentManager {
   }
 
   /**
-   * The offset at which the current segment is full, or Infinity until the next file exists. So if the file after a
-   * full segment is missing, it was lost.
+   * The offset at which writing moves on to the next segment, or Infinity while that file does not exist yet. A missing
+   * file after a full segment therefore proves a loss.
    */
   get endsAt(): number {
     return this.#newest > this.end.segment ? this.#options.segmentBytes : Infinity
   }
 
   /**
-   * Whether the current segment cannot be closed and has reached the size limit for replay. Without this limit, it
-   * would overflow its offsets on a file system without free inodes.
+   * Whether the current segment has reached the size limit for replay because the next file does not exist yet. Without
+   * this limit, offsets would overflow on a file system that has run out of inodes.
    */
   get isOverlong(): boolean {
     return this.endsAt === Infinity && this.end.offset >= this.#options.replayedSegmentsMax * this.#options.segmentBytes
@@ -83,7 +83,7 @@ export class SegmentManager {
     this.end = next
   }
 
-  /** Makes the next file once half of this one is written, so that no write waits for it. */
+  /** Creates the next segment file once the current one is half full, so that no write has to wait for it. */
   prepareNext(): void {
     if (this.#isPreparing || this.#newest > this.end.segment || this.end.offset < this.#options.segmentBytes / 2) return
     this.#isPreparing = true
@@ -94,7 +94,7 @@ export class SegmentManager {
     })
   }
 
-  /** How many bytes were written to an ended segment, at least. @throws {DiskError} */
+  /** A lower bound on the bytes that were written to a completed segment. @throws {DiskError} */
   writtenBytes(segment: number): number {
     const { segmentBytes } = this.#options
     return Math.max(segmentBytes, this.#files.sizeOf(segment) - OVERSIZE_SHARE * segmentBytes)
@@ -109,13 +109,13 @@ export class SegmentManager {
     if (this.#inUse.has(segment)) this.#inUse.set(segment, this.end)
   }
 
-  /** Whether, as of `checkpoint`, the segment needs no replay and the database has all its referrers. */
+  /** Whether, as of `checkpoint`, the segment needs no replay and the database lists all keys that point into it. */
   isSettled(segment: number, checkpoint: Position): boolean {
     const referredAt = this.#inUse.get(segment)
     return segment < checkpoint.segment && (referredAt === undefined || isBefore(referredAt, checkpoint))
   }
 
-  /** Keeps the segments that are in use now, until the returned function is called. */
+  /** Keeps the segments now in use from being deleted or recycled, until the returned function is called. */
   hold(): () => void {
     const reader = { newestSegment: this.end.segment }
     this.#readers.add(reader)
@@ -126,7 +126,10 @@ export class SegmentManager {
     }
   }
 
-  /** Whether a reader that already retains an emptied segment would retain this one too. */
+  /**
+   * Whether this segment's file would have to stay after emptying, for a reader that already pins another emptied
+   * segment.
+   */
   wouldBeHeld(segment: number): boolean {
     for (const readers of this.#held.values())
       for (const reader of readers) if (reader.newestSegment >= segment) return true

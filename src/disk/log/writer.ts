@@ -49,8 +49,8 @@ export class LogWriter {
   /** Pending jobs in FIFO order. A batch stays here until it is durable. */
   readonly #jobs: Job[] = []
   /**
-   * The clears that have left the queue, each with the position that the database has to reach first, or undefined once
-   * the database is deleting.
+   * The range deletions in progress. Each maps to the log position that the database must reach before it can start, or
+   * to undefined once it has started.
    */
   readonly #clears = new Map<Clear, Position | undefined>()
   /** Setup writes that must be durable before the first job. Until that job arrives, the disk is only read. */
@@ -68,7 +68,7 @@ export class LogWriter {
   #rejection: DiskError | undefined
 
   /**
-   * Reads the records that the database lacks.
+   * Replays the log records after the last checkpoint.
    * @param freshSalt a random number of 32 bits, in case this disk has no log yet
    * @param onCheckpoint called after each checkpoint
    * @throws {DiskError}
@@ -198,7 +198,7 @@ export class LogWriter {
     )
   }
 
-  /** Starts no job until the returned function is called. */
+  /** Marks an append as in progress, which holds back other jobs. Returns the append's completion callback. */
   #beginAppend(succeeded: () => void): DiskDone {
     this.#isAppending = true
     return (error) => {

@@ -121,7 +121,7 @@ export class MemoryDisk implements Disk {
 }
 
 class MemoryReadView implements ReadView {
-  /** Undefined once the view is closed. */
+  /** The data as of the view's creation. Undefined once the view is closed. */
   tree: Tree | undefined
 
   constructor(tree: Tree) {

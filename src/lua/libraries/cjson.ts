@@ -172,7 +172,7 @@ class JsonDecoder {
     }
   }
 
-  /** Reads what the pattern matches here, if anything. */
+  /** Consumes and returns the pattern's match at the current position, or '' if there is none. */
   #take(pattern: RegExp): ByteString {
     pattern.lastIndex = this.#at
     return pattern.test(this.#text) ? this.#text.slice(this.#at, (this.#at = pattern.lastIndex)) : ''

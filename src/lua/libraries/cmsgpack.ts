@@ -8,7 +8,7 @@ import { encodeFloat, decodeFloat, encodeInteger, decodeInteger } from './binary
 /** Deeper tables are packed as nil. */
 const PACKED_DEPTH_MAX = 16
 const UNPACKED_DEPTH_MAX = 1000
-/** The first byte of each format. The next code is the same format with twice the width. */
+/** MessagePack type bytes. For formats with several widths, adding 1 gives the one with twice the width. */
 const CODE = {
   smallMap: 0x80,
   smallArray: 0x90,
@@ -27,7 +27,7 @@ const CODE = {
 
 const byte = String.fromCharCode
 
-/** Encodes a number in the narrowest of the formats from `code` on. */
+/** Encodes an integer in the smallest MessagePack format that fits, starting at type byte `code` (`width` bytes). */
 function packNarrowest(code: number, width: number, number: number): ByteString {
   const fits = number < 0 ? number >= -(2 ** (8 * width - 1)) : number < 2 ** (8 * width)
   return fits ? byte(code) + encodeInteger(number, width) : packNarrowest(code + 1, 2 * width, number)

@@ -1,4 +1,4 @@
-/** The table `redis`. */
+/** The global Lua table `redis`, with `redis.call` and the rest of the scripting API. */
 import { createHash } from 'node:crypto'
 import { errorReply, formatDouble, isError } from '../../core/redis/index.js'
 import type { Reply } from '../../core/redis/index.js'
@@ -41,7 +41,8 @@ function commandReply(lua: LuaStack, run: ScriptRunState): Reply {
   try {
     return run.call.call(words, run.protocol, run.isReadOnly)
   } catch (thrown) {
-    // If the script cannot catch a Lua error here, raising one aborts the script and keeps the interpreter usable.
+    // Abort the script. A Lua error does so and keeps the interpreter usable, but inside `pcall` the script could catch
+    // it, so rethrow there.
     if (lua.machine.protectedDepth > 1) throw thrown
     run.interruption = { thrown }
     lua.machine.budget = undefined
@@ -100,7 +101,7 @@ export const redisLibrary = (run: () => ScriptRunState): Library => ({
       raise(lua, 'Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.')
     return 0
   },
-  // There is no debugger.
+  // `redis.breakpoint` and `redis.debug` are stubs, because there is no Lua debugger.
   breakpoint: (lua) => lua.push(false),
   debug: () => 0
 })

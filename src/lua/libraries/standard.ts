@@ -81,7 +81,10 @@ function formatInteger(number: number, flags: string, width: number, precision: 
   return kind === 'X' ? padded.toUpperCase() : padded
 }
 
-/** Prints the integers that C's `long` cannot hold here, and turns their conversions into `%s`. */
+/**
+ * Prepares a `string.format` call: integer arguments too large for WebAssembly's 32-bit `long` are formatted here, and
+ * their specifiers become `%s`.
+ */
 function widenFormat(lua: LuaStack, format: ByteString): ByteString {
   let [widened, copied, index] = ['', 0, 1]
   for (const { 0: integer, 1: flags = '', 2: width, 3: precision, 4: kind = '', index: at } of format.matchAll(

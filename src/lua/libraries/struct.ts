@@ -19,7 +19,7 @@ interface Field {
   readonly size: number
   /** The number of padding bytes before this field, if the previous field ends at `offset`. */
   padding(offset: number): number
-  /** Turns big-endian bytes into those of the field, and back. */
+  /** Converts between big-endian and the field's byte order, in either direction. */
   applyByteOrder(bytes: ByteString): ByteString
 }
 

@@ -7,7 +7,10 @@ import { messageOf } from '../../base/index.js'
 export interface TlsFiles {
   readonly cert: string
   readonly key: string
-  /** The CAs for client certificates; undefined if none are requested. As a text, it contains only the trusted CAs. */
+  /**
+   * The CAs for client certificates; undefined if none are requested. When this holds content instead of a path, it has
+   * only the trusted CAs.
+   */
   readonly ca: string | undefined
 }
 
@@ -19,7 +22,7 @@ export interface Credentials {
   readonly texts: TlsFiles
   /** The node's own certificate, the first in its file. */
   readonly certificate: X509Certificate
-  /** The other certificates in that file. */
+  /** The rest of the chain: the certificates that follow the node's own in its file. */
   readonly issuers: readonly X509Certificate[]
   /** The SHA-256 fingerprints of the certificates in `ca`. */
   readonly authorities: readonly string[]
@@ -71,8 +74,8 @@ export function checkCredentials(paths: TlsFiles, read: Read): CredentialsResult
 }
 
 /**
- * The credentials after their files have changed. Only a part that cannot be used stays as it was, so that a failed
- * renewal does not keep a removed authority trusted, and a missing `ca` does not stop a renewal.
+ * Reloads the TLS files. The key pair and the CAs each keep their previous value if their own files are unusable. So a
+ * failed renewal does not keep a removed CA trusted, and a missing `ca` does not block a renewal.
  */
 export function reloadCredentials(
   previous: Credentials,

@@ -6,14 +6,14 @@ import type { Credentials } from './credentials.js'
 const DAY_MS = 86_400_000
 /**
  * A certificate counts as expiring soon in its last two weeks, or in the last sixth of its life if that is shorter.
- * Tools renew it when a third is left, so the warning means that this has failed.
+ * Tools renew it when a third is left, so the warning means that renewal has failed.
  */
 const NEAR_MS_MAX = 14 * DAY_MS
 const NEAR_SHARE = 1 / 6
 
 /** The certificate that new connections get, as `/status` shows it. */
 export interface CertificateReport {
-  /** Unix time in ms. If an issuer's certificate in the same file expires earlier, it is that time. */
+  /** The earliest expiry among the certificate and its issuers in the same file, as Unix time in ms. */
   readonly expiresAtMs: number
   /** SHA-256, as `openssl x509 -fingerprint -sha256` prints it. */
   readonly fingerprint: string
@@ -37,7 +37,7 @@ export class CredentialsWatcher {
   readonly #log: Logger
   readonly #onChange: (credentials: Credentials) => void
   #credentials: Credentials
-  /** The last reading, and the last one that was checked, as `summaryOf` gives them. */
+  /** Summaries (`summaryOf`) of the files at the last poll, and of the last version that was validated. */
   #seen = ''
   #checked = ''
   #reloadError: string | undefined

@@ -1,5 +1,5 @@
 /**
- * Makes certificates. Node.js can read and sign but not encode them, which `@peculiar/asn1-x509` does: the core of
+ * Creates X.509 certificates. Node.js cannot encode them, so this uses `@peculiar/asn1-x509`: the core of
  * `@peculiar/x509`, without its global polyfill.
  */
 import { createHash, generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto'

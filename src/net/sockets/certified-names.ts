@@ -35,7 +35,7 @@ function firstExpiryMs(certificate: Partial<DetailedPeerCertificate>): number {
   )
 }
 
-/** The open connections that have a certified name. */
+/** Tracks the open connections whose client was identified by a TLS client certificate. */
 export class ClientCertificateTracker {
   readonly #sockets = new Set<Socket>()
 
@@ -60,8 +60,8 @@ export class ClientCertificateTracker {
   }
 
   /**
-   * Closes all tracked connections. Node.js does not tell which authority has vouched for a client, so each has to
-   * prove its name again.
+   * Closes all connections with a client certificate. Node.js does not tell which CA signed each, so all clients must
+   * authenticate again.
    */
   revokeAll(): void {
     for (const socket of this.#sockets) {

@@ -38,7 +38,7 @@ export function reserveForTls(carrier: SocketInternals): void {
   carrier[CARRIES_TLS] = true
 }
 
-/** Notes the TCP socket beneath a TLS socket, for the functions below. */
+/** Remembers the TCP socket that underlies a TLS socket, so that this module's helpers can find it. */
 export function setCarrier(secure: SocketInternals, carrier: Socket): void {
   secure[CARRIER] = carrier
 }

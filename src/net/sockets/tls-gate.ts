@@ -21,7 +21,7 @@ export interface TlsGateOptions {
    * the timeout for a request's headers.
    */
   readonly handshakeTimeoutMs: number
-  /** Milliseconds between two readings of the certificate's files. A change takes effect after two. */
+  /** How often the certificate's files are polled, in ms. A change takes effect once two polls have seen it. */
   readonly reloadIntervalMs: number
   /** Whether a client at this address may connect without TLS. */
   readonly mayBePlain: (address: string) => boolean
@@ -38,8 +38,8 @@ export interface Destination {
   /** Takes a connection over: its TLS socket, or its plain socket with the input that was read from it. */
   open(socket: Socket, unread: Buffer): void
   /**
-   * The error for a client that should have used TLS, in the client's own protocol. Undefined if more bytes are needed
-   * to tell which that is, but only for a few KiB.
+   * The error for a client that should have used TLS, in the client's own protocol. Undefined while more bytes are
+   * needed to recognize the protocol, which takes a few KiB at most.
    */
   plainRejection(bytes: Buffer): string | undefined
 }

@@ -25,7 +25,9 @@ const LATE_MS = 1000
  * many bytes if that is more. Each echo costs as much as a small frame.
  */
 const MARKED_BYTES = 32 * 1024
-/** The maximum number of markers that await their echo. A full window with the densest markers has 64. */
+/**
+ * Maximum number of markers (bytes that the peer echoes to confirm receipt) in flight. A full window needs at most 64.
+ */
 const MARKERS_MAX = 256
 
 interface Marker {
@@ -57,7 +59,10 @@ export class BulkCongestionWindow {
     return Math.max(0, this.#bytesAllowed - this.#inFlightBytes)
   }
 
-  /** Whether a marker has to be sent. A full window always has one in flight or due. */
+  /**
+   * Whether enough data was sent to need another marker (a byte that the peer echoes to confirm receipt). A full window
+   * always has one in flight or due.
+   */
   get isMarkerDue(): boolean {
     const allowed = this.#bytesAllowed
     return this.#unmarkedBytes >= Math.min(allowed / 2, Math.max(MARKED_BYTES, allowed / 4))
@@ -73,7 +78,7 @@ export class BulkCongestionWindow {
     this.#unmarkedBytes = 0
   }
 
-  /** Takes the echo of the oldest marker. @returns false if there is none */
+  /** Handles an echo, which confirms the bytes sent before the oldest marker. Returns false if no marker is pending. */
   recordEcho(nowMs: number): boolean {
     const marker = this.#markers.shift()
     if (marker === undefined) return false
@@ -95,9 +100,9 @@ export class BulkCongestionWindow {
 }
 
 /**
- * The `BulkCongestionWindow` of one peer, with the stream on which its markers travel: each is one byte, which the peer sends
- * back. A window lasts as long as its stream, and the next bulk data begin a new one. So a peer that rejects the stream
- * still gets data, one initial window for each rejection.
+ * Flow control for bulk data to one peer. Owns the `BulkCongestionWindow` and the stream for its markers: single bytes
+ * that the peer echoes to confirm receipt. When that stream ends, the next bulk data open a new one with a fresh
+ * window. So a peer that rejects the stream still gets one initial window of data per attempt.
  */
 export class BulkFlowController {
   readonly #openStream: () => Promise<Stream>
@@ -168,7 +173,7 @@ export function echo(stream: Stream): void {
   })
 }
 
-/** Resets the stream if too many markers wait. */
+/** Sends `count` one-byte markers. Resets the stream if too many are still unsent. */
 function sendMarkers(stream: Stream, count: number): void {
   try {
     if (stream.writeBufferLength + count > MARKERS_MAX) throw new Error('too many markers')

@@ -59,7 +59,7 @@ export class ChannelReceiver {
   #hasWarned = false
   #isTrusted = false
   #isMember = false
-  /** See `Transport.arrivedValueBytes`. */
+  /** Bytes received on the `values` channel so far, including those of incomplete frames. */
   valueBytes = 0
 
   constructor(host: InboundHost) {

@@ -70,7 +70,10 @@ export class DhtDiscovery {
     this.#scheduleRound(0)
   }
 
-  /** A peer has connected. It may be the first peer to accept our record, and it may know other members. */
+  /**
+   * Schedules a discovery round if this node's DHT provider record is still unpublished. The new peer may accept it,
+   * and may know other members.
+   */
   onPeerConnected(): void {
     if (this.#rendezvous === undefined || this.#providedAtMs !== undefined) return
     this.#isRoundDue = true

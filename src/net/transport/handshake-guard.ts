@@ -48,7 +48,7 @@ class GuardedConnection extends WrappedConnection {
   readonly #isolator: NetworkIsolator | undefined
   #lines = 0
   #isNoiseAgreed = false
-  /** The first byte of a length, if a chunk has ended with it. */
+  /** The first byte of a two-byte length prefix that was split across chunks. */
   #halfLength: Uint8Array | undefined
   /** A line or message that arrives in several chunks. */
   #partial: Buffer | undefined
@@ -106,7 +106,7 @@ class GuardedConnection extends WrappedConnection {
     }
   }
 
-  /** The size of the line or message that begins at `at`, including its length. */
+  /** The size of the multistream-select line or Noise message that begins at `at`, including its length prefix. */
   #sizeAt(chunk: Uint8Array, at: number): number {
     const first = chunk[at] as number
     if (this.#isNoiseAgreed) {

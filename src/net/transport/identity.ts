@@ -22,7 +22,7 @@ export interface Identity {
   makePermanent(): Promise<void>
 }
 
-/** The name of the file in a node's data directory. */
+/** The name of the file in the data directory that holds the node's libp2p private key. */
 export const IDENTITY_FILE = 'identity.key'
 /** Size of an Ed25519 private key in libp2p's protobuf: type, length, 32 bytes of seed and 32 of public key. */
 const IDENTITY_BYTES = 68

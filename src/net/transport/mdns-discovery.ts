@@ -40,8 +40,8 @@ const noop = (): void => {}
 const silent = { forComponent: () => Object.assign(() => {}, { error: noop, trace: noop }) }
 
 /**
- * The mDNS service name of the nodes that share a secret. It has 24 bits of the secret's scrypt, so testing a guess
- * costs as much as against the handshake. If two secrets collide, the handshake fails.
+ * The mDNS service name of the nodes that share a secret. It contains 24 bits derived from the secret with scrypt, so
+ * it makes guessing the secret no cheaper than the handshake does. If two secrets collide, the handshake fails.
  * @param machine keeps nodes that only listen at loopback from being found by other machines
  */
 function serviceTag(prologue: Uint8Array, machine = ''): string {
@@ -50,14 +50,14 @@ function serviceTag(prologue: Uint8Array, machine = ''): string {
 }
 
 /**
- * The address of this machine from which mDNS is sent, or why it cannot be. The package swallows its errors, so this
- * tries its port and route with a socket that sends nothing.
+ * Returns the local address from which mDNS packets are sent, or why they cannot be sent. The mDNS package hides its
+ * errors, so this tests the port and route with a socket that sends nothing.
  */
 export async function lanRoute(): Promise<{ readonly from: string } | { readonly error: string }> {
   const socket = createSocket({ type: 'udp4', reuseAddr: true })
   try {
     await once(socket.bind(PORT), 'listening')
-    // Without a network interface, the package sends through loopback, which needs no route.
+    // Without a network interface, the mDNS package sends through loopback, which needs no route.
     const interfaces = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
     if (interfaces.every(({ internal, family }) => internal || family !== 'IPv4')) return { from: '127.0.0.1' }
     socket.connect(PORT, GROUP)

@@ -206,7 +206,7 @@ class MuxedConnection extends WrappedConnection {
     this.pass(chunk.buffer.byteLength > 2 * chunk.length + SLACK_BYTES ? copyUnpooled(chunk) : chunk)
   }
 
-  /** Undefined if no stream with this id is open. */
+  /** Returns the stream's receive limiter, creating it if needed. Undefined if no stream with this id is open. */
   #allowanceOf(streamId: number): StreamReceiveLimiter | undefined {
     const known = this.#allowances.get(streamId)
     if (known !== undefined) return known

@@ -170,12 +170,12 @@ export class NodeTransport implements Libp2pTransport {
     })
   }
 
-  /** See `PeerLink.memberConnection`. */
+  /** The direct connection to a peer, if it is a member and has one. */
   memberConnection(peer: string): Connection | undefined {
     return this.#links.get(peer)?.memberConnection
   }
 
-  /** See `PeerLink.mayDial`. */
+  /** False for a loopback address of a peer that was last seen on another machine. */
   mayDial(address: Libp2pMultiaddr): boolean {
     return this.#links.get(peerOfMultiaddr(address) ?? '')?.mayDial(address) !== false
   }

@@ -3,7 +3,7 @@
  * small responses.
  */
 const OWN_BYTES = 64 * 1024
-/** All longer queues to such peers may hold this many bytes together. Every frame that these peers need fits. */
+/** The combined limit of all non-members' send queues that exceed `OWN_BYTES`. Any frame that they need fits. */
 const SHARED_BYTES_MAX = 8 * 1024 * 1024
 
 interface Queue {

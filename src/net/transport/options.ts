@@ -21,7 +21,7 @@ export interface TransportOptions {
    * undefined, that second dial uses no secret.
    */
   readonly fallback?: { readonly secret: string | undefined } | undefined
-  /** Only for log lines. */
+  /** The cluster's name. Used only in log messages. */
   readonly clusterName: string
   /** Addresses remembered from an earlier run. */
   readonly knownPeers?: ReadonlyMap<PeerId, readonly Multiaddr[]>
@@ -86,7 +86,7 @@ export interface TransportLimits {
    * must use the same value, because each times its renewals by its own setting.
    */
   readonly reservationMs: number
-  /** How often missing and due reservations are requested, in ms. */
+  /** How often missing relay reservations are requested and expiring ones renewed, in ms. */
   readonly relayCheckMs: number
   /** Every this many ms, one of the relayed peers is dialled directly. */
   readonly directRetryMs: number
@@ -111,8 +111,8 @@ export interface TransportLimits {
   /** Time in ms between two searches for members if this node already has connections. */
   readonly discoverySpacingMs: number
   /**
-   * Least ms between two publications of the provider record, which expires after 48 h, and between two of the DHT's
-   * own searches.
+   * Minimum ms between two publications of this node's DHT provider record, which expires after 48 h. Also the minimum
+   * between two refreshes of the DHT's routing table.
    */
   readonly discoveryIntervalMs: number
   /** Timeout of one DHT lookup. */

@@ -160,7 +160,7 @@ export class OutboundChannel implements Writer {
       this.#host.writeScheduler.request()
     })
     stream.addEventListener('idle', () => {
-      // this event follows nearly every send
+      // `idle` fires after nearly every send, so schedule a write only if frames are waiting.
       if (this.#queue.count > 0) this.#host.writeScheduler.request()
     })
     stream.addEventListener('close', () => {

@@ -26,7 +26,7 @@ export interface LinkHost {
   readonly counters: Counters
   readonly log: Logger
   readonly dialer: Dialer
-  /** See `RelayClient.dial`. */
+  /** Dials a peer through relaying members (`RelayClient.dial`). */
   readonly relays: { dial(link: PeerLink): Promise<void> }
   readonly processIdentifier: PeerProcessIdentifier
   readonly nonMemberSpace: NonMemberSpace
@@ -120,7 +120,7 @@ export class PeerLink implements ChannelHost {
     return this.#connections.size > 0
   }
 
-  /** The number of this peer's last `peer-connected` input (`LinkHost.nextAnnouncement`), or 0 if there was none. */
+  /** The sequence number of the last `peer-connected` event for this peer, or 0 if there was none. */
   get announcement(): number {
     return this.#announcement
   }
@@ -150,7 +150,7 @@ export class PeerLink implements ChannelHost {
     return this.inbound.isMember ? this.#directConnection : undefined
   }
 
-  /** See `Transport.relayOf`. */
+  /** The member that relays the connection to this peer. Undefined if it is connected directly, or not at all. */
   get relay(): PeerId | undefined {
     const [first] = this.#connections
     return first === undefined || this.#directConnection !== undefined ? undefined : relayOfMultiaddr(first.remoteAddr)
@@ -172,7 +172,7 @@ export class PeerLink implements ChannelHost {
     if (!this.connected) this.#scheduleDial()
   }
 
-  /** See `Transport.trust`. */
+  /** Allows the peer to send snapshots and long frames. For a member, also lifts the limit on non-members' queues. */
   trust(isMember: boolean): void {
     this.inbound.trust(isMember)
     if (isMember) for (const channel of this.#channels.values()) this.#host.nonMemberQueues.release(channel)

@@ -95,7 +95,7 @@ export class PeerProcessIdentifier {
       stream.send(chunk)
       await awaitPeersRead([connection], REJECTION_READ_MS)
     } catch {
-      // the process has exited, or will connect again and be rejected then
+      // Ignore the error: the other process has exited, or will reconnect and be rejected then.
     }
     await closeConnection(connection)
   }

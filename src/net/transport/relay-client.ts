@@ -19,7 +19,8 @@ interface Links extends Pick<LinkHost, 'limits' | 'log' | 'dialer'> {
 
 interface Reservation {
   /**
-   * The connection on which the reservation was granted. After another one has opened, the relay may be a new process.
+   * The connection on which the reservation was granted. A new connection may lead to a restarted relay, which lacks
+   * it.
    */
   connection: Connection | undefined
   renewAtMs: number
@@ -57,7 +58,7 @@ export class RelayClient {
     this.#reservations.clear()
   }
 
-  /** See `Transport.useRelays`. A reservation that is no longer wanted expires. */
+  /** Sets the peers to use as relays, and requests reservations. Those on other peers are left to expire. */
   use(peers: readonly PeerId[]): void {
     const fresh = (): Reservation => ({ connection: undefined, renewAtMs: 0, isPending: false })
     this.#reservations = new Map(

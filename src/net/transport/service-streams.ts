@@ -28,9 +28,9 @@ const OWN_PROTOCOLS: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Limits what a peer can make a stream hold. libp2p's own services (the DHT, identify, ping, and the negotiation of a
- * stream's protocol) respond to any peer that can connect, and each of their streams buffers up to 4 MiB: so all that
- * they receive is limited. Of other streams, libp2p limits the unread bytes, and this class the unread chunks.
+ * Limits the memory that a peer can make one stream use. For libp2p's own services (the DHT, identify, ping, protocol
+ * negotiation), the total bytes received are limited, because they serve any peer and buffer up to 4 MiB per stream.
+ * For other streams, libp2p limits the unread bytes, and this class limits the number of unread chunks.
  */
 export class StreamReceiveLimiter {
   readonly #stream: Stream

@@ -16,7 +16,7 @@ import { Watchdog } from './watchdog.js'
  */
 export const RESPONSE_OK = 0
 export const RESPONSE_FAILED = 1
-/** Maximum size of a reason in UTF-8; longer ones are cut. */
+/** Maximum UTF-8 bytes of the error text with which a receiver rejects a snapshot. Longer texts are truncated. */
 export const REASON_BYTES_MAX = 512
 
 /**

@@ -17,7 +17,7 @@ const HELD_STREAMS_MAX = 64
  * beside other frames, it costs the peer an event.
  */
 export class WindowUpdateBatcher {
-  /** The bytes to be granted, by stream id. */
+  /** The pending yamux window increments in bytes, by stream id. */
   #grants = new Map<number, number>()
   #bytes = 0
 

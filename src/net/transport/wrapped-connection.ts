@@ -41,7 +41,7 @@ export abstract class WrappedConnection extends AbstractMessageStream {
   /** Takes bytes that have arrived. @throws {Error} to reset the connection */
   protected abstract read(chunk: Uint8Array): void
 
-  /** Passes bytes to the layer above. They skip the list of unread bytes, unless they have to wait. */
+  /** Passes bytes to the layer above: directly if it is reading, otherwise through the read buffer. */
   protected pass(bytes: Uint8Array): void {
     if (this.readBufferLength > 0 || this.readStatus !== 'readable' || this.listenerCount('message') === 0)
       this.onData(bytes)

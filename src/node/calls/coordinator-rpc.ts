@@ -19,8 +19,8 @@ export const coordinatorSchedule = (random: Prng): Schedule => ({
 
 interface Declaration<Name extends RpcName> extends Access {
   /**
-   * Runs on every voter of the map, and replies only on the coordinator. `from` is undefined for this node's own
-   * requests.
+   * The request handler. It runs on every voter of the cluster map's Raft group, but only the coordinator replies.
+   * `from` is undefined for this node's own requests.
    */
   readonly respond: RpcHandler<Name, PeerId | undefined>
   /**

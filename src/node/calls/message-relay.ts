@@ -56,8 +56,8 @@ export class MessageRelay {
         isSent = true
       } else if (member !== undefined && health.isPresent(member) && unreached.length < FORWARD_MEMBER_COUNT_MAX) {
         unreached.push(member)
-        // Also send directly, which opens the connection. A mesh is complete only after a round of probes, so the
-        // helper may not be connected to the peer either.
+        // Also send directly, which opens a connection. The relaying member may not be connected to the peer either:
+        // all members are only connected after a round of SWIM probes.
         if (!peerManager.isOutOfReach(peer, turn.nowMs)) outbox.cluster(peer, message)
       }
     }

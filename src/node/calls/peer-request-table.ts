@@ -17,8 +17,8 @@ interface PeerRequest extends Call {
 }
 
 /**
- * Requests to a specific peer, on the key-value streams. The gateway's requests use the same streams, so the ids have
- * to be the gateway's. The owner calls `tick`.
+ * The pending requests to specific peers. They share the key-value streams with the gateway's requests, so their ids
+ * must come from the gateway's generator. The owner must call `tick`.
  */
 export class PeerRequestTable extends PendingCallTable<PeerRequest> {
   constructor(calls: RpcDispatcher, ids: { nextId(): number }, everyMs: number) {
@@ -41,7 +41,7 @@ export class PeerRequestTable extends PendingCallTable<PeerRequest> {
   }
 }
 
-/** Sends a query that the peer itself handles. A request has to name a bucket, even if its receiver needs none. */
+/** Sends a query for the peer to serve locally. The message format requires a bucket, even if the query uses none. */
 export function sendQuery(
   { cluster: { map, epoch }, outbox }: NodeContext,
   peer: PeerId,

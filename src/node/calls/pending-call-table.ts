@@ -10,7 +10,7 @@ export interface Schedule {
    *   noticed in a round.
    */
   readonly startMode: 'at-once' | 'at-tick' | 'in-rounds'
-  /** Called at the start of each round, even if no call is open. */
+  /** In mode `in-rounds`, called before each round of attempts, even if no call is pending. */
   readonly beforeRound?: (nowMs: number) => void
 }
 
@@ -52,12 +52,12 @@ export class PendingCallTable<Kept extends Call = Call> {
     return Math.min(...[...this.#open.values()].map(({ dueMs }) => dueMs))
   }
 
-  /** When the next round is due, whether or not a call is open. */
+  /** When the next round of attempts is due, even if no call is pending. */
   get nextRoundMs(): number {
     return this.#roundMs
   }
 
-  /** Makes the next round due now. */
+  /** Makes the next round of attempts for the pending calls due now. */
   expedite(nowMs: number): void {
     this.#roundMs = Math.min(this.#roundMs, nowMs)
   }

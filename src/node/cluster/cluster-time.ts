@@ -5,8 +5,8 @@ import type { ClockReading } from '../../../protocols/membership/index.js'
 import type { NodeOptions, TimeEstimate, TimeReport, WallClock } from '../../ports/index.js'
 
 /**
- * Clocks that differ by at most this many ms agree. While few clocks are sampled, a wrong clock can move the estimate
- * by half as much.
+ * Two clocks count as agreeing if they differ by at most this many ms. With few samples, one wrong clock can shift the
+ * estimated time by half of this.
  */
 const AGREE_MS = 500
 /**
@@ -103,7 +103,7 @@ export class ClusterTime implements TimeEstimate {
     return this.#clock.testTimeMs ?? clamp(nowMs + this.#offsetMs)
   }
 
-  /** See `WallClock.testTimeMs`. */
+  /** The time of an application's test clock, which replaces the estimate. Undefined without one. */
   get testTimeMs(): number | undefined {
     return this.#clock.testTimeMs
   }
@@ -135,7 +135,7 @@ export class ClusterTime implements TimeEstimate {
     return offsetMs === undefined ? undefined : offsetMs - this.#offsetMs
   }
 
-  /** The value of `requestedMs` for a handshake or a ping that is sent now. */
+  /** The field to add to a handshake or ping to request the peer's clock reading. It holds the send time. */
   createClockRequest(nowMs: number): { readonly requestedMs?: number } {
     return nowMs < 0 ? {} : { requestedMs: Math.floor(nowMs) }
   }

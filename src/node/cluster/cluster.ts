@@ -368,7 +368,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   onDuplicateConnected(peer: PeerId, remote: Multiaddr, reject: (frame: Uint8Array) => void, nowMs: number): void {
     this.#nowMs = nowMs
     if (!this.isAccepted(peer) && this.#clusterId !== undefined) {
-      // the first process is not accepted yet either: both connections are closed, and both processes may try again
+      // Two processes have this peer id, and neither is accepted yet. Close both connections; both may try again.
       reject(encodeClusterFrame([this.#handshakes.introduction(peer)]))
       this.#node.effects.emit({ kind: 'hang-up', peer })
       return

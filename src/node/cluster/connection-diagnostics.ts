@@ -144,8 +144,8 @@ export class ConnectionDiagnostics {
     const name = (members?.find(({ peer }) => peer !== undefined && target.endsWith(peer)) ?? listed)?.name
     if (name !== undefined && reason === WRONG_SECRET) this.#withOtherSecret.add(name)
     else if (name !== undefined) this.#withOtherSecret.delete(name)
-    // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time. A
-    // node that has left or was replaced is still dialled for a while, and is expected not to respond.
+    // Log expected failures as `info`: just after startup, other nodes may not run yet, and former members are still
+    // dialled for a while. A wrong secret is always a warning.
     const isOutsider = members !== undefined && name === undefined && (isPeerId(target) || target.includes('/p2p/'))
     const level = (isOutsider || nowMs - this.#startedMs < START_MS) && reason !== WRONG_SECRET ? 'info' : 'warn'
     this.#logOnce(`${target} ${reason} ${level}`, () => {

@@ -41,13 +41,13 @@ export class DiskIdentity {
   readonly #random: Prng
   readonly #startedMs: number
   /**
-   * The disk's durable marks. If a mark were announced before it was durable, a crash could lose it, and this node
-   * would look like a copy.
+   * The disk's durable marks: random numbers, added at each start, that tell it from a copy. If a mark were announced
+   * before it was durable, a crash could lose it, and this node would look like a copy.
    */
   #lineage: Lineage
   /**
-   * Whether an earlier process of this node announced the same lineage. If the disk was copied since then, the copy
-   * could announce this lineage too.
+   * Whether an earlier process of this node announced the same lineage (the disk's list of random marks). If the disk
+   * was copied since then, the copy could announce this lineage too.
    */
   readonly #isLineageInherited: boolean
   /**

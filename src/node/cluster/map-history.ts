@@ -19,7 +19,7 @@ export class MapHistory {
   #since = toEpoch(0)
   #changes: KeptChange[] = []
   #sizeBytes = 0
-  /** Names of members that a kept change removed. */
+  /** The names of removed members whose removals are still in the history. */
   readonly #removed = new Map<MemberId, NodeName>()
 
   /** The epoch after which every change is known. */
@@ -88,7 +88,7 @@ export class MapHistory {
     return this.#changes.slice(first, upTo === undefined ? undefined : upTo - this.#since).map(({ command }) => command)
   }
 
-  /** The name of a member that a kept change removed. */
+  /** The name of a removed member, if its removal is still in the history. */
   removedName(member: MemberId): NodeName | undefined {
     return this.#removed.get(member)
   }

@@ -23,8 +23,8 @@ const CHECK_EVERY_MS = 1000
  */
 const DOUBT_MS = 5000
 /**
- * If such claims continue for this many ms while no other member is connected, operators are told about them. After a
- * start, other members normally connect within this time, so operators get no false alarm.
+ * If untrusted peers keep claiming to have a newer map for this many ms while no other member is connected, operators
+ * are told about them. After a start, other members normally connect within this time, so operators get no false alarm.
  */
 const CONTRADICTED_MS = 10_000
 

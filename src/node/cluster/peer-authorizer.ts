@@ -88,7 +88,8 @@ export class PeerAuthorizer {
     if (!isClosed(map) || (before.members === map.members && before.admission === map.admission)) return []
     const { nowMs } = this.#node.turn
     for (const [peer, untilMs] of this.#formerMembers) if (untilMs <= nowMs) this.#formerMembers.delete(peer)
-    // Members that a recovery has removed have no requests to finish, and may have been stolen.
+    // Removed members get a grace period, except after a recovery: those have no requests to finish, and their machines
+    // may have been stolen.
     const leaving = recoveryCountOf(map) === recoveryCountOf(before) ? before.members : []
     for (const { peer } of leaving)
       if (peer !== undefined && memberByPeer(map, peer) === undefined)
@@ -117,7 +118,7 @@ export class PeerAuthorizer {
     // Reject a forged invite at once, which ends the connection. Otherwise each repeated handshake would cost a
     // signature check.
     if (error === FORGED) return notInvited(FORGED)
-    // The peer may have been admitted, or invited, after the epoch of this node's map.
+    // This node's map may just be too old to show that the peer was admitted or invited.
     const { invite: proof } = hello
     const isNewer =
       proof !== undefined &&
@@ -180,8 +181,8 @@ export class PeerAuthorizer {
   }
 
   /**
-   * Whether a rejection shows that this node will never get in, so that its process should end.
-   * @param epoch of the rejecting peer's map
+   * Whether a peer's rejection of this node is permanent, so that this process should exit.
+   * @param epoch the version of the rejecting peer's map
    */
   isFinal(from: PeerId, code: RejectionCode, epoch: number, reason?: string): boolean {
     const { cluster } = this.#node

@@ -705,9 +705,9 @@ export class HandshakeManager {
   }
 
   /**
-   * Sends the newest mark of a member's disk to the other members, after a process on another disk has connected here
-   * with that member's identity. Members that were disconnected when the original last started would otherwise accept
-   * the copy.
+   * Broadcasts a member's newest disk mark (a random number added at each start), after a process on another disk has
+   * connected here with that member's identity. Members that were disconnected when the original last started would
+   * otherwise accept the copy.
    */
   #announceMark(peer: PeerId): void {
     const { cluster, transport, outbox } = this.#parts

@@ -53,8 +53,8 @@ export interface NodePorts {
 }
 
 /**
- * What nearly every part of a node needs. `NodeParts` implements it, and is filled in the order of the modules. So a
- * constructor may only use what belongs to a lower module; methods may use all.
+ * The context that nearly every component of a node needs. `NodeParts` fills it in as it creates the components, so a
+ * constructor may only use those created earlier. Methods may use all.
  */
 export interface NodeContext extends Pick<
   NodePorts,

@@ -9,7 +9,7 @@ import type { Hello } from '../connections/link.js'
 export interface NodeEvents {
   /**
    * Sends a message to another member, in one frame with the other messages from this turn.
-   * @param isUrgent see `AddressedMessage.isUrgent`
+   * @param isUrgent whether it is a heartbeat that should bypass the entries still in flight
    */
   sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
   /** The slave `to` needs the applied state of a partition as a snapshot stream. */

@@ -71,8 +71,8 @@ export interface RecordRepairs {
   /** The records in the range that this process has found to be lost, and that have not been replaced since. */
   lostIn(buckets: BucketRange): RecordName[]
   /**
-   * The buckets in which more records were reported than memory holds. A scrub of them finds those again. Each counts
-   * as open until `markRescanned` is called for it.
+   * The buckets with more damage reports than fit in memory. A scrub will find the dropped ones again. Each bucket
+   * counts as unrepaired until `markRescanned`.
    */
   readonly overflowed: ReadonlySet<Bucket>
   /** To be called when a scrub begins to read a bucket. */

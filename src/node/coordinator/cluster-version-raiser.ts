@@ -28,8 +28,8 @@ export class ClusterVersionRaiser {
   readonly #relay: MessageRelay
   readonly #clusterVersions: ClusterVersionTracker
   /**
-   * The last response of each member. A promise holds permanently, but what a member knows holds only for the process
-   * that said it.
+   * Each member's last reply. The cluster version that it has promised stays valid, but the highest version that it
+   * supports may change when it restarts.
    */
   readonly #responses = new Map<PeerId, ClusterVersionReply & { readonly generation: Generation | undefined }>()
   #checkAtMs = Infinity

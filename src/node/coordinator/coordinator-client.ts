@@ -22,8 +22,8 @@ const ADMIT_MS = 900
 const ADMISSIONS_MAX = 32
 
 /**
- * The error for a client with a token that requests a recovery without half or more of the map's voters. If that were
- * allowed, a revoked administrator could undo the revocation at a node that was isolated when it was made.
+ * The error for a client with a token whose recovery request declares at least half of the map's voters lost. If that
+ * were allowed, a revoked administrator could undo the revocation at a node that was isolated when it was made.
  */
 const NOT_BY_TOKEN: KvErrorDetail = {
   code: 'change_rejected',

@@ -377,7 +377,8 @@ export class Coordinator {
       countMax: SYSTEM_VOTER_COUNT_MAX,
       zoneOf,
       preferredZone,
-      // Three voters may do only if no partition has more: the map must tolerate as many lost nodes as the data.
+      // Allow just three voters only if no partition has more: the cluster map must survive as many failures as the
+      // data.
       mayBeThree: map.partitions.every(({ replicas }) => rolesOf(replicas).voters.length <= SAFE_VOTER_COUNT),
       isPresent: (member) =>
         this.#availability.isPresent(member) && this.#availability.isAwaited(map, member, nowMs) && isReached(member),

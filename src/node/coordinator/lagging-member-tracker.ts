@@ -49,7 +49,10 @@ export class LaggingMemberTracker {
     for (const member of members) this.#missed.add(member)
   }
 
-  /** A partition's replicas have stored its seal, except for the unconfirmed ones. */
+  /**
+   * Records that all `replicas` except `unconfirmed` have stored the seal, the log entry that stops a partition for a
+   * merge.
+   */
   recordStoredSeal(replicas: readonly MemberId[], unconfirmed: readonly MemberId[]): void {
     for (const member of replicas) if (!unconfirmed.includes(member)) this.#missed.delete(member)
   }

@@ -177,9 +177,9 @@ export class MapChangeValidator {
   }
 
   /**
-   * Which group would have no quorum if this peer were shut out, and what to do about that. Undefined if all keep
-   * theirs.
-   * @param isRunning false also if the voter's replica waits for a repair, which may need the peer's replica
+   * Checks that every Raft group keeps its quorum if `peer` is revoked. Returns an error text with a remedy if not.
+   * @param isRunning whether a voter counts. One whose replica awaits a repair must not, because the repair may need
+   * `peer`
    */
   validateRevocation(
     map: ClusterMap,

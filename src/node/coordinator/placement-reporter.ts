@@ -78,7 +78,7 @@ export class PlacementReporter {
   get isListener(): boolean {
     const { map } = this.#cluster
     if (map !== this.#listening.map) {
-      // this is called for every partition, so it is decided only once for each map
+      // Cache the result per cluster map, because this runs for every partition.
       const self = this.#cluster.selfMember
       this.#listening = { map, isListener: map !== undefined && self !== undefined && listenersOf(map).includes(self) }
     }

@@ -60,7 +60,7 @@ const CHECK_AT_REST_EVERY_MS = 10_000
  * - The group has unavailable members. These reports may be the only way for such a member to learn who the master is.
  */
 const REPORT_MOVING_EVERY_MS = 1000
-/** Milliseconds between two reports on any other group. */
+/** Milliseconds between two placement reports on a Raft group whose replicas are not moving. */
 const REPORT_SETTLED_EVERY_MS = 30_000
 /**
  * Number of election timeouts without a response after which a live member is reported as `unavailable`. By then, a
@@ -173,7 +173,7 @@ export class PlacementReconciler {
     if (this.#areReportsAwaited) this.#checkBy(nowMs + STEP_EVERY_MS)
     const listeners = listenersOf(map)
     if (!isSameList(this.#listeners, listeners)) {
-      // a new listener has no reports yet
+      // The members that receive reports have changed, so send all reports again.
       this.#listeners = listeners
       for (const progress of this.#progress.values()) progress.reportedMs = -Infinity
     }

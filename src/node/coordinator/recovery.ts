@@ -76,8 +76,8 @@ export class QuorumRecovery {
   }
 
   get #own(): Omit<ReplicaInventory, 'heardMs'> {
-    // Include a replica that has stopped at a log entry, or the recovery would discard its keys. Its recovery waits for
-    // a process that can decode the entry.
+    // Include a replica that is stuck at a log entry that it cannot decode, or the recovery would discard its keys. Its
+    // recovery waits for a process that can decode the entry.
     const counted = this.#node.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
     const replicas = counted.map(
       ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupReplica => ({
@@ -91,7 +91,7 @@ export class QuorumRecovery {
           failure !== undefined ||
           (isReadable && group.isInstalling && group.lastIndex > 0) ||
           !group.mayVote ||
-          // The replica has stopped at an entry that needs a lost value.
+          // Also bar a replica that cannot apply its next log entry, because that entry needs a lost value.
           (hasState && !isReadable && slice !== undefined && this.#node.repairs.lostIn(slice.range).length > 0),
         voters: group.configuration.voters,
         range: slice?.range,

@@ -60,8 +60,9 @@ export class ReplacementPolicy {
     // Whether a member joined before all present ones. Member ids grow with each admission.
     const predatesAll = ({ id }: MapMember): boolean => present.every((other) => other > id)
     const isLongGone = ({ id }: MapMember): boolean => this.#availability.goneMs(id, nowMs) >= this.#replaceAfterMs
-    // Mark the last old node of a start-first deploy as replaced, although no new node follows it. Only the other
-    // members' `replacedBy` shows that there was a deploy, so they stay in the map until this one is marked too.
+    // If a deploy starts each new node before it stops an old one, no node joins after the last old one stops. Mark it
+    // as replaced anyway. Only the other members' `replacedBy` shows that there was a deploy, so they stay in the map
+    // until this one is marked too.
     const last = absent.find((member) => member.replacedBy === undefined && predatesAll(member))
     const by = present.at(-1)
     if (last !== undefined && by !== undefined && isLongGone(last)) return [{ kind: 'replace', member: last.id, by }]
@@ -73,7 +74,8 @@ export class ReplacementPolicy {
       // Otherwise frequent deploys would fill the map.
       const isSuccessorReplaced = !map.members.some((each) => each.id === replacedBy && each.replacedBy === undefined)
       if (predatesAll(member) && isSuccessorReplaced) return true
-      // One new node does not account for several absent members, such as those of a zone that is down.
+      // Whether its successor replaced only this member. One new node is no substitute for several, such as a whole
+      // zone that is down.
       const isOneForOne = replaced.every((other) => other === member || other.replacedBy !== replacedBy)
       return last === undefined && isLongGone(member) && (isOneForOne || predatesAll(member))
     }

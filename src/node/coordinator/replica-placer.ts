@@ -293,7 +293,7 @@ export class ReplicaPlacer implements ReplicaPlacement {
   /** The members to avoid for every partition. */
   #unfit(present: readonly MemberId[]): UnfitMembers {
     const { fullDisks, unusable } = this.#parts
-    // An unusable replica may be due to the member's disk, which could fail for other partitions too.
+    // Avoid members with any unusable replica: the cause may be their disk, which could fail other partitions too.
     const failing = unusable.current.map(({ member }) => member)
     const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#availability.isFlapping(member))
     return {

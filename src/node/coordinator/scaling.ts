@@ -48,7 +48,7 @@ const SEALED_MS_MAX = 2000
  */
 const MERGE_RETRY_MS = 3000
 const MERGE_RETRY_MS_MAX = 300_000
-/** The most partitions that may be sealed at once. */
+/** Maximum number of partitions that may be sealed (closed to requests for a merge) at once. */
 const SEALS_MAX = 4
 
 /**
@@ -329,7 +329,8 @@ export class ScalePlanExecutor {
         continue
       const stuck = [left, right].find((partition) => this.#parts.validator.isWithoutQuorum(partition))
       if (stuck !== undefined) {
-        // `stuck` cannot move, and placing its neighbour on the same members could cost the neighbour a replica
+        // Postpone the merge: `stuck` has no quorum and cannot move, and moving its neighbour to it could cost a
+        // replica.
         progress.waitingFor = this.#parts.validator.describeLostQuorum(map, stuck)
         continue
       }

@@ -65,9 +65,10 @@ export function changeAndAwaitMap<Command extends MapCommand>(
 }
 
 /**
- * Commits an entry in each partition. No node accepts the entry without this node's revocations, so afterwards they are
- * on the disks of a majority, and every later master knows them (`../DESIGN.md`, "Revoking permissions"). A partition that
- * is split off later gets them with the entry that splits it.
+ * Makes revocations of access take effect everywhere, by committing a log entry in each partition. No node accepts the
+ * entry without this node's revocations, so afterwards they are on the disks of a majority, and every later master
+ * knows them (`../DESIGN.md`, "Revoking permissions"). A partition that is split off later gets them with the entry
+ * that splits it.
  */
 function confirmRevocations(
   { gateway, turn }: SeenChangeParts,

@@ -39,10 +39,7 @@ interface BlockedCommand {
   /** The query with which the command waits at the master. Undefined while the command is being executed. */
   waiting: ClientRequest | undefined
   isCancelled: boolean
-  /**
-   * Since when the command's claims for an element have kept arriving after the master's offer expired. Undefined if
-   * they have not.
-   */
+  /** Since when every attempt to pop an element that the master offered has come too late. Otherwise undefined. */
   lateSinceMs: number | undefined
 }
 
@@ -137,7 +134,7 @@ export class BlockingCommandRunner {
   }
 
   #acceptOffer(blocked: BlockedCommand): void {
-    // A stream read consumes nothing, so it needs no claim delay.
+    // A stream read consumes nothing, so it need not wait to see whether its client has disconnected.
     if (blocked.request.type === 'stream') this.#try(blocked)
     else this.#offered.push({ blocked, dueTurn: this.#turnCount + CLAIM_DELAY_TURNS })
   }

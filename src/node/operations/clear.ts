@@ -26,8 +26,9 @@ const COMMAND_COUNT_MAX = 64
 /** A clear by prefix divides its buckets among this many parallel workers (lanes), to keep several masters busy. */
 const LANE_COUNT = 4
 /**
- * Keys per page of a lane, starting at `min`. The number doubles while a page takes less than a set share of the
- * timeout, and is halved otherwise: deletions are throttled in favour of other clients.
+ * How many keys each worker of a clear lists and deletes per page, starting at `min`. The number doubles while a page
+ * takes less than a set share of the timeout, and is halved otherwise: deletions are throttled in favour of other
+ * clients.
  */
 const PAGE_KEY_COUNT = { min: 64, max: 2048 }
 const PAGE_TIMEOUT_SHARE = 1 / 8
@@ -137,8 +138,8 @@ export class ClearOperation {
   }
 
   /**
-   * Deletes the keys of a lane's last page, and meanwhile reads its next one. Each step has the whole timeout, because
-   * the number of steps has no limit.
+   * Deletes the keys of the page just listed, and meanwhile lists the next page. Each step has the whole timeout,
+   * because the number of steps has no limit.
    */
   #step(
     request: PageRequest | undefined,
@@ -239,7 +240,7 @@ function splitIntoLanes({ first, last }: BucketRange): BucketRange[] {
   return lanes
 }
 
-/** Groups keys, which come bucket by bucket and in order, into the deletions of blocks. */
+/** Groups keys, sorted by bucket, into blocks of deletions: one bucket and at most `BLOCK_KEY_COUNT` keys each. */
 function groupDeletions(keys: readonly FoundKey[], database: number): SavedKey[][] {
   const groups: SavedKey[][] = []
   for (const { key } of keys) {

@@ -41,14 +41,17 @@ interface Queue {
   activeMs: number
   /** When the first of `calls` arrived. */
   sinceMs: number
-  /** The number of calls expected after a round: its clients, plus those that were waiting when it ended. */
+  /**
+   * How many calls the next batch waits for: one per client of the previous round, plus those already queued when it
+   * ended.
+   */
   expectedCount: number
 }
 
 /** Creates the decoder for the response to the gateway's next write. */
 type CreateDecoder = (bucket: Bucket) => (response: CommandResponse) => ProgramResponse
 
-/** Whether a writing program can be batched. A batch cannot carry the fields checked here for individual calls. */
+/** Whether a write program can be batched: it must be small, and use no field that a batch cannot store per call. */
 export const isBatchable = (program: Program): boolean =>
   program.scripts.length === 0 &&
   program.permissions === undefined &&
@@ -71,7 +74,7 @@ export class CommandBatcher {
     this.#createDecoder = createDecoder
   }
 
-  /** Logs a program that `isBatchable`. To be called before the turn's `flush`. */
+  /** Adds a program, which must be `isBatchable`, to a batch for the Raft log. Call it before the turn's `flush`. */
   add(program: Program, options: StoreOptions, callback: (result: ProgramResponse) => void): void {
     const { gateway, turn } = this.#node
     const decode = this.#createDecoder(program.bucket)

@@ -17,8 +17,8 @@ import type { ExportRegistry } from './exports/export-registry.js'
 /** The most pages that are being fetched at once. Each may have about 2 MiB. */
 const FETCHING_COUNT_MAX = 16
 /**
- * An export's id is the cluster's id, the member that holds it, and its number there. So any node of the cluster can
- * find it, and no other.
+ * An export's id: `<cluster id>.<member that holds it>.<number>`. Any node of that cluster can route it; other clusters
+ * cannot.
  */
 const EXPORT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
 

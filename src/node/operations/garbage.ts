@@ -6,7 +6,7 @@ import { ownProgram } from './program-dispatcher.js'
 const CHECK_EVERY_MS = { idle: 1000, busy: 10 } as const
 /** The number of tree records of deleted collections that one garbage collection program reads. */
 const COLLECT_COUNT = 128
-/** The most programs of one round. */
+/** Maximum number of garbage collection programs that are sent in one round. */
 const ROUND_COUNT_MAX = 8
 const TIMEOUT_MS = 5000
 

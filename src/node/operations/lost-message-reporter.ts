@@ -32,7 +32,7 @@ export class LostMessageReporter {
     this.#reportLoss = reportLoss
   }
 
-  /** A program that may have messages has just ended with an unknown outcome. */
+  /** To be called when a program that may have published Pub/Sub messages ends with an unknown outcome. */
   add(bucket: Bucket): void {
     if (this.#floors.size === 0) this.#reportLoss()
     this.#floors.set(bucket, this.#node.gateway.nextSequence)

@@ -59,7 +59,7 @@ export class ProgramDispatcher {
     this.batcher = new CommandBatcher(node, (bucket) => this.#createDecoder(bucket))
   }
 
-  /** @param ticket see `Program.ticket` */
+  /** @param ticket identifies a blocking command on this node. Given only if the command may wait */
   run(
     request: ProgramRequest,
     options: StoreOptions,
@@ -85,8 +85,8 @@ export class ProgramDispatcher {
     const excess = validateSize(full)
     if (excess !== undefined) return callback(failure(excess))
     if (isWrite || request.isOrdered !== true) return this.#sendWithoutScripts(full, isWrite, options, callback)
-    // The read is ordered through the log. If its reply is too long to be logged, the read is executed right
-    // afterwards.
+    // An ordered read goes through the Raft log. If its reply is too long for the log, it is then rerun as a plain
+    // read.
     this.#sendWithoutScripts({ ...full, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
       if (first.kind === 'ran' && first.stop?.kind === 'full' && first.replies.length === 0)
         this.#sendWithoutScripts(full, false, options, callback)

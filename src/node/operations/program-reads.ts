@@ -42,7 +42,10 @@ export function readProgram(
   work.settle({ kind: 'query', result: { kind: 'program', result }, ageMsMax })
 }
 
-/** @throws {DiskError | DecodeError} */
+/**
+ * Responds to a blocking command's wait query: ready if one of its keys exists with a revision above `after`.
+ * @throws {DiskError | DecodeError}
+ */
 export function endWait({ machine }: RequestQueue, work: PendingRead, { database, keys, after }: WaitQuery): void {
   const isReady = keys.some(({ key }) => (machine.head(work.bucket, key, database)?.revision ?? -1) > (after ?? -1))
   work.settle({ kind: 'query', result: { kind: 'wait', isReady }, ageMsMax: 0 })

@@ -17,8 +17,8 @@ import { transact } from './transact.js'
  */
 const QUERY_COUNT_MAX = 16
 /**
- * After this many rounds of queries, a page counts as inherently slow, as it does if a replica has stopped early. It
- * then ends once half of its time is over.
+ * A page counts as slow after this many rounds of queries, or if a replica has returned a partial result. A slow page
+ * ends at half of its timeout.
  */
 const QUICK_ROUNDS_MAX = 64
 /** How many large values are fetched at a time. Together they fit into the page, unless they have grown meanwhile. */

@@ -21,7 +21,7 @@ export class StoreCallDispatcher {
   readonly #programs: ProgramDispatcher
   readonly #scans: ScanExecutor
 
-  /** @param reportLoss see `PubSubApi.reportLoss` */
+  /** @param reportLoss tells all Pub/Sub subscribers that they may have missed messages */
   constructor(node: StoreContext, reportLoss: () => void) {
     this.#node = node
     this.#programs = new ProgramDispatcher(node)
@@ -31,7 +31,10 @@ export class StoreCallDispatcher {
     this.#scans = new ScanExecutor(node)
   }
 
-  /** Passes the claims and batches that are due to the gateway. To be called in every turn, before it routes. */
+  /**
+   * Sends the blocking commands and command batches that are due. Call it in every turn, before the gateway routes
+   * requests.
+   */
   flush(nowMs: number): void {
     this.blocked.sendClaims()
     this.batcher.flush(nowMs)

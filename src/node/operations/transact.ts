@@ -111,7 +111,7 @@ function toResponse(result: StoreResult, ageMsMax: number): TransactionResponse 
   }
 }
 
-/** The response to a write that its idempotency key has kept from being applied. */
+/** Builds the error response for a write that was rejected because of its idempotency key. */
 export function failureOf(result: StoreResult): Failed {
   switch (result.kind) {
     case 'rejected':

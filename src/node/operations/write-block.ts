@@ -31,7 +31,7 @@ export function writeBlock(
   const [bucket, database] = [blockBucket(block), databaseOfParts(block)]
   gateway.command(
     bucket,
-    // A block of collections is sent as a program, because only a master builds their trees.
+    // Collections are written by a program instead of a plain block, because only the master can build their B+trees.
     database === undefined
       ? { op: 'block', block }
       : { op: 'program', program: { ...ownProgram(bucket, database), block } },

@@ -88,7 +88,7 @@ export class DialFailureTracker {
     return this.#current(peer, nowMs) !== undefined
   }
 
-  /** Whether other nodes have confirmed that an unreached member was running all that time. */
+  /** Whether indirect probes have confirmed that a member was running while this node could not connect to it. */
   isConfirmed(peer: PeerId): boolean {
     return this.#failures.get(peer)?.isConfirmed === true
   }

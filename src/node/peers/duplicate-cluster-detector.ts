@@ -19,7 +19,7 @@ const FORWARDED_AGE_MS_MAX = 45_000
 const EXPIRES_MS = 60_000
 /**
  * An unknown peer at a member's address is dialled only when it has been there for this many ms. By then a node that
- * was just started has found the cluster that it was told to join, and cannot take this one for it.
+ * was just started has found the cluster that it was told to join, and cannot join this one by mistake.
  */
 const SETTLED_MS = 3000
 

@@ -59,8 +59,9 @@ export class FitnessMonitor {
   }
 
   /**
-   * A turn ends. The next one should begin at `dueMs` at the latest.
-   * @param excusedUntilMs a turn before this time is late because of a long program, which would delay any master
+   * To be called when a turn ends, with the time by which the next should begin.
+   * @param excusedUntilMs lateness before this time is ignored: it is due to a long program, which would delay any
+   * master
    */
   expect(dueMs: number, excusedUntilMs = 0): void {
     if (excusedUntilMs > this.#lateCountsFromMs) this.#lateCountsFromMs = excusedUntilMs

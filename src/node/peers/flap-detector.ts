@@ -41,7 +41,7 @@ export class FlapDetector {
   readonly #known = new Map<MemberId, Known>()
   #updatedMs: number | undefined
 
-  /** @param owedMsMax the most ms that a member can owe, however long it was absent */
+  /** @param owedMsMax the cap on the absence time that a member must make up for by being present */
   constructor(owedMsMax: number) {
     this.#owedMsMax = owedMsMax
   }

@@ -100,7 +100,9 @@ export class PeerManager implements PeerHealth {
    * doubles each time, so that a faulty peer cannot fill the log.
    */
   #unsignedLogAt = 1
-  /** The clock requests of received pings whose acks are not sent yet. */
+  /**
+   * For each peer whose ping is not acked yet, the ping's `requestedMs`, from which the ack's clock reading is built.
+   */
   readonly #requestedMs = new Map<PeerId, number>()
 
   constructor(node: ClusterContext, random: Prng) {
@@ -494,7 +496,7 @@ export class PeerManager implements PeerHealth {
    */
   #search(): void {
     const { cluster, transport, effects } = this.#node
-    // A member without replicas does not search: that would store its DHT record on other nodes for two days.
+    // A member without replicas skips DHT searches, which would leave its record on other nodes for two days.
     if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.emit({ kind: 'discover', rendezvous: cluster.clusterId })

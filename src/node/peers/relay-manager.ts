@@ -23,7 +23,7 @@ export interface RelayedPair {
   readonly members: readonly [MemberId, MemberId]
   /** The relay that connects them. Undefined while they look for another one. */
   readonly relay: MemberId | undefined
-  /** The running members that both reach directly. Any of them can become their relay. */
+  /** The running members that both members of the pair reach directly, and that could therefore relay for them. */
   readonly possibleRelays: readonly MemberId[]
 }
 
@@ -64,7 +64,7 @@ export class RelayManager {
       for (const { member: other, relay } of relayed) {
         const members = one < other ? ([one, other] as const) : ([other, one] as const)
         if (!isRunning(other) || pairs.has(members.join())) continue
-        // Without the other side's report, only the present relay is known to reach both.
+        // If `other` has not reported its direct connections, assume that it reaches only the current relay.
         const ofOther = this.#reports.get(other)?.direct ?? (relay === undefined ? [] : [relay])
         pairs.set(members.join(), { members, relay, possibleRelays: ofOther.filter((each) => reached.has(each)) })
       }
@@ -114,8 +114,8 @@ export class RelayManager {
 
   /**
    * Chooses this node's relays. Those in use are kept. Then come members that need no relay themselves, since the
-   * others are likely to share this node's private network. Before any pair is relayed, the two kinds look alike, so
-   * all are tried in rotation.
+   * others are likely to share this node's private network. Before any pair is relayed, it is unknown who needs a
+   * relay, so all are tried in rotation.
    * @param turn changes from time to time while the present relays do not lead to all members
    */
   #choose({ direct, relayed }: RouteReport, turn: number | undefined): PeerId[] {

@@ -311,7 +311,7 @@ class PartitionLoader {
     if (failure === undefined) return { ...found, ...(droppedLog !== undefined && { droppedLog }) }
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because
     // its group must not rely on its other records. If the hard state is damaged, the term at the start of the log is
-    // used. As above, that avoids repeating a recovery.
+    // used. That keeps a completed recovery from running again.
     const hardState =
       term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
     return {

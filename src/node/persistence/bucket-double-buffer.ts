@@ -134,7 +134,7 @@ export class BucketDoubleBuffer {
     })
   }
 
-  /** The storage keys on the other side of a draft's buckets. */
+  /** The storage key ranges of the inactive side of the buckets in which the partition stages a snapshot. */
   #others(partition: PartitionId): readonly KeyRange[] {
     const range = this.#drafts.get(partition)
     return range === undefined
@@ -156,7 +156,7 @@ export class BucketDoubleBuffer {
     }))
   }
 
-  /** The key ranges in which drafts are being written or deleted. */
+  /** The key ranges in which drafts (incoming snapshots, staged beside the live data) are being written or deleted. */
   get drafts(): readonly DiskUse[] {
     return [...this.#drafts.keys()]
       .flatMap((partition) => this.#others(partition))

@@ -8,12 +8,12 @@ import type { FrozenState, RangeReader } from './range-reader.js'
 const BYTES_PER_KEY = 2
 /** A new filter has capacity for this many times the keys of its database; at least half as many if memory is short. */
 const CAPACITY_FACTOR = 4
-/** The least capacity, in keys, unless fewer than `FILTER_COUNT_MIN` such filters would fit. */
+/** A Bloom filter's minimum capacity, in keys. Lowered if `FILTER_COUNT_MIN` filters would not fit in memory. */
 const CAPACITY_MIN = 16_384
 const FILTER_COUNT_MIN = 4
 /**
- * A filter is built once the reads of absent keys reach its capacity divided by this number. So a scan costs about as
- * much as the reads before it, even if it fails again and again.
+ * A Bloom filter is built after capacity / this many disk reads of absent keys. So the scan that builds it costs about
+ * as much as those reads did, even if the build fails repeatedly.
  */
 const CAPACITY_PER_MISS = 16
 const PAGE = { countMax: 512, bytesMax: 512 * 1024, reverse: false, headsSuffice: true }

@@ -51,7 +51,7 @@ export interface FoundLogRecord {
   readonly bytes: number
   readonly damage?: {
     readonly reason: string
-    /** The bytes that were found. */
+    /** The damaged record's bytes, as read from the disk. */
     readonly remains: Uint8Array
     /**
      * Whether the damaged record's key, which contains its first log index, is intact. If not, the record may belong
@@ -83,8 +83,8 @@ export interface DamagedBoot {
 }
 
 /**
- * Lets a log begin at the applied entry, and puts empty entries in the place of unreadable ones.
- * @param found with the entries that can be read, whatever its other fields say about the log
+ * Rebuilds a damaged log for a recovery: starts it at `applied`, and fills unreadable gaps with empty entries.
+ * @param found a boot state with the readable entries; its other fields may misdescribe the log
  */
 export function buildSalvage(found: PartitionBoot, applied: LogPosition, staleKeys: readonly Uint8Array[]): Salvage {
   const entries: LogEntry[] = []
@@ -109,7 +109,7 @@ export function buildSalvage(found: PartitionBoot, applied: LogPosition, staleKe
     // knows.
     voteFloor: toLogIndex(last.index + 1)
   }
-  // Clamp the records to the last index, so that the recovery deletes them all.
+  // Cap each log record's span at the log's last index, so that the recovery deletes all the records.
   const records = found.records.map((span) => ({ ...span, last: toLogIndex(Math.min(span.last, last.index)) }))
   const { index, term: intactTerm } = intact ?? last
   return { boot: { ...found, group, records }, intact: { index, term: intactTerm }, staleKeys }

@@ -41,7 +41,7 @@ export interface BucketRecord {
   readonly key: Uint8Array
   /** The record's value and metadata. If the read has `headsSuffice`, a large value may be left empty. */
   readonly stored: StoredValue
-  /** The size of a value that was left empty. */
+  /** The value's real size, if its bytes were omitted from `stored` (see `headsSuffice`). */
   readonly valueBytes?: number
   /**
    * Set if the record is damaged and the read has `givesDamage`. `stored` is then the header with an empty value, or
@@ -107,7 +107,7 @@ interface Unflushed {
  * replica's state. It may return no reads. `done` is called once, always in a later turn.
  */
 export class RangeReader {
-  /** The keys and values that the disk has returned since the start. */
+  /** The total bytes of keys and values read from the disk since startup. */
   readBytes = 0
   readonly #parts: RangeReaderParts
   readonly #running = new Map<number, Job['done']>()
@@ -119,7 +119,7 @@ export class RangeReader {
     this.#parts = parts
   }
 
-  /** Keeps the applied state of these buckets for later reads. @throws {DiskError} */
+  /** Takes a point-in-time view of these buckets' applied state. @throws {DiskError} */
   freeze({ first, last }: BucketRange): FrozenState {
     const { disk, sides, writeBuffer } = this.#parts
     const isBack = [...sides.now]
@@ -217,7 +217,7 @@ export class RangeReader {
   }
 }
 
-/** For each read, copies of the write buffer's writes in its range, in its order. */
+/** For each range read, copies the unflushed writes within the range, sorted in the read's direction. */
 function collectUnflushed(writeBuffer: FrozenState['writeBuffer'], reads: readonly BucketRead[]): Unflushed[][] {
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()

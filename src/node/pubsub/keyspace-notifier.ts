@@ -17,7 +17,7 @@ const RETRY_MS = 250
  */
 const TOPIC_BYTES = 5 * 1024
 
-/** One watch, and the topics that it serves. Topics with the same keys share it, and so have one order. */
+/** One watch, and the topics that it serves. Topics on the same keys share it, so their events stay in order. */
 interface Feed {
   readonly target: WatchTarget
   readonly entries: Set<TopicEntry>
@@ -28,8 +28,8 @@ interface Feed {
   /** Whether every change from now on will be delivered, at once or later from the history. */
   hasBegun: boolean
   /**
-   * Whether subscribers expect the feed's events: the feed has begun before, or a `subscribe` has stopped waiting for
-   * that.
+   * Whether subscribers already rely on this watch's events: it has run before, or a `subscribe` has returned without
+   * waiting for it to start.
    */
   isExpected: boolean
 }
@@ -48,7 +48,7 @@ export class KeyspaceNotifier {
   readonly #feeds = new Map<string, Feed>()
   #flags: string | undefined
   #retryAtMs = Infinity
-  /** The deadline of the next turn. */
+  /** The time by which this notifier needs another turn, or Infinity. */
   nextDeadlineMs = Infinity
 
   constructor(node: NodeContext, watches: WatchService, topics: TopicRegistry, subscriptions: SubscriptionRegistry) {
@@ -78,8 +78,8 @@ export class KeyspaceNotifier {
   }
 
   /**
-   * The error if these topics exceed the limit. Topics that do not name notifications need no limit: they share one
-   * watch.
+   * Returns an error if subscribing to these topics would exceed the limit on keyspace notification topics. Generic
+   * patterns such as `*` do not count, because they share one watch.
    */
   checkLimit(topics: readonly Topic[]): KvErrorDetail | undefined {
     const countMax = Math.floor(this.#node.options.tuning.watchesBytesMax / TOPIC_BYTES)

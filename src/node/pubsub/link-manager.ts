@@ -258,7 +258,7 @@ export class LinkManager {
         'a node does not keep up with publications: closing the connection, and dropping those that wait',
         { peer, droppedBytes: link.queuedBytes }
       )
-      // Messages must not be lost between nodes that stay connected, so close the connection too.
+      // Dropping the link loses messages, which is allowed only on a disconnect. So close the connection too.
       if (this.#isDirect(peer)) this.#node.effects.emit({ kind: 'hang-up', peer })
       this.#replace(partner)
     }
@@ -285,7 +285,7 @@ export class LinkManager {
     const { peer, link, via } = partner
     const { cluster } = this.#node
     partner.via = undefined
-    // This node does not need the stuck link. A peer that needs it keeps probing.
+    // Drop a stuck link if this node has no subscriptions. If the peer needs the link, it keeps probing.
     if (this.#own.count === 0 && link.isStuck && (link.peerSession === 0 || !this.#isDirect(via ?? peer))) return false
     if (this.#isDirect(peer)) return true
     // A member needs no open connection, because sending a frame dials it.

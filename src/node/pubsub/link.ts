@@ -32,18 +32,21 @@ export class ReliableLink {
   confirmedVersion = -1
   /** The total size of all unconfirmed items. */
   queuedBytes = 0
-  /** For how many checks a confirmation from the peer has been outstanding. */
+  /** How many periodic checks of the link have passed while waiting for a confirmation from the peer. */
   quietChecks = 0
   /** The unconfirmed items. The first `#inFlightCount` are in flight. */
   readonly #items: LinkItem[] = []
   #inFlightCount = 0
   #inFlightBytes = 0
   #confirmedCount = 0
-  /** The unconfirmed versions of this node's subscription table, each with the item count at which the peer has it. */
+  /**
+   * Versions of this node's subscription table that the peer has not confirmed yet. The peer has `version` once it has
+   * confirmed `count` items in total.
+   */
   readonly #versions: Array<{ readonly count: number; readonly version: number }> = []
   /**
-   * Coalesced table changes, held back until the queued ones are confirmed: the last of each topic, and whether the
-   * peer lacks that topic.
+   * Subscription changes held back until the peer confirms the queued ones. Only each topic's latest change is kept;
+   * `isNew` means that the peer does not have the topic yet.
    */
   readonly #merged = new Map<string, { readonly change: TopicChange; readonly isNew: boolean }>()
   /** The table version after the coalesced changes. Undefined while changes are queued one by one. */
@@ -123,7 +126,7 @@ export class ReliableLink {
     else this.#merged.set(key, merged)
   }
 
-  /** Queues a gap. The queue holds at most one, so that losses cannot overfill a link that is full already. */
+  /** Queues a notice that messages were lost. At most one is queued, so that notices cannot overfill a full link. */
   pushGap(): void {
     if (this.#gap === 'none') this.push({ kind: 'gap' })
     this.#gap = this.#gap === 'none' ? 'queued' : 'repeat'
@@ -176,8 +179,8 @@ export class ReliableLink {
     const items = frame.items.slice(this.#receivedCount - frame.sentCount)
     this.#receivedCount += items.length
     for (const item of items) this.#unackedBytes += itemSizeBytes(item)
-    // Acknowledge at once only after a batch's worth of bytes. Less waits for the next check, which saves a frame per
-    // publication.
+    // Acknowledge immediately once a batch's worth of bytes has arrived. Smaller amounts wait for the periodic check,
+    // which saves a frame per publication.
     if (this.#unackedBytes >= BATCH_SIZE_BYTES_TARGET) this.acknowledge()
     return items
   }
@@ -202,7 +205,10 @@ export class ReliableLink {
     if (this.#mergedVersion !== undefined && this.#versions.length === 0) this.#pushMerged()
   }
 
-  /** @param heartbeatChecks after how many checks with nothing to confirm the link is tested */
+  /**
+   * The periodic check: acknowledges received items, and sends a probe or heartbeat if one is due.
+   * @param heartbeatChecks the number of idle checks between heartbeats
+   */
   check(heartbeatChecks: number): void {
     if (this.#unackedBytes > 0) this.acknowledge()
     if (this.peerSession === 0 || this.#items.length > 0) {

@@ -32,7 +32,7 @@ const UNDERSCORE = 0x5f
 export interface NotifiedKeys {
   /** The keys to watch: at least all those whose notifications the topic matches. */
   readonly target: WatchTarget
-  /** Whether the topic requests notifications by name. A pattern such as `*` only happens to match them. */
+  /** Whether the topic explicitly names keyspace notifications, unlike a pattern such as `*` that also matches them. */
   readonly isNamed: boolean
 }
 

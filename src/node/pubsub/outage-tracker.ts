@@ -85,7 +85,8 @@ export class OutageTracker {
     const half = (running.length + (options.hasNoReplicas === true ? 0 : 1)) / 2
     const silent = running.filter((peer) => this.#outages.has(peer) || this.#linkTo(peer)?.isLate === true)
     if (silent.length >= half) this.#localFaultAtMs = nowMs
-    // Only established links end isolation. Otherwise a client that reconnects would be disconnected again and again.
+    // An isolated node counts a peer as reachable only once their link is established. Otherwise a client that
+    // reconnects would be disconnected again and again.
     const missing = running.filter((peer) =>
       this.#isIsolated ? this.#linkTo(peer)?.isEstablished !== true : this.#isUnreachable(peer)
     )

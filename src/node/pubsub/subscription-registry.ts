@@ -31,9 +31,9 @@ export class SubscriptionRegistry {
   }
 
   /**
-   * Adds all topics, or none.
-   * @param excessOf a further limit. It gets only new topics that fit into the table, which bounds its work.
-   * @returns the limit that was reached
+   * Subscribes to all of these topics, or to none if a limit is exceeded.
+   * @param excessOf checks an additional limit. It gets only new topics that fit into the table, which bounds its work.
+   * @returns the error, if a limit is exceeded
    */
   add(
     subscriber: Subscriber,

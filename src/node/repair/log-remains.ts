@@ -67,8 +67,8 @@ export function restoreLogRecord(
     const other = recordOfSize(key, entries, own.length)
     if (other === undefined) continue
     if (own.compare(other, 0, 4, 0, 4) === 0) return other
-    // If all other bytes match, only the local checksum is damaged. That takes an intact record to prove: a damaged one
-    // may have the same damage.
+    // If everything but the checksum matches, only the local checksum is damaged. The other copy must be intact to
+    // prove that, or both could have the same damage.
     if (isIntact && own.compare(other, 4, own.length, 4) === 0) return other
     others.push(other)
   }

@@ -17,7 +17,7 @@ const CHECK_EVERY_MS = 1000
 const REPLACED_KEPT_MS = 60_000
 
 export interface LostRecord extends RecordName {
-  /** The `Remains.id` of what is on the disk, and of what was there before a hole took its place. */
+  /** The damage ids (`Remains.id`) of the record on disk, before and after a placeholder replaced it. */
   readonly ids: readonly string[]
   readonly hole: Uint8Array
   /** When the other members last responded to a request for this record. */

@@ -14,8 +14,8 @@ import { copyInMemory, headOf, readCopy } from './record-copies.js'
 const PAGE = { countMax: 2048, bytesMax: 256 * 1024 }
 
 /**
- * Makes a placeholder for each of these records of one bucket. The expiry index still tells when a record expires, so
- * its hole is removed in time, and together with its entry there.
+ * Creates placeholders for lost records of one bucket. Each takes its expiry from the expiry index, so that the
+ * placeholder and its index entry are removed together, on time.
  * @param done gets the placeholders in the order of `keys`, in a later turn, or undefined if the index cannot be read
  */
 export function createPlaceholders(
@@ -55,7 +55,7 @@ function createPlaceholder(
   const entry = parseExpiryKey(key)
   if (entry === undefined)
     return encodeHole(storageKey, withExpiry({ revision, sizeBytes: 0, checksum: 0 }, expiresAtMs))
-  // An entry of the expiry index holds only the size of another record, so it can be written anew.
+  // Rebuild a lost expiry index entry: it holds only the size of the record that it points to.
   const name = { bucket, key: entry.record }
   const other = copyInMemory(node, name) ?? readCopy(node, name, true)
   const head =

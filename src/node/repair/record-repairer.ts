@@ -343,8 +343,8 @@ export class RecordRepairer implements RecordRepairs {
     const { cluster, health, options } = this.#node
     const { voters = [], learners = [] } = holderOf(this.#node, job.bucket)?.group.configuration ?? {}
     const placed = cluster.map === undefined ? [] : partitionAt(cluster.map, job.bucket).replicas
-    // A dead member is waited for until the map no longer counts on it. One that is leaving, or whose replica moves
-    // away, may be restarting. If this process has never heard of it, its absence counts from the start of the process.
+    // Wait for an absent member too, since it may be restarting, until it leaves the map or has been gone for
+    // `replaceAfterMs`. Its absence is counted from this process's start at the earliest.
     const isAwaited = (member: MemberId): boolean =>
       health.isPresent(member) ||
       (cluster.map !== undefined &&
@@ -408,7 +408,10 @@ export class RecordRepairer implements RecordRepairs {
     if (copies.length > 0) this.#node.outbox.kv(to, { kind: 'records-reply', id, records: copies }, 'values')
   }
 
-  /** @param attempt undefined for a late response, which may bring a good copy, but does not show that there is none */
+  /**
+   * Handles one member's response to a repair request.
+   * @param attempt undefined for a late response, which may supply a good copy but cannot prove the record lost
+   */
   #evaluate(job: Job, member: MemberId, response: ReplicaRecord, attempt: Attempt | undefined): void {
     if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) return
     const damage = this.#confirmDamage(job)
@@ -462,8 +465,8 @@ export class RecordRepairer implements RecordRepairs {
     if (attempt === undefined || attempt.silent.size > 0) return
     if (!attempt.isComplete) return this.#expedite(job)
     if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
-    // If the record blocks the log of a group's only voter, which no master can resync, write a hole (placeholder)
-    // without waiting. The voter can then apply a set or delete, like a lone node.
+    // If the damaged record blocks log replay on a group's only voter, no master can resync it. So write a hole
+    // (placeholder) without waiting, which lets the voter apply a later set or delete of the key.
     const isHeadless = damage.remains.head === undefined && damage.remains.hole === undefined
     const needsHole =
       job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canResync(damage.replica.group)
@@ -484,8 +487,7 @@ export class RecordRepairer implements RecordRepairs {
       const withHead = extractRemains({ key, bytes: attempt.hole, reason: '' })
       this.#write(job, restoreRecord(key, withHead, attempt.unmatched) ?? attempt.hole)
     }
-    // Mark the record as lost, but do not overwrite it if it still has its head, so that a missing file can be put
-    // back.
+    // Mark the record as lost, but leave it on disk while its header is intact: its value file may yet be restored.
     else if (hole !== undefined) {
       const ids = this.#lost.get(job.text)?.ids ?? [remains.id]
       this.#noteLost(job, ids, hole)
@@ -526,8 +528,8 @@ export class RecordRepairer implements RecordRepairs {
     const { commit } = this.#node
     const storageKey = this.#storageKey(job)
     const { id } = (job.damage as PresentDamage).remains
-    // The value does not count as lost if a member has a newer version. A hole is then written only so that the log can
-    // be replayed.
+    // The value does not count as lost if a member has a newer version. A hole (placeholder) is then written only so
+    // that the log can be replayed.
     const isLost = (job.attempt?.undecided.size ?? 0) === 0
     job.stage = 'writing'
     job.ahead.clear()

@@ -15,8 +15,9 @@ export function holderOf({ replicas }: ClusterContext, bucket: Bucket): Replica 
 }
 
 /**
- * This node's copy of a record, whatever state its replica is in. Reports damage that it finds.
- * @param hole the placeholder of the record when this node found it lost, if it did
+ * Builds the response to a repair request: this node's copy of the record, whatever state the replica is in. Reports
+ * damage that it finds.
+ * @param hole the record's placeholder, if this node has found the record to be lost
  * @returns undefined if the disk cannot tell at the moment
  */
 export function buildRecordResponse(
@@ -101,8 +102,8 @@ export function classifyResponse(
       !follower.isReceivingSnapshot
     )
       return 'later'
-    // If the local log is compacted past the position of a member that has kept up, wait for its next response, which
-    // will be from a later index. But not if the member waits for this master's snapshot, which waits for this repair.
+    // The member's position cannot be verified if the local log is compacted past it, so wait for a newer response. Do
+    // not wait if the member needs this master's snapshot: the snapshot is blocked by this repair.
     const isStuck = !hasRecord && follower?.isReceivingSnapshot === true
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'

@@ -53,9 +53,9 @@ export class QuorumLossRecovery {
       if (replica?.isReadable === true) this.#settle(replica)
       else if (replica !== undefined) this.#leaveOutLost(replica)
     }
-    // Then the partitions are recovered, from right to left. An old replica may hold the buckets of several partitions.
-    // When one partition takes its buckets, that replica also loses all higher buckets. So the partitions with the
-    // higher buckets must take theirs first.
+    // Recover the partitions, highest buckets first. An old replica may hold the buckets of several partitions. When
+    // one partition takes its buckets, that replica also loses all higher buckets. So the partitions with the higher
+    // buckets must take theirs first.
     for (const placed of pending.reverse())
       if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
     // The replicas that gave up buckets match no state that their groups ever had. So they are deleted, and this node

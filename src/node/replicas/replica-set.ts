@@ -236,7 +236,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       if (this.map !== undefined) this.#system?.machine.continueFrom(this.map)
       return
     }
-    // The request will be repeated; if the snapshot is complete by then, the recovery uses it.
+    // Let the incoming snapshot finish. The recovery request will be retried, and can then use it.
     if (found?.isReceiving === true) return
     this.#mapRestartTerm = term
     // Once the replica is deleted, `replicasMayStart` triggers `#startSystem`.
@@ -352,10 +352,11 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       const { partition, machine, failure } = replica
       if (machine.slice === undefined || !isMergedAway(map, partition) || (failure !== undefined && !replica.isDamaged))
         continue
-      // The replica may have the last copy of acknowledged writes: the operator has to decide.
+      // Keep a replica whose log contradicts its master's. It may have the last copy of acknowledged writes, so the
+      // operator has to decide.
       if (replica.group.isContradicted) continue
-      // The absorbing replica needs this state to apply the merge. If it is waiting for a snapshot instead, the
-      // snapshot will replace this state too.
+      // Keep a merged-away replica while the absorbing replica needs its state to apply the merge. If that one is
+      // waiting for a snapshot instead, the snapshot will replace this state too.
       const placed = partitionAt(map, machine.slice.range.first)
       const absorbing = this.#byPartition.get(placed.id)
       if (absorbing !== undefined && absorbing.failure === undefined) {
@@ -375,8 +376,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
             !group.isInstalling &&
             group.appliedIndex < group.lastIndex
         )
-      // If the replicas that now have these buckets are permanently lost, this one may be the last copy of its keys
-      // (`QuorumLossRecovery`).
+      // Keep the replica while a merge or `QuorumLossRecovery` may need it: it may be the last copy of its keys.
       if (
         mayBeAbsorbed ||
         !this.#node.events.isMajorityPresent(placed.replicas) ||

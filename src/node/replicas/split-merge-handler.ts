@@ -39,7 +39,7 @@ const FIRST_TERM = toTerm(2)
 export interface ReplicaRegistry {
   /** The cluster map as of the last `ReplicaSet.start`. */
   readonly map: ClusterMap | undefined
-  /** This node's member, as of the same call. */
+  /** This node's member id as of the last `ReplicaSet.start`. */
   readonly self: MemberId | undefined
   get(partition: PartitionId): Replica | undefined
   queue(partition: PartitionId): RequestQueue | undefined
@@ -264,8 +264,8 @@ export class SplitMergeHandler implements Neighbours {
 
   /**
    * Called before a replica is retired, because its group has removed it or its partition was merged away. If it has
-   * missed splits or merges, its keys belong to other groups now, and become old replicas of theirs (`keepSplitOff`).
-   * Such a replica may have too few buckets, like any that is older than a merge.
+   * missed splits or merges, its keys belong to other groups now, and are kept as outdated replicas of those groups
+   * (`keepSplitOff`). Such a replica may have too few buckets, like any that is older than a merge.
    * @returns 'rest' if the caller has to retire the replica with the buckets that it still has, 'done' if it is
    * retired, and 'wait' if it has to stay until another replica is deleted
    */

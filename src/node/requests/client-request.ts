@@ -78,7 +78,10 @@ export class ClientRequest implements PendingRead, PendingWrite {
   write: LoggedWrite | undefined
   /** Set if this request carries the programs of several other requests as one batched write. */
   programBatch: BatchedPrograms | undefined
-  /** Set while another request sends this one's write. That request's stage then decides the outcome of a failure. */
+  /**
+   * The batch request that carries this write, if any. On a failure, its stage tells whether the write may have been
+   * applied.
+   */
   batchedIn: ClientRequest | undefined
   readonly query: Query | undefined
   isTimeLogged = false

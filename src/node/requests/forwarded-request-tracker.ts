@@ -175,8 +175,8 @@ export class ForwardedRequestTracker {
   }
 
   /**
-   * Takes a peer's reply that the requests with these ids are not pending there. A request is lost once that reply has
-   * come on each stream that its response could have taken.
+   * Handles a peer's reply that the requests with these ids are not pending there. A request is lost once that reply
+   * has come on each stream that its response could have taken.
    * @returns the lost requests, which the caller has to remove
    */
   takeReply(from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): ReadonlySet<ClientRequest> {
@@ -220,8 +220,8 @@ export class ForwardedRequestTracker {
   }
 
   /**
-   * Whether an overdue request keeps waiting: an inquiry would reveal its loss, and another attempt would only lead to
-   * the same node.
+   * Whether an overdue request should keep waiting instead of being resent. That is so if a retry would go to the same
+   * node, and the periodic inquiries there would detect a lost request anyway.
    */
   #stays(request: ClientRequest): boolean {
     const { target, write, bucket, partition, consistency, isDetour } = request

@@ -284,8 +284,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Routes a held request by itself, unless it has ended. The caller must be sure that no batch has executed it or
-   * still can.
+   * Routes a request that was held for batching individually instead, unless it is done. The caller must be sure that
+   * no batch has executed it or still can.
    */
   release(request: ClientRequest): void {
     request.lastReason = (request.batchedIn ?? request).lastReason
@@ -295,12 +295,12 @@ export class Gateway implements RequestOwner {
     this.#rerouted = true
   }
 
-  /** Ends a held request with its part of a batch's result, unless it has ended. */
+  /** Completes a request that was sent in a batch with its part of the result, unless it is already done. */
   complete(request: ClientRequest, result: ProgramResponse): void {
     if (request.stage !== 'done') this.#finish(request, result)
   }
 
-  /** Sends held requests as one write. `callback` has to `complete` or `release` each of them. */
+  /** Sends a batch of program requests as one write. `callback` has to `complete` or `release` each of them. */
   sendBatch(batch: BatchedPrograms, callback: (result: CommandResponse) => void, nowMs: number): void {
     const { key, bucket, query, consistency, timeoutMs } = batch.members[0] as ClientRequest
     const request = this.#admit(
@@ -364,9 +364,9 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * The `Command.beganMs` of a new write: the cluster's time, unless a partition has forgotten later writes. Any number
-   * is safe. But a number that is too high would, once forgotten, cost other nodes a second attempt, so a guess is not
-   * used.
+   * The start time (`Command.beganMs`) for a new write: the cluster time, or later if a master has rejected a write as
+   * too old. Any value is safe. But once a session with too high a value is dropped, other nodes' writes look too old
+   * and need a retry. So the cluster time is used only when it is known.
    */
   #beganMs(nowMs: number): number {
     const { time } = this.#node
@@ -675,8 +675,8 @@ export class Gateway implements RequestOwner {
           )
         } else {
           this.#hints.delete(request.partition)
-          // After a failed detour, the next detour waits `DETOUR_EVERY_MS`. If this node's replica hears of a master
-          // during that wait, the request is sent directly to that master.
+          // After a failed detour (relaying through another node), the next detour waits `DETOUR_EVERY_MS`. If this
+          // node's replica hears of a master during that wait, the request is sent directly to that master.
           if (request.isDetour) request.detourAtMs = this.#nowMs + DETOUR_EVERY_MS
           this.#retry(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }
@@ -722,8 +722,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Handles a write that began so early that the master cannot tell whether it was applied. Unless an attempt may have
-   * reached a log, the write begins anew.
+   * Handles a write so old that the master may have dropped the session that tells whether it was applied. Fails it
+   * with `write_unknown` if an attempt may have reached a log; otherwise retries it with a new start time.
    */
   #onSessionForgotten(request: ClientRequest, forgottenMs: number, reason: string): void {
     const masterMs = forgottenMs + sessionKeptMsOf(this.#node.options.tuning)

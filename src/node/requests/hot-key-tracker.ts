@@ -69,7 +69,7 @@ export class HotKeyTracker {
     this.#startedMs = this.#nowMs = nowMs
   }
 
-  /** Sets the time of the calls that follow. */
+  /** Advances the tracker's clock, and starts a new statistics period if one is due. */
   advance(nowMs: number): void {
     this.#nowMs = nowMs
     const number = Math.floor((nowMs - this.#startedMs) / PERIOD_MS)
@@ -83,13 +83,13 @@ export class HotKeyTracker {
     return this.#period.slowFloorMs
   }
 
-  /** Records a request that was sampled out of `weight` requests. */
+  /** Records a sampled request, which represents `weight` requests. */
   recordSample(database: number, key: Uint8Array, ms: number, weight: number): void {
     const period = this.#period
     const id = keyId(database, key)
     const count = period.counts.get(id)
-    // The first sample stands only for itself. Otherwise each key of a uniform load would seem to have been requested
-    // `weight` times.
+    // Count a key's first sample as 1, not `weight`. Otherwise each key of a uniform load would seem to have been
+    // requested `weight` times.
     period.counts.set(id, count === undefined ? 1 : count + weight)
     if (period.counts.size === COUNTED_KEYS_MAX)
       period.counts = new Map(largest(period.counts, COUNTED_KEYS_MAX / 2, ([, each]) => each))

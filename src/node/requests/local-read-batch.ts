@@ -48,8 +48,8 @@ export class LocalReadBatch {
   ended(readCount: number): void {
     this.#gateway.countNearbyReads(readCount)
     if (--this.#openCount > 0) return
-    // If the client's permissions have been revoked meanwhile, all keys are left out, and the regular path rejects
-    // them.
+    // Return no values if the client's permissions were revoked meanwhile: the regular read path then rejects the
+    // reads.
     this.#callback(this.request.requester?.invalidation?.() === undefined ? this.values : this.values.fill(undefined))
   }
 }

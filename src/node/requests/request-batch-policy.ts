@@ -3,7 +3,7 @@ import { SMALL_VALUE_BYTES_MAX } from '../connections/outbox.js'
 import type { ClientRequest } from './client-request.js'
 import { RoutingBatcher } from './routing-batcher.js'
 
-/** After this many consecutive requests for one master, that node counts as the master of everything. */
+/** After this many consecutive requests to the same master, all requests are assumed to go there. */
 const STREAK_LENGTH_MIN = 256
 
 /** Detects that all requests involve the same master. They then share frames without being batched. */

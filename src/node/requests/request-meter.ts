@@ -275,7 +275,7 @@ export class RequestMeter {
     }
     if (--this.#untilSample > 0) return
     this.#keys.recordSample(database, key, this.#ms, this.#gap)
-    // The gaps are random, because a fixed one would always sample the same key of a client that cycles through a few.
+    // Randomize the sampling interval: a fixed one could always hit the same key of a client that cycles through a few.
     const meanGap = Math.max(1, Math.floor(Math.max(this.#countBefore, this.#second.count) / SAMPLES_PER_SECOND))
     this.#gap = this.#untilSample = 1 + this.#random.below(2 * meanGap - 1)
   }

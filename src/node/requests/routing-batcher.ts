@@ -43,8 +43,8 @@ export class RoutingBatcher<Request extends BatchedRequest> {
   #deadlineMs = Infinity
 
   /**
-   * @param returnMsMax how long to wait for the clients of a finished batch. It also bounds the entire wait in a cluster
-   * without queueing
+   * @param returnMsMax how long to wait for a finished batch's clients to send their next requests. If the cluster has
+   * no queueing delay, it also caps a request's total wait
    */
   constructor(returnMsMax: number) {
     this.#returnMsMax = returnMsMax

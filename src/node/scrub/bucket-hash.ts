@@ -11,7 +11,7 @@ const HEAD_BYTES = 25
 /** Small records are gathered here, because a call of the hasher costs as much as a kilobyte. Empty between calls. */
 const gathered = Buffer.allocUnsafeSlow(32 * 1024)
 
-/** Adds records to a bucket's hash. The result depends neither on where they lie nor on how many come at a time. */
+/** Adds records to a bucket's hash. The hash is independent of their storage location and of how they are batched. */
 export function hashRecords(hasher: Hasher, records: readonly BucketRecord[]): void {
   let size = 0
   const flush = (): void => {

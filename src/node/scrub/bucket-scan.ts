@@ -75,7 +75,7 @@ export class BucketScan implements SteppedScan {
   #rest = WHOLE_BUCKET
   #hasher: Hasher
   #keyCount = 0
-  /** A read of several buckets has failed. Up to this place they are read one by one, to learn which is at fault. */
+  /** After a multi-bucket read fails, the buckets up to this index are read one by one, to find the faulty one. */
   #singlyUntil = 0
   #owedCost: number = COST.entry
 

@@ -130,7 +130,7 @@ export class ConsistencyChecker {
     const outcomes = computeOutcomes(member, votes, voters)
     const isAwaited = (voter: MemberId): boolean =>
       !votes.has(voter) && this.#node.health.isPresent(voter) && nowMs < (heardMs.get(voter) ?? beganMs) + SILENCE_MS
-    // No further vote can change a majority, so a slow replica does not hold up those that agree.
+    // Skip waiting for slow replicas if this member's hashes all match a majority: later votes cannot change that.
     const isSettled = outcomes.every((outcome, at) => outcome === OUTCOME.agreed || own[at] === NO_VOTE)
     if (!isSettled && nowMs < waitsUntilMs && voters.some(isAwaited)) return { state: 'pending' }
     const sources =
@@ -140,7 +140,8 @@ export class ConsistencyChecker {
 }
 
 /**
- * Whether a replica has these buckets. Those of a sealed partition may belong to its neighbour on some nodes already.
+ * Whether a replica can take part in a comparison of these buckets. It must hold them and not be sealed for a merge,
+ * since other nodes may already have merged them into the neighbour.
  */
 export const isComparable = ({ replica, machine }: RequestQueue, { first, last }: BucketRange): boolean =>
   replica.serves && machine.sealed === undefined && machine.counts.holds(first) && machine.counts.holds(last)

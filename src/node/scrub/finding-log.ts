@@ -46,7 +46,7 @@ export class ScrubFindingLog {
     this.#dropped = { count: 0, atMs: -Infinity }
   }
 
-  /** All lost records, and then what was found since a time, each in its present state. */
+  /** Lists all lost records, then the other findings since `sinceMs`, each with its current repair state. */
   since(sinceMs: number): Pick<ScrubProgress, 'findings' | 'omittedCount'> {
     const all = new Map<string, ScrubFinding>()
     for (const { bucket, key } of this.#node.repairs.lostIn(ALL_BUCKETS)) {

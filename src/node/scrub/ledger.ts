@@ -43,7 +43,7 @@ export class ScrubLedger {
     try {
       const timeMs = time.timeMs(turn.nowMs)
       for (const [at, mark] of decodeScrubMarks(boot.scrub).entries()) {
-        // A timestamp in the future counts as old, or a clock that was once wrong would postpone the scrub.
+        // Treat a future timestamp as equally far in the past, so that a once-wrong clock cannot postpone the scrub.
         if (mark.timeMs !== 0) this.#readMs[at] = turn.nowMs - Math.abs(timeMs - mark.timeMs)
         this.#flags[at] = mark.flags
       }

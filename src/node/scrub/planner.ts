@@ -59,7 +59,7 @@ export class ScrubPlanner {
     this.#waits.delete(queue)
   }
 
-  /** Whether the bucket's period is over, or `gokeydb scrub` has yet to read it. */
+  /** Whether the bucket is due: its scrub interval has elapsed, or a running `gokeydb scrub` has yet to read it. */
   isOld(at: number): boolean {
     const sinceMs = this.urgentSinceMs
     const { turn, options } = this.#node

@@ -120,7 +120,10 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     return this.#ownDamage !== undefined
   }
 
-  /** Whether a master is outvoted, and so must not send its state to a member that has or can get a better one. */
+  /**
+   * Whether this master must not send a snapshot to `to`: a scrub found that its data differs from the majority's, and
+   * `to` has, or can get, a better copy.
+   */
   withholds({ machine: { slice }, group }: Replica, to: MemberId): boolean {
     if (slice === undefined || this.#ledger.bucketsWith(OUTVOTED, slice.range).length === 0) return false
     return group.configuration.voters.includes(to) || canResync(group)
@@ -343,7 +346,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     if (outcome !== OUTCOME.outvoted && outcome !== OUTCOME.undecided) return false
     const isNews = !ledger.has(bucket, DIFFERS)
     const isOutvoted = outcome === OUTCOME.outvoted
-    // Only agreement ends `OUTVOTED`. A later comparison may be undecided just because one of the majority is away.
+    // Keep an existing `OUTVOTED` flag until the replicas agree: a comparison may be undecided just because a replica
+    // of the majority is absent.
     ledger.set(bucket, isVerdict ? UNCOMPARED : 0, isOutvoted ? DIFFERS | OUTVOTED : DIFFERS)
     const description = isOutvoted
       ? 'a majority of the replicas agrees on something else'

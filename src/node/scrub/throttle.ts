@@ -6,8 +6,8 @@ import { KIB, TokenBucket } from '../../base/index.js'
  */
 export const COST = { record: KIB, read: 16 * KIB, entry: 256 * KIB } as const
 /**
- * What each further bucket of a step adds to `COST.read`. Small buckets get an iterator each, which under load skips
- * many old versions of their few keys.
+ * The cost of each additional bucket in a scrub step, on top of `COST.read`. Every bucket needs its own iterator, which
+ * under load has to skip many old versions of its keys.
  */
 export const SMALL_BUCKET_COST = 48 * KIB
 /** The work of one step, which is done in one turn. A larger value blocks the main loop for longer. */

@@ -1,9 +1,9 @@
 import type { MemberId } from '../../base/index.js'
 import { BUCKET_HASH_SIZE_BYTES } from '../../../protocols/cluster/index.js'
 
-/** In place of a hash: the bucket could not be read, in whole or in part. */
+/** Sent instead of a bucket's hash if the bucket could not be read completely. */
 export const NO_VOTE = '00'.repeat(BUCKET_HASH_SIZE_BYTES)
-/** In place of a hash: the bucket's records contradict its count. It is wrong, whatever the others have. */
+/** Sent instead of a bucket's hash if its records contradict its key count, which proves the bucket faulty. */
 export const MISCOUNTED = 'ff'.repeat(BUCKET_HASH_SIZE_BYTES)
 
 /** The outcome of a comparison for one bucket of one replica. */
@@ -45,9 +45,9 @@ export function computeOutcomes(member: MemberId, votes: Votes, voters: readonly
 }
 
 /**
- * The voters whose replica may replace that of `member`. In each bucket, such a voter is in the majority, or neither of
- * the two could read it, as with a lost value.
- * @param votes on all buckets of the partition
+ * The voters from which `member` may resync: those that agree with the majority in every bucket, except buckets that
+ * neither they nor `member` could read, as with a lost value.
+ * @param votes each replica's hashes of all buckets of the partition
  */
 export function findResyncSources(member: MemberId, votes: Votes, voters: readonly MemberId[]): MemberId[] {
   return voters.filter(

@@ -218,8 +218,9 @@ export class SnapshotSender {
     if (replica === undefined || clusterId === undefined) return
     if (this.#scrubber.withholds(replica, to)) {
       replica.snapshotSent(to, false, turn.nowMs)
-      // This master's data was outvoted in a scrub, so transfer leadership to a follower that has caught up. The
-      // scrubber's comparison cannot pick a source while a replica of the majority has no state.
+      // A scrub found that this master's data differs from the majority's, so transfer leadership to a follower that
+      // has caught up. The scrubber's comparison cannot pick a resync source while a replica of the majority has no
+      // state.
       replica.group.followers.some(
         ({ member, isCaughtUp }) => isCaughtUp && member !== to && replica.transfer(member, turn.nowMs)
       )

@@ -86,7 +86,7 @@ export class ClientSurvey {
   }
 }
 
-/** The first clients that fit into `bytesMax`. Their texts are ASCII. */
+/** The first clients that fit into `bytesMax`. Their fields are ASCII, so length equals bytes. */
 function firstOf(clients: Iterable<NamedClient>, bytesMax: number): NamedClient[] {
   const taken: NamedClient[] = []
   let bytes = 0

@@ -76,8 +76,8 @@ export class IntegrityReporter {
     const resyncing = (cluster.isJoining ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
       const replica = replicas.get(id)
       if (replica?.serves !== false) return []
-      // Leave out a replica that is moving back to this node. It is a voter by the group's first configuration, but has
-      // lost nothing.
+      // Skip a replica that is moving back to this node: it has lost nothing, and only looks like a voter because the
+      // group's initial configuration lists it.
       const { isVoter, isInstalling, mayVote } = replica.group
       return isVoter && (mayVote || !isInstalling) ? id : []
     })

@@ -170,10 +170,9 @@ function behindCount({ cluster: { map, selfMember }, replicas, integrity }: Node
 }
 
 /**
- * The text for a node that has the name of a voter of the cluster map, if that voter is absent and the map has no
- * quorum: no coordinator can admit this node then. Undefined in all other cases, and while no member is present. A node
- * with the wrong secret reaches none, and must not recover. Nor must one without an invite, which may have its map from
- * a revoked node.
+ * Recovery advice for a node that replaces an absent voter of the cluster map, but cannot be admitted because the map
+ * has no quorum. Undefined otherwise, and where a recovery would be unsafe: if no member is reachable (this node may
+ * have the wrong secret), or if it lacks an invite (its map may come from a revoked node).
  */
 function lostVoterText({ cluster: { map, notices }, options: { name }, health }: NodeView): string | undefined {
   const absent = health.absentMapVoters

@@ -145,8 +145,8 @@ function standingClaim(view: NodeView, findings: SurveyResults, partition: Parti
 }
 
 /**
- * The claims that this node has without a survey: from its own replica, the master's last report, and the last response
- * to a client's request.
+ * Who the partition's master is, according to this node's own sources: from its own replica, the master's last report,
+ * and the last response to a client's request.
  */
 function ownClaims({ cluster, replicas, rebalancer, gateway }: NodeView, partition: PartitionId): MasterClaim[] {
   const claims: MasterClaim[] = []

@@ -15,8 +15,8 @@ import type { Watch, WatchOwner } from './watch.js'
 /** One pull or page read may be in flight per this many bytes of the readers' queue budget. The other watches wait. */
 const READ_BYTES = 4 * 1024 * 1024
 /**
- * This many extra pulls may be in flight if they have already tried all nodes without success. They wait up to five
- * seconds for an unresponsive node, and seldom get changes.
+ * The separate concurrency limit for history pulls that have already tried all nodes without success. They wait up to
+ * five seconds for an unresponsive node, and seldom get changes.
  */
 const DOUBTFUL_PULLS_MAX = 240
 /**
@@ -33,8 +33,8 @@ interface CatchUp {
   /** Reads the current state after a reset. Undefined at other times. */
   state: CurrentStateReader | undefined
   /**
-   * After a reset, once the state is read: the position at which the watch gets `current`, because all keys that the
-   * state left out have been delivered by then.
+   * The position at which a reset is complete and the watch gets its `current` event. Set once the state is read: keys
+   * written during that read are skipped, and arrive as changes up to this position.
    */
   currentAt: Position | undefined
   pull: HistoryPull | undefined
@@ -177,7 +177,10 @@ export class CatchUpScheduler {
     return queue.isBlocked && queue.totalBytes > this.#crowdedBytes
   }
 
-  /** Sends `current` if that is due. @returns whether the watch has joined the live feed */
+  /**
+   * Sends the `current` event once a reset is complete, then tries to move the watch to the live feed.
+   * @returns whether it was moved
+   */
   #settles(catchUp: CatchUp): boolean {
     const { watch, position, currentAt } = catchUp
     if (currentAt !== undefined && !position.isBehind(currentAt)) {
@@ -259,7 +262,7 @@ export class CatchUpScheduler {
     })
   }
 
-  /** @returns whether the watch still wants what was read */
+  /** Marks a watch's pull or page read as finished. @returns false if the result is no longer needed */
   #endRead(catchUp: CatchUp): boolean {
     this.#reading.delete(catchUp)
     if (this.#all.get(catchUp.watch) !== catchUp) return false

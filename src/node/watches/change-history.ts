@@ -28,8 +28,8 @@ const CHUNK_BYTES = 256 * KIB
  */
 const CHUNK_BYTES_MIN = 4 * KIB
 /**
- * Limits the previous values of one revision. With this limit, the changes of one revision fit in a frame: a
- * transaction has up to 4 MiB itself, but could replace 128 MiB.
+ * The most bytes of previous (overwritten) values that are recorded for one revision, so that its changes fit in a
+ * frame. A transaction has at most 4 MiB itself, but could overwrite 128 MiB.
  */
 const PREVIOUS_BYTES_MAX = 3 * KIB * KIB
 /** At most this many chunks are deleted in one turn, which takes a few ms. */
@@ -138,8 +138,8 @@ export class ChangeHistory {
   }
 
   /**
-   * Puts a partition's newest changes into the next disk batch. Has to be called when its state is stored, since they
-   * are not applied again then.
+   * Puts a partition's newest changes into the next disk batch. Has to be called when its state is stored, since a
+   * restart will then no longer replay them.
    */
   close(partition: PartitionId): void {
     const open = this.#open.get(partition)

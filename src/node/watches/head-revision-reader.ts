@@ -79,8 +79,8 @@ export class HeadRevisionReader {
 
   /**
    * Records a partition's newest revision for its buckets. During a split or merge, two responses may cover a bucket.
-   * Both are recent enough. The wider one counts, so that a position never lies before a clear in some of the clear's
-   * buckets and after it in others: the reader would lose the keys that it has got for the latter.
+   * Both are recent enough. The one with more buckets wins. Otherwise the position could be before a clear in some
+   * buckets and after it in others, and replaying the clear would make the reader drop newer keys.
    */
   #onResponse(round: Round, response: HeadResponse): void {
     const { position, widths } = round

@@ -63,8 +63,8 @@ export class HistoryPull {
   /** The nodes that were queried in this round. */
   queried: PeerId[] = []
   /**
-   * Whether a replica has reported that it is past the wanted revision but lacks the changes, and whether one had done
-   * so before this round began.
+   * Whether a replica has reported that it no longer has the requested changes. `wasForgotten` is the same flag as of
+   * the start of this round of queries.
    */
   isForgotten = false
   wasForgotten = false
@@ -80,8 +80,8 @@ export class HistoryPull {
 }
 
 /**
- * Finds a node that has the changes after a revision: the one that had the last ones, this one, the replicas, and then
- * any other.
+ * Fetches the changes after a revision for watches. Tries the node that served the previous changes, then this node,
+ * then the replicas, then any other node.
  */
 export class HistoryClient {
   readonly #node: ClusterContext
@@ -192,7 +192,7 @@ export class HistoryClient {
     if (next !== undefined) this.#sendRequest(pull, next)
     else if (pull.wasForgotten && !pull.isAnySilent) this.#finish(pull, { kind: 'gone' })
     else {
-      // One round does not show that the changes are gone: a node may have applied them after it was queried.
+      // Query all nodes again before declaring the changes gone: one may have applied them since it was queried.
       pull.dueMs = nowMs + (pull.wasForgotten ? DOUBTFUL_RETRY_MS : RETRY_MS)
       pull.wasForgotten = pull.isForgotten
       pull.isAnySilent = false

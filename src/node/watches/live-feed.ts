@@ -36,7 +36,7 @@ export interface LiveFeedOwner {
 export class LiveFeed {
   /** The revision that the feed has reached in each bucket. `UNKNOWN` for buckets without a watch on this node. */
   readonly position = new Position(EVERY_BUCKET)
-  /** The watches whose position is that of the feed. */
+  /** The live watches (those that have caught up with the feed), indexed by their keys and prefixes. */
   readonly index = new TargetIndex<Watch>()
   readonly #pulls: HistoryClient
   readonly #owner: LiveFeedOwner
@@ -162,10 +162,7 @@ export class LiveFeed {
     else this.#open(lane.range.first, lane.range.last)
   }
 
-  /**
-   * Replaces a lane with those that the partition's buckets call for: after a split there are more, and after a merge
-   * fewer.
-   */
+  /** Realigns a lane (a bucket range with its own pull) with a partition's buckets after a split or merge. */
   #rebuildLanes(lane: BucketRange, partition: BucketRange): void {
     let [first, last] = [Math.max(lane.first, partition.first), Math.min(lane.last, partition.last)]
     for (const other of contains(lane, partition) ? [] : this.#lanes) {

@@ -9,14 +9,14 @@ const SHORT_LENGTH_MAX = 512
 const TEXT_LENGTH_MAX = 14_000
 /** An error shows this many characters of a position. */
 const SHOWN_LENGTH_MAX = 60
-/** The revision of a bucket that has none. */
+/** The sentinel for a bucket whose revision is not known. */
 export const UNKNOWN = -1
 
 /** A set of buckets. Watches with the same buckets share one, and so the texts of their positions. */
 export class BucketScope {
   /** In ascending order. */
   readonly buckets: readonly Bucket[]
-  /** 0 if there are no gaps between the buckets, and otherwise a hash of them. */
+  /** 0 if the buckets are contiguous, otherwise a hash of the bucket list. */
   readonly gapsHash: number
 
   constructor(buckets: readonly Bucket[]) {

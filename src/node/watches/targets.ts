@@ -6,7 +6,9 @@ import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js
 import { WATCH_TARGET_COUNT_MAX } from '../../ports/index.js'
 import type { WatchTarget } from '../../ports/index.js'
 
-/** Every key of every database, without the clears. Only for the node's own watches, as their only target. */
+/**
+ * A target that matches every key of every database, but no clears. Only for internal watches, as their sole target.
+ */
 export const ALL_KEYS: WatchTarget = { database: -1, kind: 'prefix', key: new Uint8Array(0) }
 
 export interface Target {

@@ -12,7 +12,7 @@ import { Watch } from './watch.js'
 const WATCH_BYTES = 1024
 const TARGET_BYTES = 512
 
-/** The watches with the same buckets. They get their marks together. */
+/** The watches that cover the same buckets. They get their periodic `mark` (progress) events together. */
 export interface WatchGroup {
   readonly scope: BucketScope
   readonly watches: Set<Watch>
@@ -59,7 +59,10 @@ export class WatchList {
     return this.#groups.values()
   }
 
-  /** Adds a watch, or says why it is rejected. @param markAtMs when its first regular mark is due at the latest */
+  /**
+   * Adds a watch, or says why it is rejected. @param markAtMs the deadline for its first periodic `mark` (progress)
+   * event
+   */
   add(request: WatchRequest, reader: WatchReader, markAtMs: number): Watch | KvErrorDetail {
     const error = validateTargets(request.targets)
     if (error !== undefined) return error

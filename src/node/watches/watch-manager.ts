@@ -159,10 +159,11 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * Where a watch without `since` begins. If the feed has passed the head, beginning there saves catching up. But the
-   * feed may have passed it in only some buckets of a partition, and the watch would then get a change, and miss a
-   * later one of the same log. That cannot be if there is only one bucket, or if a watch of the same buckets is at the
-   * feed's position. Partitions cannot be told from revisions: two may have merged since the read.
+   * The start position of a watch without `since`: `head` (its buckets' newest revisions), or the live feed's position
+   * where that is later, which saves catching up. The feed's position is used only if the watch has one bucket, or if a
+   * live watch has the same buckets. Otherwise the feed may be ahead in only some buckets of a partition, and the watch
+   * would get one change but miss a later one of the same log. Revisions do not identify partitions, since two may have
+   * merged after `head` was read.
    */
   #beginning(scope: BucketScope, head: Position): Position {
     const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'

@@ -49,7 +49,7 @@ export class Watch {
 
 /** Is notified when a watch cannot continue. `WatchManager` implements this interface. */
 export interface WatchOwner {
-  /** The changes that the watch needs next are gone. */
+  /** Resets a watch because the history no longer has the changes that it needs next. */
   reset(watch: Watch): void
   end(watch: Watch, detail: KvErrorDetail): void
 }

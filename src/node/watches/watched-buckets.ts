@@ -7,8 +7,8 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 /** For how many ms a partition's history is kept and continued after its last watch. */
 const KEPT_MS = 3_600_000
 /**
- * A watch requests retention for this many ms beyond `KEPT_MS`, and renews it at this interval. The remaining times are
- * stored as often.
+ * The interval in ms at which a watch renews the retention of its history, each time for `KEPT_MS` plus this interval.
+ * The remaining retention times are persisted at the same interval.
  */
 const RENEW_EVERY_MS = 60_000
 
@@ -27,7 +27,7 @@ export class WatchedBuckets {
   /** Peers that get the next broadcast of watched buckets even if they have to be dialled first. */
   readonly #dialled = new Set<PeerId>()
 
-  /** @param stored what the previous process left. The time for which the node was down does not count */
+  /** @param stored the remaining retention times that the previous process saved. Downtime is not deducted */
   constructor(node: ClusterContext, stored: readonly WatchedRange[], nowMs: number) {
     this.#node = node
     this.merge(stored, nowMs)

@@ -57,7 +57,10 @@ export class ClientUsage implements Holder {
     return error
   }
 
-  /** Counts a message that a script has published as a `PUBLISH`. It is committed, so only later requests are rejected. */
+  /**
+   * Charges a script's published message to the client's rate limits, like a `PUBLISH`. The message is already
+   * committed, so only later requests can be rejected.
+   */
   countScriptMessage(sizeBytes: number): void {
     this.#requests?.spend(1, performance.now())
     this.countBytes(sizeBytes)

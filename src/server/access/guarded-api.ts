@@ -25,8 +25,8 @@ import type { TimeSliceScheduler } from './time-slice.js'
 
 /**
  * The estimated cost of a call, in ms. The node does that work in its own turn, where it cannot be attributed to a
- * client. So the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of
- * one key cost too little for that, and listings have a limit in the node.
+ * client. So the clients' time is charged in advance, or a single time slice could queue seconds of work. Reads and
+ * writes of one key cost too little for that, and listings have a limit in the node.
  */
 const COST_MS = { operation: 0.01, command: 0.05, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
 

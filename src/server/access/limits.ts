@@ -12,10 +12,7 @@ import { RequestCoalescer } from './request-coalescer.js'
 import { TimeSliceScheduler } from './time-slice.js'
 import type { IfLate } from './time-slice.js'
 
-/**
- * Clients may have this many connections beyond the node's limit, since an idle one that makes room is closed only a
- * moment later.
- */
+/** Extra connections allowed above the node's limit, because an evicted idle connection takes a moment to close. */
 export const SPARE_CONNECTIONS = 16
 const REPORT_COUNT_MAX = 1024
 /**
@@ -71,10 +68,7 @@ export class ClientLimiter {
   readonly hasRates: boolean
   /** Connections whose client has been admitted. */
   readonly connections: ResourceBudget
-  /**
-   * Pending requests on keys. With its reserve, this budget equals the node's own limit, which does not distinguish
-   * clients.
-   */
+  /** The budget for pending key requests. Its limit plus its reserve equals the node's overall request limit. */
   readonly requests: ResourceBudget
   /** Pending requests for reports, and the coordinator RPCs that they have caused. */
   readonly reports: ResourceBudget
@@ -120,8 +114,8 @@ export class ClientLimiter {
   }
 
   /**
-   * The record of a client. It is kept while the client holds something or has used some of its rates, so a new
-   * connection gains nothing.
+   * Returns a client's usage record, creating it if needed. The record is kept while the client holds resources or has
+   * used part of its rate limits, so reconnecting does not reset them.
    */
   getOrAddClient(name: string): ClientUsage {
     const known = this.#clients.get(name)
@@ -158,7 +152,7 @@ export class ConnectionPermit {
   readonly #limits: ClientLimiter
   readonly #block: string
   readonly #protocolConnections: ResourceBudget | undefined
-  /** What the connection holds, by `Resource`. It moves with the connection to another client. */
+  /** The amount of each `Resource` that the connection holds. Transferred if the connection's client changes. */
   readonly #held = nothingHeld()
   #principal = ANONYMOUS
   #isReleased = false
@@ -224,13 +218,13 @@ export class ConnectionPermit {
     return this.#limits.slice.isShedding ? NO_TIME_LEFT : this.client.countRequest(nowMs)
   }
 
-  /** Counts an amount for the connection's client, whether there is capacity or not. A negative one is given back. */
+  /** Charges `amount` to the connection's client without checking the limit. A negative amount releases. */
   hold(budget: ResourceBudget, amount: number): void {
     this.#held[budget.resource] = (this.#held[budget.resource] as number) + amount
     budget.add(this.client, amount)
   }
 
-  /** Calls `resume` in a later time slice. Clients take turns, and anonymous ones count by their addresses. */
+  /** Calls `resume` in a later time slice. Clients are served round-robin; anonymous ones are grouped by address. */
   awaitSlice(resume: () => void, ifLate: IfLate): void {
     this.#limits.slice.wait(this.isAnonymous ? this.#block : this.client.name, resume, ifLate)
   }
@@ -273,8 +267,8 @@ export class ConnectionPermit {
         retryAfterSeconds: 1
       }
     }
-    // An admitted connection needs no new capacity to change its client, because a proxy sends many clients' requests
-    // over the same connections.
+    // Only an anonymous connection needs free capacity. An admitted one may switch clients without it, because a proxy
+    // sends many clients' requests over the same connections.
     return !this.isAnonymous ||
       (connections.hasCapacity(client, 1) && this.#protocolConnections?.hasCapacity(client, 1) !== false)
       ? undefined

@@ -5,16 +5,16 @@ import { FairQueue } from '../../base/index.js'
  */
 const SLICE_MS = { min: 0.25, max: 10 }
 /**
- * While clients wait, slices are sized so that a pass takes this many ms. Most of a request's cost comes later, when
- * the node logs, applies and responds to it. A master transfers leadership of its partitions if it is often a heartbeat
- * (100 ms) late, and a flush takes several passes.
+ * The target duration of an event loop pass while clients wait, in ms. Time slices are resized to meet it. Most of a
+ * request's cost comes later, when the node logs, applies and responds to it. A master transfers leadership of its
+ * partitions if it is often a heartbeat (100 ms) late, and a flush takes several passes.
  */
 const PASS_MS = 20
 /** How much a slice may shrink or grow from one pass to the next. */
 const CHANGE = { min: 0.5, max: 1.25 }
 /**
- * Once this share of a slice is used, the next pass begins a new one. So work that is spread over many passes never has
- * to wait.
+ * Once this fraction of a time slice is spent, the next event loop pass starts a fresh slice. So light work that is
+ * spread over many passes never exhausts a slice.
  */
 const RENEW_SHARE = 1 / 5
 /** A connection that has waited for this many ms may have its requests rejected. */
@@ -46,7 +46,7 @@ export class TimeSliceScheduler {
   #runningSinceMs: number | undefined
   #isRenewing = false
   #isShedding = false
-  /** When the last slice began, if it left connections waiting. */
+  /** The start time of the last time slice, if connections were still waiting when it ended. */
   #crowdedSinceMs: number | undefined
   readonly #queue = new FairQueue<string, Waiter>()
   /** The waiters in `#queue` that may be shed. */
@@ -94,8 +94,9 @@ export class TimeSliceScheduler {
   }
 
   /**
-   * Calls `resume` in a later slice, once however often it is given. It has to do its work at once. Owners take turns.
-   * @param ifLate with `shed`, it is called while `isShedding` if its turn does not come in time
+   * Queues `resume` for a later time slice, unless it is already queued. It must do its work synchronously. Owners are
+   * served round-robin.
+   * @param ifLate with `shed`, a `resume` that waits too long is called with `isShedding` set, to reject its requests
    */
   wait(owner: string, resume: () => void, ifLate: IfLate): void {
     if (this.#waiting.has(resume)) return

@@ -99,7 +99,9 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   /** Whether the request has this header more than once. `header` then joins the values with commas. */
   abstract isRepeated(name: HeaderName): boolean
 
-  /** Whether the request has a header that a plain get or set cannot honour (`TERM_HEADERS`). */
+  /**
+   * Whether the request has a conditional, `Idempotency-Key` or `X-Timing` header, which rules out a plain get or set.
+   */
   abstract readonly hasTerms: boolean
 
   abstract readonly isForwarded: boolean
@@ -274,7 +276,7 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     this.succeed(text, this.isSafe ? readJsonHeaders : jsonHeaders)
   }
 
-  /** @param bypassesBudget whether it is sent even beyond the budget for responses */
+  /** @param bypassesBudget whether to send the response even if the memory budget for responses is exhausted */
   succeed(
     body: string | Uint8Array,
     common: CommonHeaders,
@@ -345,8 +347,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     this.releaseRequest()
     this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
-    // Closes a connection whose token has become invalid. It is not anonymous and need never be idle, so the token's
-    // former holder could otherwise occupy all connections.
+    // Closes a connection whose token has become invalid. Only anonymous or idle connections get evicted, so the
+    // token's former holder could otherwise keep all connections busy.
     if (this.client === this.shared.gate.limits.anonymousClient && this.connection.permit.isInvalidated)
       this.mustClose = true
     this.send(response)

@@ -132,7 +132,7 @@ export class Exchange extends BaseExchange {
     this.#leaveBodyQueue?.()
   }
 
-  /** Runs a step in a turn of the request's client, unless the request has ended by then. */
+  /** Runs `step` when the scheduler next gives this client a turn, unless the request has ended by then. */
   inTurn(step: () => void): void {
     this.connection.permit.inTurn(() => {
       if (!this.settled) this.run(step)
@@ -174,7 +174,10 @@ export class Exchange extends BaseExchange {
     )
   }
 
-  /** Like `succeed`, for a route that needs no token. */
+  /**
+   * Like `succeed`, but rejects a large response to an anonymous client once `ANONYMOUS_SHARE` of the response budget
+   * is used.
+   */
   succeedForAnyone(body: Uint8Array, common: CommonHeaders, more?: readonly Header[]): void {
     const { held, max } = this.shared.responses
     if (this.principal === ANONYMOUS && body.length >= LARGE_RESPONSE_BYTES_MIN && held > ANONYMOUS_SHARE * max)

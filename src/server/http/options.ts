@@ -9,9 +9,9 @@ import type { TlsGate } from '../../net/sockets/index.js'
 export interface HttpOptions {
   /**
    * Maximum number of open connections. For each new connection above the limit, an anonymous or idle one is closed. If
-   * there is none, an eighth more are accepted, for health checks and for clients that have few, and further ones are
-   * closed immediately. Default 4096, but at most two fifths of the process's file descriptor limit. A higher value
-   * allows more idle clients (about 20 KiB each); a lower one needs fewer descriptors.
+   * there is none, the limit may be exceeded by an eighth, for health checks and for clients with few connections.
+   * Beyond that, new connections are closed immediately. Default 4096, but at most two fifths of the process's file
+   * descriptor limit. A higher value allows more idle clients (about 20 KiB each); a lower one needs fewer descriptors.
    */
   readonly connectionsMax: number
   /**
@@ -31,7 +31,7 @@ export interface HttpOptions {
    * limit. Default 64 MiB. A higher value allows more slow readers of large values; a lower one needs less memory. A
    * response that alone exceeds the limit is sent when no other is held: with JSON's escapes, an event of a watch may
    * have 42 MiB.
-   * A quarter as much again may be used for the JSON of repeated listings.
+   * An additional 25 % may be used to cache the JSON of repeated listings.
    */
   readonly responsesBytesMax: number
   /**
@@ -91,8 +91,8 @@ export interface HttpOptions {
   /** Makes the key of an invite. Without it, this server gives out no invites. */
   readonly newInvite?: () => NewInvite
   /**
-   * Relays fault lab requests to `gokeydb local`. Set if this process has an IPC channel, which may lead to that
-   * command.
+   * Relays fault lab requests to `gokeydb local`. Set whenever this process has an IPC channel, even if its parent is
+   * another program.
    */
   readonly lab?: Pick<LabRelay, 'isAvailable' | 'call'> | undefined
 }

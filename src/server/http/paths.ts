@@ -1,7 +1,7 @@
 /** The paths that have a parameter. Routes, counters and logs know them by these names, so that they see no keys. */
 export const KEY_PATH = '/v1/kv/{key}'
 export const DATABASE_PATH = '/v1/databases/{db}'
-/** The only paths whose `POST` changes nothing. */
+/** This path and the next are the only ones whose `POST` is read-only. */
 export const WATCH_PATH = '/v1/watch'
 export const SUBSCRIBE_PATH = '/v1/subscribe'
 

@@ -214,9 +214,8 @@ export class HttpServer {
   }
 
   /**
-   * Passes a new connection on, of this port or of the other protocol's own, or closes it if there is no capacity.
-   * During a TLS handshake it counts as one of this server's connections, so it is closed like them to make room, or
-   * when the server stops.
+   * Hands a new connection from the HTTP or Redis port to `destination`, or closes it if there is no capacity. During
+   * its TLS handshake it counts as an HTTP connection, so it may be closed to make room, or when the server stops.
    */
   admit(socket: Socket, destination: Destination): void {
     const {
@@ -236,8 +235,8 @@ export class HttpServer {
   }
 
   /**
-   * Makes room for a new connection. Anonymous connections go first if they are many, then idle ones, and at the end of
-   * the reserve any anonymous one.
+   * Closes a connection to make room for a new one: an unauthenticated one if there are many, else an idle one, or any
+   * unauthenticated one once the reserve above the limit is used up.
    * @returns false if the new one has to be closed instead
    */
   #freeCapacity(): boolean {

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 
 /**
- * The bytes of this process that the kernel cannot reclaim. The resident memory also has LevelDB's mapped tables, with
- * which a healthy node can be above its limit. Undefined except on Linux.
+ * The process's memory that the kernel cannot reclaim, in bytes. Unlike RSS, it excludes LevelDB's mapped tables, which
+ * can put a healthy node above its limit. Undefined except on Linux.
  */
 export function anonymousMemoryBytes(): number | undefined {
   try {

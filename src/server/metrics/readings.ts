@@ -40,7 +40,7 @@ export interface Readings extends AdapterStats {
   /** The node's status. This field and the next are undefined while the node starts. */
   readonly status: StatusReport | undefined
   readonly node: Measurements | undefined
-  /** The limits of the front ends. */
+  /** The usage and limit of each resource budget of the HTTP and Redis servers. */
   readonly budgets: readonly QueueUse[]
   /** By the route's path. */
   readonly routes?: ReadonlyMap<string, Readonly<RouteCounts>>

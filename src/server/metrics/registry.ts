@@ -19,8 +19,8 @@ const NO_LABELS: Labels = {}
  * A registry for one scrape. prom-client's global one is never used, since a process may have several nodes, and
  * metrics of its own.
  *
- * Its `Histogram` takes only single observations, and not counts that were made elsewhere. So the registry is given
- * what its classes would give it: objects with a method `get`. That also saves hashing the labels of every series.
+ * prom-client's `Histogram` cannot import existing bucket counts, so the metrics are registered as plain objects with a
+ * `get` method instead. That also saves hashing the labels of every series.
  */
 export function createRegistry(families: readonly Family[]): Registry {
   const registry = new Registry()

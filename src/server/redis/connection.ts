@@ -17,16 +17,16 @@ import type { ServerState } from './server-state.js'
 import { Session } from './session.js'
 
 /**
- * A connection is not read while it has this many commands whose replies are not sent, or this many bytes of commands
- * without a reply.
+ * Reading from a connection pauses at this many commands with unsent replies. The next constant limits the bytes of
+ * pending commands.
  */
 const PIPELINE_COUNT_MAX = 1024
 const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
 /** A connection may hold this many bytes of commands that are arriving or queued, whatever other connections hold. */
 const ALLOWANCE_BYTES = 16 * 1024
 /**
- * Until a client is admitted, it has capacity for the longest `HELLO`, and for this many replies. So unauthenticated
- * clients cannot use up the budgets of the others.
+ * Limits of an unauthenticated connection, so that it cannot use up the others' budgets: command bytes (enough for the
+ * longest `HELLO`) and, below, the number of pending replies.
  */
 const ANONYMOUS_BYTES_MAX = 2048
 const OUTSIDER_COUNT_MAX = 8
@@ -44,7 +44,7 @@ const TCP_KEEPALIVE_DELAY_MS = 120_000
  * node is not held against the client.
  */
 export const STALLED_CHECK_COUNT = 8
-/** A connection is held up if its next reply takes this many ms: twice what the write window aims at. */
+/** A connection counts as delayed once its next reply has taken this many ms: twice the target latency of writes. */
 const HELD_UP_MS = 1000
 /** How often `checkWait` is called, in ms. */
 export const WAIT_CHECK_MS = 250
@@ -63,8 +63,8 @@ function flushChanged(): void {
 }
 
 /**
- * Where in the client's input a stopping node ends the connection: once all that has arrived is taken, or after any
- * command. Never in a transaction.
+ * When a stopping node closes the connection: once all received input is processed (`pause`), or after the current
+ * command (`command`). Never within a transaction.
  */
 export type EndPoint = 'pause' | 'command'
 
@@ -87,15 +87,18 @@ export class Connection implements ReplyListener {
   #unsentBytes = 0
   /** Since when the client has been sending a large command. Infinity if it is not. */
   #arrivingSinceMs = Infinity
-  /** What `isStalled` saw last time, and how often in a row it has seen the same. */
+  /**
+   * The connection's progress counters at the last `isStalled` check. `#sameCount` counts consecutive checks without
+   * progress.
+   */
   #progress = ''
   #sameCount = 0
   /** When the incoming command began to wait for capacity. Infinity if it is not waiting. */
   #awaitingCapacitySinceMs = Infinity
-  /** Whether `#onWaited` is going to be called. */
+  /** Whether command processing is paused for a time slice or for memory. `#onWaited` resumes it. */
   #isWaiting = false
   #endPoint: EndPoint | undefined
-  /** Whether input has arrived that could not be taken yet. */
+  /** Whether received input is still waiting to be processed. */
   #isBehind = false
   /** Whether the last `checkWait` found the next reply overdue. */
   #isHeldUp = false
@@ -167,8 +170,8 @@ export class Connection implements ReplyListener {
     this.#isChanged = false
     const { subscriptions } = this.#session
     subscriptions.outbox.send() // no message may follow the reply to the `UNSUBSCRIBE` of its channel
-    // In a transaction, the newest reply is held back while input waits: that may be an `EXEC`, whose error has to
-    // replace the last `QUEUED` (`ReplyQueue.deferQueued`).
+    // In a transaction, holds back the newest `QUEUED` reply while input is unprocessed. The input may be an `EXEC`
+    // that fails, whose error must then replace that `QUEUED` (`ReplyQueue.deferQueued`).
     const keepsNewest = this.#isWaiting && this.#session.queued !== undefined
     this.#replies.take(socket.writable ? writer : undefined, nowMs, keepsNewest)
     for (const part of writer.take()) socket.write(part, 'latin1', this.#onWritten)
@@ -183,9 +186,9 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Reads no commands beyond the next `point` in the input, and closes the connection once those that were read have
-   * their replies. The client can safely send the others elsewhere. ioredis does so, but not with the rest of a
-   * pipeline or `MULTI`, and it would send an `EXEC` without the `WATCH` before it.
+   * Stops reading commands at the next `point`, and closes the connection once those already read have their replies.
+   * The client can safely resend the others to another node. The point matters because ioredis does not resend the rest
+   * of a pipeline or `MULTI`, and would resend an `EXEC` without its `WATCH`.
    */
   endAt(point: EndPoint): void {
     this.#endPoint = point
@@ -227,8 +230,8 @@ export class Connection implements ReplyListener {
   checkWait(nowMs: number): void {
     this.#isHeldUp = this.isDrained && this.#replies.waitedMs(nowMs) >= HELD_UP_MS
     if (!this.#isHeldUp) return
-    // An exclusive command, such as `FLUSHDB` or `KEYS`, may be slow in a healthy cluster. It counts as a delay only if
-    // the client leaves late (`#onClientLeft`).
+    // Records the delay, except for exclusive commands such as `FLUSHDB` or `KEYS`, which may be slow in a healthy
+    // cluster. `#onClientLeft` handles those.
     if (!this.#dispatcher.runsAlone) this.#session.presence.recordDelay()
     if (this.#arrivingSinceMs !== Infinity) this.#arrivingSinceMs = nowMs
     if (this.#isPaused) this.changed()
@@ -263,14 +266,15 @@ export class Connection implements ReplyListener {
     this.#server.sessions.delete(this.#session)
     this.#replies.budget.close()
     this.#session.subscriptions.ended()
-    // A client that closes with unread replies resets the connection. As in Redis, what has arrived is still executed.
+    // Treats a connection reset, caused by closing with unread replies, as the end of input. As in Redis, received
+    // commands still run.
     if (hadError) this.#onEnd()
     else this.#end()
   }
 
   /**
-   * Handles the client's disconnect. Commands already read continue unless they are delayed, because a client need not
-   * wait for its replies.
+   * Handles the client's disconnect. Commands already read still run, since a client need not wait for replies. But
+   * once a command is delayed, the remaining writes are dropped.
    */
   #onClientLeft(): void {
     this.#session.presence.hasLeft = true
@@ -284,7 +288,9 @@ export class Connection implements ReplyListener {
     this.changed()
   }
 
-  /** @param needsInput whether all that has arrived is taken */
+  /**
+   * Whether a stopping node should close the connection now. @param needsInput whether all received input is processed
+   */
   #isAtEndPoint(needsInput: boolean): boolean {
     if (this.#endPoint === undefined || this.#session.isInTransaction || this.#dispatcher.isBlocked) return false
     return (
@@ -327,8 +333,8 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Whether to buffer further input unparsed. That is needed while unread replies block the client's commands, or while
-   * the store does, because a paused socket would not report a disconnect.
+   * Whether to keep reading input into a buffer, unparsed, while commands cannot proceed. Needed if the client is not
+   * reading its replies yet, and while the store is slow, because a paused socket would not report a disconnect.
    */
   get #readsAhead(): boolean {
     const { budget, nextOrder } = this.#replies
@@ -412,7 +418,9 @@ export class Connection implements ReplyListener {
     return replies.pendingCount === 0 || this.#fitsBudgets(1, 1)
   }
 
-  /** Whether the node has capacity for more commands than the one that a connection may always have. */
+  /**
+   * Whether the node's budgets have room for these commands. A connection's first pending command needs no such room.
+   */
   readonly #fitsBudgets = (count: number, sizeBytes: number): boolean => {
     const { gate, options, commandBytes } = this.#server
     const { client } = this.#session.permit

@@ -124,9 +124,7 @@ export class CommandDispatcher implements Context, JobHost {
     )
   }
 
-  /**
-   * Whether an exclusive command is in progress. `EXEC` does not count, because it takes one round like other writes.
-   */
+  /** Whether an exclusive command is in progress. `EXEC` does not count, because it is as quick as any other write. */
   get runsAlone(): boolean {
     const exclusive = this.#exclusive
     if (exclusive === undefined || exclusive.begin !== undefined) return false
@@ -217,7 +215,7 @@ export class CommandDispatcher implements Context, JobHost {
     const { session, server } = this
     const { store } = job
     let bytes = 0
-    // The job retains the replies to its scripts' commands, so they are charged like its arguments.
+    // Charges the replies to a script's commands to the command memory budget, because the job keeps them in memory.
     const reserve = (more: number): ErrorReply | undefined => {
       if ((bytes += more) > TRANSACTION_SIZE_BYTES_MAX) return SCRIPT_REPLY_TOO_LARGE
       if (!server.commandBytes.hasCapacity(session.permit.client, more)) return errorReply(SKIPPED.over_budget)
@@ -341,8 +339,8 @@ export class CommandDispatcher implements Context, JobHost {
     pending.actions = [action]
     if (action.script !== undefined) pending.finish = (reply) => this.#finishScript(pending, reply)
     const blocking = command.row.blocking?.(wordsOf(action).slice(1))
-    // Blocking commands run exclusively. So do commands that a later one could overtake, because their keys enter the
-    // lanes in several windows, or their lane is not known.
+    // Blocking commands run alone on their connection. So do commands that a later one could overtake: those with too
+    // many keys to queue at once, and keyless ones in database 0, whose lane (queue) is unknown.
     if (blocking !== undefined) this.#exclusive = { pending, begin: () => this.#block(blocking, pending) }
     else if (keys.length === 0 ? database === 0 : keys.length > WINDOW_KEY_COUNT && fanOut !== undefined)
       this.#exclusive = { pending, begin: () => this.#lanes.add(database, pending) }
@@ -451,7 +449,8 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * Finds a transaction that cannot be atomic before `EXEC` does, because phpredis does not raise an error of `EXEC`.
+   * Checks, when a command is queued, that the transaction can still run atomically. Waiting for `EXEC` would be too
+   * late, because phpredis does not raise `EXEC`'s errors.
    * @returns the error, if there is one
    */
   #addToStep(queued: QueuedTransaction, action: Action): string | undefined {
@@ -496,8 +495,8 @@ export class CommandDispatcher implements Context, JobHost {
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
       else this.#lanes.add(watched?.database ?? database, pending)
     }
-    // Later commands wait for an `EXEC` that has keyless commands, because those run only after the rest. If it has
-    // messages, listings, or scripts whose lane is not known, it also waits for the connection's earlier commands.
+    // An `EXEC` with keyless commands blocks later commands, because the keyless ones run after its commit. It also
+    // waits for earlier commands if it contains `PUBLISH`, key listings, or only scripts without declared keys.
     const hasNoLane = database === 0 && actions.length > 0 && firstKey(pending) === undefined
     const follows = publications.size + queued.listings.size > 0 || hasNoLane
     if (localCount > 0 || follows) this.#exclusive = { pending, begin: follows ? begin : undefined }
@@ -507,8 +506,8 @@ export class CommandDispatcher implements Context, JobHost {
   /** Runs the commands without keys, and publishes all messages in their order. See `PendingCommand.finish`. */
   #finishExec(queued: QueuedTransaction, pending: PendingCommand, reply: Reply): Reply | undefined {
     const { entries, publications, listings, isPipelined } = queued
-    // Unless the transaction was pipelined, its error is repeated as each command's reply: phpredis, which waits for
-    // each QUEUED, raises only those. ioredis pipelines, and raises only an error of EXEC itself.
+    // For a non-pipelined transaction, returns the error once per queued command: phpredis, which does not pipeline,
+    // raises only such errors. ioredis pipelines, and raises only an error of `EXEC` itself.
     if (isError(reply) && isPipelined !== true && entries.length > 0) return entries.map(() => reply)
     if (pending.messages === undefined && pending.actions.length === entries.length) return reply
     const replies = elementsOf(reply)
@@ -540,8 +539,8 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * Rejects a command without trying it. That counts against its client's rate, and a transaction that lacks it must
-   * not be executed.
+   * Rejects a command without executing it. It still counts against the client's rate limit, and aborts an open
+   * transaction.
    */
   #reject(pending: PendingCommand, text: string): void {
     const { queued, permit } = this.session

@@ -33,7 +33,7 @@ export const REPLY_TOO_LARGE = errorReply(
   'LIMIT the reply does not fit into the memory that this node has for replies; request fewer keys at once, use SCAN instead of KEYS, or raise storage.memory'
 )
 
-/** Whether an error leaves open that a command has changed something. */
+/** Whether a command that failed with this error may still have taken effect. */
 export const mayHaveChanged = (error: ErrorReply): boolean => error === REPLY_LOST || error.text.startsWith('UNKNOWN')
 
 /** Whether an error comes from the state of the cluster, so that the next command is likely to get it too. */

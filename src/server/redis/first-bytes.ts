@@ -6,16 +6,13 @@ const [STAR, TLS_HANDSHAKE] = [0x2a, 0x16]
 /** A first line that is longer than this is left to HTTP. */
 const LINE_BYTES_MAX = 4096
 
-/**
- * Whether input that `beginsRedis` has claimed begins with an array or a word. If not, the connection speaks neither
- * protocol.
- */
+/** Whether non-HTTP input starts like a Redis command, with `*` or a letter. If not, it is neither Redis nor HTTP. */
 export const beginsCommand = (bytes: Buffer): boolean => /^[*a-z]/i.test(bytes.toString('latin1', 0, 1))
 
 /**
  * Whether a connection on the HTTP port is for the Redis protocol, or undefined if its first bytes do not tell yet. An
  * inline command is only recognised once its line is complete, so that no part of an HTTP request is ever taken for
- * one, wherever the network has divided it. Bytes that can begin neither protocol are claimed, so that they get a
+ * one, wherever the network has divided it. Returns true for bytes that fit neither protocol, so that they get a Redis
  * protocol error (`beginsCommand`).
  * @param bytes at least one, from the first that is not a line break
  */

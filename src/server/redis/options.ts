@@ -35,12 +35,12 @@ export interface RedisOptions {
   readonly clientAddress: Address | undefined
   /**
    * The connection limit. Further connections get an error at their first command, and are closed, unless their client
-   * has few (`ResourceBudget`). HTTP shares the node's limit.
+   * has few connections (`ResourceBudget`). HTTP shares the node's limit.
    */
   readonly connectionsMax: number
   /**
-   * Above this many pending requests in all, a connection is read only once it has none. Below the node's limit, so
-   * that clients wait rather than fail.
+   * Above this many pending requests on the node, only connections with no pending command are read. It is below the
+   * node's hard limit, so that clients wait rather than fail.
    */
   readonly commandsMax: number
   /**
@@ -49,15 +49,15 @@ export interface RedisOptions {
    */
   readonly commandsBytesMax: number
   /**
-   * Total bytes of the replies that clients have not read yet (`ReplyBudget`). No reply can be larger. Unread messages
-   * may take half as much again.
+   * Total bytes of the replies that clients have not read yet (`ReplyBudget`). No reply can be larger. Unread pub/sub
+   * messages may take an additional 50 %.
    */
   readonly repliesBytesMax: number
   /** How long a command waits for a master or for capacity, in ms (`network.redis_timeout`). */
   readonly timeoutMs: number
   /**
-   * A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies, or
-   * shows no valid token, for as long.
+   * The stall timeout in ms. A connection is closed if it takes this long to send a large command, to read any reply,
+   * or to authenticate.
    */
   readonly stalledMsMax: number
   /** Whether each command is logged, without its arguments (`network.access_log`). */

@@ -49,7 +49,10 @@ export class PendingCommand implements CompositeJob {
   hasMessages = false
   /** Whether this `EXEC` must also send the previous command's deferred `QUEUED` (`ReplyQueue.deferQueued`). */
   owesQueued = false
-  /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
+  /**
+   * Post-processes the store's reply into the client's reply. May instead return undefined, and pass the result to
+   * `done` later.
+   */
   finish: ((reply: Reply) => Reply | undefined) | undefined
   /** Undefined while the command is pending. */
   reply: Reply | undefined
@@ -65,16 +68,16 @@ export class PendingCommand implements CompositeJob {
     this.sizeBytes = sizeBytes
   }
 
-  /** Counts more bytes as the command's own. */
+  /** Charges additional bytes to this command's memory use. */
   charge(bytes: number): void {
     this.sizeBytes += bytes
     this.#queue.count(0, bytes)
   }
 
   /**
-   * Counts bytes of the reply.
-   * @param isDone whether they are from work that was done. Those of a write are then always kept
-   * @returns the error, if there is no capacity for them
+   * Charges bytes of the reply to the reply budget.
+   * @param isDone whether the command has already run. A completed write's reply is accepted even over budget
+   * @returns the error, if the bytes do not fit
    */
   reserve(bytes: number, isDone = false): ErrorReply | undefined {
     const { budget } = this.#queue
@@ -114,7 +117,9 @@ export class PendingCommand implements CompositeJob {
 export interface ReplyListener {
   /** Whether the client has taken all that was written. */
   readonly isDrained: boolean
-  /** A command has got its reply, or something else has changed that decides whether the connection is read. */
+  /**
+   * Called when a command gets its reply, or anything else changes that may pause or resume reading from the socket.
+   */
   changed(): void
 }
 
@@ -177,8 +182,8 @@ export class ReplyQueue implements ReplyOrder {
   }
 
   /**
-   * Divides the newest command, which has stood for `count` commands and has no reply yet. It becomes the first of
-   * them.
+   * Splits the newest pending command, a placeholder for `count` commands, into separate ones. `parent` becomes the
+   * first.
    */
   divide(parent: PendingCommand, count: number): PendingCommand[] {
     assert(parent === this.#commands.at(-1), 'no command is taken behind one that may be divided')
@@ -195,8 +200,8 @@ export class ReplyQueue implements ReplyOrder {
   }
 
   /**
-   * Defers an unsent `QUEUED` before `exec`, the newest command, until that has its reply. An error then replaces the
-   * `QUEUED` too, which is where Redis reports `OOM`: phpredis ignores an error of `EXEC` itself.
+   * Holds back the last unsent `QUEUED` reply until `exec` has its reply. If `exec` fails, its error also replaces that
+   * `QUEUED`, because phpredis ignores errors of `EXEC` itself. Redis reports `OOM` in the same place.
    */
   deferQueued(exec: PendingCommand): void {
     const previous = this.#commands.at(-2)
@@ -206,8 +211,8 @@ export class ReplyQueue implements ReplyOrder {
   }
 
   /**
-   * Removes the commands up to the first without a reply, and adds their replies to `writer`, if there is one.
-   * @param keepsNewest whether the newest command stays in any case
+   * Dequeues the leading commands that have their replies, and adds those replies to `writer`, if given.
+   * @param keepsNewest whether to leave the newest command queued even if it has its reply
    */
   take(writer: ReplyWriter | undefined, nowMs: number, keepsNewest: boolean): void {
     const { accessLog } = this.#server
@@ -253,7 +258,7 @@ export class ReplyQueue implements ReplyOrder {
     for (const command of this.#commands) if (command.reply === undefined) command.setReply(reply)
   }
 
-  /** Changes the number of commands without a reply, and their bytes. */
+  /** Adds these deltas to the count and bytes of pending commands, and to the node's budgets for them. */
   count(commands: number, bytes: number): void {
     this.pendingCount += commands
     this.pendingBytes += bytes

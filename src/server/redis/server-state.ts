@@ -14,14 +14,14 @@ import type { Session } from './session.js'
 /** The Redis version that this port emulates. Clients use it to choose their commands. */
 export const REDIS_VERSION = '7.0.15'
 /**
- * `SLOWLOG` keeps this many of the commands that took this many ms or longer. Redis' 10 ms would be reached by any
- * write on a slow disk.
+ * The number of `SLOWLOG` entries kept. The threshold, `SLOW_MS`, is above Redis' 10 ms, which any write on a slow disk
+ * would reach.
  */
 export const SLOW_COUNT_MAX = 128
 export const SLOW_MS = 100
 /**
- * Read-ahead input counts against `commandsBytesMax`, and may take this share of it. From one half on, pipelines are
- * slowed down.
+ * The share of `commandsBytesMax` that unparsed read-ahead input may use. It stays below 1/2, where pipelines get
+ * throttled.
  */
 const READ_AHEAD_SHARE = 3 / 8
 /** The size of the script cache, as a share of `commandsBytesMax`. It does not count against that limit. */
@@ -63,8 +63,9 @@ export class ServerState {
   readonly slowCommands: Reply[] = []
   isDraining = false
   /**
-   * Pending for a moment while the connections that are being closed wait for replies. `SENTINEL` waits too: once
-   * node-redis hears of another master, it drops its connection and retries the commands in flight.
+   * Resolves once the connections being closed have their last replies, or after a short timeout. `SENTINEL` commands
+   * wait for it, because node-redis drops its connection and retries the commands in flight as soon as it learns of
+   * another master.
    */
   lastReplies = Promise.resolve()
   /** How often `SENTINEL` has named a member that this node cannot reach. */

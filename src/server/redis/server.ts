@@ -12,23 +12,16 @@ import type { RedisNode, RedisOptions } from './options.js'
 import { MOVE_CHECK_MS, ClientRedirector } from './sentinel/client-redirector.js'
 import { ServerState } from './server-state.js'
 
-/**
- * For this share of its grace period, a stopping server keeps reading a client's pipeline, in the hope that it ends.
- */
+/** The share of the grace period for which a stopping server keeps reading a client's pipeline, to let it finish. */
 const PIPELINE_SHARE = 1 / 4
-/**
- * A stopping server allows this many ms for its last errors to be sent, and a rejected client as many to read its own.
- */
+/** How long, in ms, sockets stay open to deliver a final error, when the server stops or rejects a connection. */
 const LAST_REPLIES_MS = 100
 /**
  * The most rejected connections that stay open so that their clients can read the error. Further ones are closed at
  * once: without free file descriptors the database fails.
  */
 const REJECTED_COUNT_MAX = 16
-/**
- * Unread replies of writes may exceed the reply budget by its own size or by this many bytes, whichever is more. Beyond
- * that, clients are disconnected.
- */
+/** Clients are disconnected once unread write replies exceed the reply budget by `max(budget, this)` bytes. */
 const OVERDRAFT_BYTES_MIN = 16 * 1024 * 1024
 const NOTHING = Buffer.alloc(0)
 
@@ -40,12 +33,12 @@ export class RedisServer implements OtherProtocol {
   readonly #state: ServerState
   readonly #log: Logger
   /**
-   * A closed connection stays in this set until its commands have ended. Each connection may always have one command,
-   * so nothing else bounds the commands of clients that keep reconnecting.
+   * All connections, including closed ones whose commands still run. Each connection is always allowed one command, so
+   * a client could otherwise pile up commands by reconnecting.
    */
   readonly #connections = new Set<Connection>()
   readonly #redirector: ClientRedirector
-  /** The rejected clients that may still read their error. */
+  /** The number of rejected connections that are still open, so that their clients can read the error. */
   #rejectedCount = 0
   #listener: Server | undefined
   #checkTimer: NodeJS.Timeout | undefined
@@ -66,8 +59,8 @@ export class RedisServer implements OtherProtocol {
   }
 
   /**
-   * What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has
-   * responded.
+   * The current usage of the budgets in `RedisOptions`. All are 0 once all connections are closed and their commands
+   * have ended.
    */
   get held(): { readonly commandCount: number; readonly commandBytes: number; readonly replyBytes: number } {
     const { gate, commandBytes, replies, outboxes } = this.#state
@@ -137,7 +130,10 @@ export class RedisServer implements OtherProtocol {
     return (await listen(this.#listener, 'Redis clients', { host, port }, this.#log)).port
   }
 
-  /** To be called when the node has begun to drain: its clients move now, rather than at the next check. */
+  /**
+   * Call when the node starts draining. Redirects its clients to other nodes now, instead of at the next periodic
+   * check.
+   */
   drain(): void {
     this.#state.isDraining = true
     void this.#redirector.check()

@@ -24,8 +24,8 @@ export interface QueuedTransaction {
   /** `KEYS` and `SCAN` in database 0, by their indexes in `entries`. They run once the transaction is committed. */
   readonly listings: Map<number, { readonly name: string; readonly args: readonly Buffer[] }>
   /**
-   * The SHA-1s of the transaction's scripts. Their texts count once, because they stay here when the cache forgets
-   * them.
+   * The SHA-1s of the transaction's scripts. Each script's text is charged once to the transaction, which retains it
+   * even if the script cache evicts it.
    */
   readonly scripts: Set<string>
   /** Whether a command was sent before the reply to the previous one. */
@@ -37,13 +37,13 @@ export interface QueuedTransaction {
   isAborted: boolean
   /** What `EXEC` replies in place of `EXECABORT`. Some clients show only that reply. */
   abortError?: string
-  /** In database 0, the key whose tag all others need. */
+  /** The transaction's first key. In database 0, all its other keys must have the same hash tag. */
   firstKey?: Uint8Array | undefined
   /** A lower bound on the size of the transaction's program step. */
   stepBytes: number
 }
 
-/** The keys since `WATCH`. */
+/** The keys that the connection is watching with `WATCH`. */
 export interface WatchedKeys {
   readonly database: number
   /** The check that each watched key is unchanged, by the key as a Latin-1 string. */
@@ -78,8 +78,8 @@ export class Session {
   /** The store for subsequent commands. Earlier ones keep the permissions with which they were sent. */
   store: RetryingStore
   /**
-   * `ANONYMOUS` until the client is admitted. A client whose token is no longer valid keeps its principal, and does not
-   * fall back on what it could do without a token.
+   * The client's identity; `ANONYMOUS` until it is admitted. It is kept when the token becomes invalid, so that the
+   * client does not gain the permissions of tokenless clients.
    */
   principal = ANONYMOUS
   /** Why the last token was rejected. */
@@ -91,8 +91,8 @@ export class Session {
   queued: QueuedTransaction | undefined
   watched: WatchedKeys | undefined
   /**
-   * Set only while a blocking command waits. Ends it with this reply, unless it has just got a result. Without a reply,
-   * the connection ends too.
+   * Ends the waiting blocking command with `reply`, unless it has just got a result. Without `reply`, also closes the
+   * connection. Set only while such a command waits.
    */
   unblock: ((reply?: Reply) => void) | undefined
   /** No further command is read. The connection is closed after the last reply. */
@@ -124,8 +124,8 @@ export class Session {
   }
 
   /**
-   * @returns the error if the client may not have another connection. That revokes the permissions that the connection
-   * had
+   * Admits the connection as `principal`.
+   * @returns an error if that client is at its connection limit. The connection then loses its earlier permissions
    */
   admit(principal: Principal): KvErrorDetail | undefined {
     const error = this.permit.assign(principal)
@@ -169,7 +169,7 @@ export class Session {
     this.#server.gate.audit(this.principal, this.caller.address, act, outcome)
   }
 
-  /** For how many ms the client has not been authenticated, as far as calls of this method have seen. */
+  /** The ms since this method last found the client authenticated; 0 if it is authenticated now. */
   anonymousMs(nowMs: number): number {
     if (this.checkAdmission() === undefined) this.#admittedMs = nowMs
     return nowMs - this.#admittedMs

@@ -14,7 +14,7 @@ const SHORT_LIST_COUNT = 8
 export function ActivityView(): JSX.Element {
   const activity = useActivity()
   const hasContact = useStore(live).error === undefined
-  /** The user can pause the lists, to have them read out or to click a key. */
+  /** The frozen report while the user has paused updates, to use a screen reader or to click a key. */
   const [paused, setPaused] = useState<Report>()
   const [isLong, setIsLong] = useState(false)
   const fullReport = paused ?? activity.data

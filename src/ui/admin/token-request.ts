@@ -6,7 +6,7 @@ export interface TokenForm {
   readonly read: string
   readonly write: string
   readonly mayRunScripts: boolean
-  /** Numbers, with commas or spaces between them. */
+  /** The database numbers that the token may access, separated by commas or spaces. */
   readonly databases: string
 }
 

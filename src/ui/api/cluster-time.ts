@@ -2,12 +2,15 @@ import { useEffect, useState } from 'preact/hooks'
 import { useWhileVisible } from './hooks.js'
 import { requestJson } from './requests.js'
 
-/** How far the cluster's time is ahead of the browser's. It is kept, so that the next countdown begins right. */
+/**
+ * How far the cluster's clock is ahead of the browser's, in ms. Module-level, so that new components start with the
+ * right time.
+ */
 let aheadMs = 0
 
 /**
- * The time by which keys and tokens expire, as Unix time in ms. The component is rendered again each second. The
- * browser's own clock may be far off.
+ * Returns the cluster's Unix time in ms, which decides when keys and tokens expire; the browser's clock may be far off.
+ * Re-renders the component every second.
  */
 export function useClusterTime(): number {
   const [nowMs, setNowMs] = useState(Date.now() + aheadMs)

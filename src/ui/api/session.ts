@@ -21,7 +21,7 @@ export const token = storedText('sessionStorage', 'gokeydb.token')
 /** The node's error message while it responds with 401. The shell then shows the sign-in form in place of the view. */
 export const authError = new ObservableValue<string | undefined>(undefined)
 
-/** Whether the dialog for another token is open. */
+/** Whether the sign-in dialog for switching to another token is open. */
 export const isSigningIn = new ObservableValue(false)
 
 /**

@@ -91,7 +91,7 @@ function memberChanges(before: readonly Member[], after: readonly Member[]): Cha
   })
 }
 
-/** A partition, and the earlier one that had its first bucket. */
+/** A partition now (`is`), and the partition that held its first bucket in the previous overview (`was`). */
 interface Pair {
   readonly was: Partition
   readonly is: Partition

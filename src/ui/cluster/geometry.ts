@@ -16,11 +16,11 @@ export interface Band {
 export const MASTER_BAND: Band = { inner: 142, outer: 178 }
 export const MARK_BAND: Band = { inner: 181, outer: 185 }
 export const NUMBER_RADIUS = 195
-/** The slaves share the space between the masters and this radius. */
+/** The radius of the ring's empty centre. The slaves' bands lie between it and the masters' band. */
 export const CENTRE_RADIUS = 106
 const SLAVE_WIDTH_MAX = 15
 
-/** The band of the slave at `index`, counted inwards, if no partition has more than `count`. */
+/** The ring band of the slave at `index`, counted inwards. `count` is the most slaves that any partition has. */
 export function slaveBand(index: number, count: number): Band {
   const width = Math.min(SLAVE_WIDTH_MAX, (MASTER_BAND.inner - CENTRE_RADIUS) / count)
   const outer = MASTER_BAND.inner - index * width

@@ -29,7 +29,7 @@ const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
   { title: 'To transfer', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
 ]
 
-/** Shows a scaling plan in progress. The overview tells at once that there is one; only its progress is polled. */
+/** Shows a scaling plan in progress. Its state comes from the live overview; only its progress is polled. */
 export function RunningPlan({
   plan: { state, from, to }
 }: {

@@ -217,8 +217,8 @@ function Labels({
 }
 
 /**
- * Arcs outside the partitions that have just changed, until they fade. They are a picture of their own, so that the
- * ring is not drawn again.
+ * Draws fading arcs around the ring to highlight recently changed partitions. They are a separate SVG, so that the ring
+ * itself is not redrawn.
  */
 function Marks(): JSX.Element {
   const marked = useStore(recent)

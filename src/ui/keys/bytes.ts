@@ -45,7 +45,7 @@ export function toText(bytes: Bytes): string | undefined {
   }
 }
 
-/** A key or a value as the API's JSON has it. */
+/** Decodes a key or value from the API's JSON, where it is text or base64. */
 export const fromJson = (text: string, encoding: string | undefined): Bytes =>
   encoding === 'base64' ? (atob(text) as Bytes) : fromText(text)
 
@@ -66,7 +66,7 @@ export function afterPrefix(prefix: Bytes): Bytes | undefined {
     : ((kept.slice(0, -1) + String.fromCharCode(kept.charCodeAt(kept.length - 1) + 1)) as Bytes)
 }
 
-/** What may be one character in UTF-8, or else one byte. */
+/** Matches a byte sequence shaped like a multi-byte UTF-8 character, or else any single byte. */
 const CHARACTER = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^]/g
 /** Characters that cannot be seen, that look like a space, or that change the direction of the text around them. */
 const HIDDEN = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u

@@ -30,7 +30,7 @@ interface Props {
   /** The buttons that act on the key, not on an element. */
   readonly actions: JSX.Element
   readonly refresh: () => Promise<void>
-  /** Called after an edit, when the form or row that had the focus is gone. */
+  /** Called after an edit has removed the form or row that had the keyboard focus. */
   readonly onEdited: () => void
 }
 
@@ -61,8 +61,8 @@ async function load({ database, name, kind, stored: { revision } }: Props, wante
 }
 
 /**
- * Reads the wanted elements, and again after each reading of the key. The last ones stay while it reads, and if it
- * fails.
+ * Loads the wanted elements, and reloads them whenever the key is read again. The previous elements stay visible during
+ * a reload and after an error.
  */
 function useElements(props: Props, wanted: Wanted): { loaded?: Loaded; error?: ApiError } {
   const [state, setState] = useState<{ loaded?: Loaded; error?: ApiError }>({})

@@ -10,7 +10,7 @@ export interface Element {
   /** A hash's field, a list's index, a score or a stream's id. Empty in a set. */
   readonly name: Bytes
   readonly value: Bytes
-  /** A stream's entry has these in place of a value. */
+  /** The field-value pairs of a stream entry, used instead of `value`. */
   readonly fields?: readonly Element[]
 }
 
@@ -34,7 +34,7 @@ export interface Kind {
   readonly findLabel: string
   /** The command that counts the elements. */
   readonly counter: string
-  /** Whether names are positions, which mean other elements after a change. */
+  /** Whether elements are identified by index, so that an edit can shift which element a name refers to. */
   readonly isPositional?: true
   /**
    * The query that reads one page of elements.

@@ -49,13 +49,13 @@ const SCAN_LIMIT = 500
  * smaller scan takes less than half the time.
  */
 const SKIPPING_SCAN_LIMIT = 20
-/** Scans in one call of `dropEmptyFolders`. */
+/** The maximum number of scans per call of `dropEmptyFolders`. */
 const PROBE_COUNT_MAX = 4
 
 /** An open folder. `entries` is its current page, from the last of `starts` up to `next`. */
 class Folder {
   readonly prefix: Bytes
-  /** Where this page and those before it begin. */
+  /** The start keys of all pages up to and including the current one. */
   readonly starts: Bytes[]
   entries: Entry[] = []
   /** Where the next page begins. Undefined on the last page. */
@@ -293,8 +293,8 @@ export class KeyTree {
   #merge(folder: Folder, from: Bytes, found: readonly Entry[], hasMore: boolean): Bytes | undefined {
     const last = found.at(-1)
     const end = !hasMore || last === undefined ? undefined : last.isFolder ? afterPrefix(last.key) : after(last.key)
-    // Entries beyond `next` would leave a gap. `next` can have moved back since the scan began, if new keys have filled
-    // the page.
+    // Ignore a scan that starts beyond the page's end (`next`), since it would leave a gap. The end can move back
+    // during a scan if new keys fill the page.
     if (folder.next !== undefined && from > folder.next) return undefined
     const first = folder.indexOf(from)
     folder.entries.splice(first, (end === undefined ? folder.entries.length : folder.indexOf(end)) - first, ...found)
@@ -337,7 +337,7 @@ export class KeyTree {
   }
 }
 
-/** @param key of the row's entry, or else the prefix of its folder */
+/** The id of a tree row. @param key the key of the row's entry, or its folder's prefix if it has no entry */
 export const rowId = (kind: Row['kind'], key: Bytes): string => `${kind} ${key}`
 
 /** The first possible key after this one. */

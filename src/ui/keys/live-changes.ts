@@ -7,8 +7,8 @@ import { withOwnSignal } from './tasks.js'
 export type Liveness = 'connecting' | 'live' | 'flooded' | 'broken'
 
 /**
- * Runs one watch until it ends. `onChanges` is first called without changes, as soon as the watch misses nothing.
- * `sizeBytes` includes the values.
+ * Runs one watch until it ends. `onChanges` is first called without changes, once the watch is established. `sizeBytes`
+ * includes the values.
  */
 export type Watch = (
   onChanges: (changes: readonly Change[], sizeBytes: number) => void,
@@ -44,8 +44,8 @@ const DEFAULTS: LiveOptions = { changeCountMax: 2000, sizeBytesMax: 8 * 1024 * 1
 const PAUSE_FACTOR = 4
 
 /**
- * Runs until `signal` is aborted. A new watch is followed by a reload, so it needs no position, and no change is
- * missed.
+ * Keeps `listener` up to date until `signal` is aborted. The view is reloaded after each new watch starts, so no change
+ * is missed, and no resume position is needed.
  */
 export async function followChanges(
   watch: Watch,

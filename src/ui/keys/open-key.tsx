@@ -34,7 +34,9 @@ interface Props {
   readonly onEdited: () => void
 }
 
-/** Displays a key. Each change begins with a button, and holds only for the revision that was shown then. */
+/**
+ * Displays a key with buttons to change it. A change is conditional on the revision shown when its button was clicked.
+ */
 export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEdited }: Props): JSX.Element {
   const { isRead, stored, error } = useStore(open.state)
   const [doing, setDoing] = useState<{

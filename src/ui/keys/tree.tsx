@@ -42,8 +42,8 @@ export function Tree({
   const [active, setActive] = useState({ id: openKey === undefined ? '' : rowId('key', openKey), index: 0 })
   const found = rows.findIndex((row) => row.id === active.id)
   const index = found === -1 ? Math.min(active.index, rows.length - 1) : found
-  // An element's id changes with the row and not with the position, so a screen reader stays quiet while other rows
-  // come and go.
+  // Derive the DOM id from the row, not its index, so that adding or removing other rows does not make a screen reader
+  // announce the active row again.
   const elementId = (row: Row | undefined): string | undefined => row && `${id}-${btoa(row.id)}`
   const isMoved = useRef(false)
   useEffect(() => {
@@ -110,7 +110,7 @@ export function Tree({
   )
 }
 
-/** What a key of the keyboard does: use the row, move to the row with this index, or nothing. */
+/** Maps a key press to an action: `use` to activate the row, a row index to move to, or undefined for none. */
 function actionForKey(key: string, rows: readonly Row[], row: Row): 'use' | number | undefined {
   const index = rows.indexOf(row)
   const isOpen = row.kind === 'folder' && row.isOpen

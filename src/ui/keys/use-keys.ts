@@ -8,7 +8,7 @@ import { type Liveness, followChanges } from './live-changes.js'
 import type { Scope } from './permissions.js'
 import { coalesce } from './tasks.js'
 
-/** Changes are drawn together, this often. */
+/** The interval in ms at which accumulated changes are rendered. */
 const DRAW_MS = 200
 const EMPTY_FOLDERS_MS = 1000
 /** The reload interval, needed because watches do not report a change of only the expiry. */

@@ -213,8 +213,8 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
 }
 
 /**
- * Moves the focus once the view has been drawn again. On a phone the key hides the tree, so there it also moves by
- * itself.
+ * Moves the keyboard focus to the tree or the key's heading after the next render. On a phone, where an open key hides
+ * the tree, the focus also moves automatically.
  */
 function useFocus(
   key: Bytes | undefined,

@@ -36,8 +36,8 @@ interface LabState {
 }
 
 /**
- * Polls the lab, which also keeps its check running. The response to a change shows at once, because it may be the last
- * one for some seconds.
+ * Polls the fault lab's status, which also keeps the lab's check running. The status returned by a user's action is
+ * shown at once, because the node may then be unreachable for some seconds.
  */
 export function useLab(): LabState {
   const [status, setStatus] = useState<LabStatus>()

@@ -1,7 +1,10 @@
 import type { FaultKind, LabNodeState } from '../../client/lab/index.js'
 import type { Tone } from '../parts/index.js'
 
-/** The buttons that cause and repair each fault, the state that it leads to, and the word for its repair. */
+/**
+ * For each fault: the labels of the buttons that cause and repair it, the node's state during it, and the word shown
+ * after the repair.
+ */
 export const FAULTS = {
   kill: { cause: 'Kill', repair: 'Restart', state: 'killed', repaired: 'starting' },
   freeze: { cause: 'Freeze', repair: 'Thaw', state: 'frozen', repaired: 'thawed' },

@@ -20,8 +20,8 @@ function stateOf({ overview, error }: Live): { tone: Tone; word: string } {
 }
 
 /**
- * The cluster's health in a word: beside every view, in the tab's title and icon, and for screen readers when it
- * changes.
+ * Shows the cluster's health as one word beside every view, and in the tab's title and icon. Changes are announced to
+ * screen readers.
  */
 export function HealthMark({ title }: { readonly title: string }): JSX.Element {
   const now = useStore(live)
@@ -48,7 +48,7 @@ export function HealthMark({ title }: { readonly title: string }): JSX.Element {
   )
 }
 
-/** While this node sends no overviews: why, since when, and where else to look. */
+/** A notice shown while contact with the node is lost: the error, the time of last contact, and other nodes to try. */
 export function ContactNotice(): JSX.Element | null {
   const { overview, error, heardAtMs = 0 } = useStore(live)
   if (error === undefined || error.status === 401) return null

@@ -27,7 +27,7 @@ const BALANCE = 100
 const PASSED_REQUEST_COUNT = 6
 const accountOf = (index: number): string => `{bank}${String(index % ACCOUNT_COUNT).padStart(4, '0')}`
 
-/** For each of the four partitions after the split, eight keys that are spread over its buckets, in their order. */
+/** For each of the four partitions after the split: eight keys spread over its buckets, in bucket order. */
 const ROWS = [0, 1, 2, 3].map((quarter) =>
   Array.from({ length: 8 }, (_, eighth) => {
     for (let index = 0; ; index++)

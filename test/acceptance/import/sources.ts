@@ -85,7 +85,7 @@ export async function readRedis(program: string): Promise<string> {
     await dryRun(`redis://127.0.0.1:${port + 1}`, 1, /rediss:/)
     await dryRun(`etcd://${host}`, 1, /cannot be read/)
 
-    // Four of these values fill a pipeline, so the others are deleted between their listing and their reading.
+    // Only four of these ten values fit in one batch. The `FLUSHALL` after it deletes six that are listed but unread.
     await client.pipeline(['FLUSHALL', ...Array.from({ length: 10 }, (_, index) => `SETRANGE v${index} ${MIB - 1} x`)])
     const { entries, vanishedCount } = await read(`redis://${host}`, () => client.call('FLUSHALL'))
     expect.equal([entries.length, vanishedCount], [4, 6])

@@ -40,7 +40,7 @@ class WriteGapTracker {
 export interface Gap {
   readonly machine: number
   readonly ms: number
-  /** Whether the gap still continues. */
+  /** Whether the gap (a period without a successful write) is still ongoing. */
   readonly isOpen: boolean
   readonly reason: string
 }

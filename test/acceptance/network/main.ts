@@ -47,7 +47,7 @@ async function runFault(fault: Fault, lab: NetworkLab, cluster: Cluster, watch: 
   const connected = MACHINES.filter((machine) => !cut.includes(machine))
   const isOver = (): boolean => {
     const { ms, isOpen } = watch.gapThrough(connected)
-    // If a gap is still open after `FAULT_MS`, the fault continues until the gap ends or exceeds the limit.
+    // Keep the fault for `FAULT_MS`, and beyond that while writes are still stalled, up to the limit for such a gap.
     return (
       performance.now() - begunMs > FAULT_MS && (!isOpen || ms < OPEN_MS_MIN || ms > GAP_MS_MAX * contention.factor)
     )

@@ -30,7 +30,7 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
   'frozen-member': VirtualLan.check(
     'a node joins by a name that also has frozen, silent and refusing addresses',
     async (site) => {
-      // The first three addresses come first in sorted order, and in glibc's. No machine has the address 4.
+      // The three bad addresses come before the good one, both sorted and in glibc's order. No machine has address 4.
       site.names.records.set(NAME, [4, 5, 6, 9].map(addressOf))
       await site.machine(6)
       const first = await startAt(site, 9, 'a')

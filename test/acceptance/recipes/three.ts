@@ -62,10 +62,7 @@ export async function startThree(three: Three): Promise<Three> {
   return three
 }
 
-/**
- * Counts the clients so that each gets an address of its own, because the nodes' machines remember the hardware address
- * of an earlier one.
- */
+/** Gives each client a new IP address, because the nodes' ARP caches still map an old one to the previous client. */
 let clientCount = 0
 
 /**

@@ -3,7 +3,8 @@ import type { Cluster } from '../store/cluster.js'
 /** Where the clients connect. */
 export interface Target {
   /**
-   * `HOST:PORT` of three nodes, of which the second is the master of everything; or three times that of another server.
+   * `HOST:PORT` of three nodes; the second is the master of all partitions. For a non-GoKeyDB server, its one address
+   * three times.
    */
   readonly addresses: readonly [string, string, string]
   /** The GoKeyDB cluster; undefined if the checks run against another server. */

@@ -11,8 +11,8 @@ const RUN = resolve('test/acceptance/redis/redis-tests/run')
 const NODE_INDEXES = { 'a slave': 0, 'the master': 1 } as const
 
 /**
- * A file in Redis' `tests/unit`, and how many of its tests pass, so that none is skipped unnoticed. `slow` matches
- * those that send thousands of commands one by one, or only sleep. The pattern must also be valid in Tcl.
+ * A file in Redis' `tests/unit`, and how many of its tests pass, so that none is skipped unnoticed. `slow` matches the
+ * tests that send thousands of commands one by one, or only sleep. The pattern must also be valid in Tcl.
  */
 type File = readonly [name: string, passedCount: number, slow?: RegExp]
 

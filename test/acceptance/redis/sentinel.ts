@@ -118,7 +118,7 @@ async function bringBack(cluster: Cluster, index: number): Promise<void> {
 const SCENARIOS: readonly Scenario[] = [
   {
     claim: 'a rolling restart',
-    // Only node-redis may resend commands: it does not wait for a slow reply of the node that it leaves.
+    // Only node-redis may execute a command twice: when it switches nodes, it resends without awaiting a slow reply.
     twiceCountMax: (client) => (client === 'node-redis' ? 3 : 0),
     async run(cluster, waitForAllClients) {
       for (const index of cluster.urls.keys()) {

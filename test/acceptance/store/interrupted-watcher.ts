@@ -75,7 +75,7 @@ function startWriters(cluster: Cluster): () => Promise<string[]> {
   }
 }
 
-/** The changes of each key, in their order. */
+/** Groups changes by key, keeping the order of each key's changes. */
 const byKey = (changes: readonly string[]): string[] =>
   changes.toSorted((a, b) => (a.split(' ')[0] as string).localeCompare(b.split(' ')[0] as string))
 

@@ -60,7 +60,8 @@ function orderCheck(): (bytes: Buffer) => void {
 }
 
 /**
- * The clients of one system: a publisher at each node, and the subscribers. The first at each node checks the order.
+ * The clients of one system: a publisher at each node, and the subscribers. Each node's first subscriber checks the
+ * message order.
  */
 class PubSubLoad {
   readonly #subscribers: readonly Subscriber[]

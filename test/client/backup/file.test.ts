@@ -94,7 +94,7 @@ const rejection = (bytes: Buffer): Promise<string> =>
     (error: unknown) => (error instanceof BackupError ? error.message : `crashed: ${String(error)}`)
   )
 
-/** The blocks of the usual file, each with the location that an error message must name. */
+/** Splits the sample backup into its blocks, each with the location that an error message must name. */
 function blocksOf(bytes: Buffer): Array<{ readonly at: number; readonly bytes: Buffer; readonly place: string }> {
   const [low, high] = ['partition 0 (buckets 0 to 511)', 'partition 1 (buckets 512 to 1023)']
   let next = PREAMBLE.length

@@ -55,9 +55,9 @@ export interface ExpectModelState {
 }
 
 /**
- * The model of bootstrapping with `expect`. No node ever hears of a bootstrapped cluster, because joining it would only
- * leave it fewer ways to bootstrap another. A world (the state of all nodes) is complete if some node has a cluster or,
- * with two expected nodes, if one correctly requests operator intervention.
+ * The model of bootstrapping with `expect`. Joining an existing cluster is not modelled, since that could only make a
+ * second cluster less likely. A world (the state of all nodes) is complete if some node has a cluster or, with two
+ * expected nodes, if one correctly requests operator intervention.
  */
 export function expectModel({
   expected,

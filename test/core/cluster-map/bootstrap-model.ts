@@ -34,7 +34,7 @@ export interface NodeWorld {
   readonly id: number
   readonly position: number
   readonly wipes: number
-  /** Peers that had ended when this node started: none of their messages can arrive here. */
+  /** Peers whose processes had exited before this node started, so that none of their messages can reach it. */
   readonly gone: readonly PeerId[]
   readonly record: BootstrapRecord
   readonly clusterId: ClusterId | undefined

@@ -21,10 +21,7 @@ export interface Exploration {
   readonly deadEndCount: number
   /** The events that lead to one of the dead ends; undefined if there are none. */
   readonly deadEnd: readonly string[] | undefined
-  /**
-   * How many members have a peer id in a new cluster's first map (its list of members and partitions): every count that
-   * occurs.
-   */
+  /** The distinct counts, over all explored runs, of members that have a peer id in a new cluster's first map. */
   readonly boundCounts: ReadonlySet<number>
 }
 
@@ -128,7 +125,9 @@ const keyOf = ({ nodes, messages }: World): string =>
 const isComplete = ({ nodes: [first, ...others] }: World): boolean =>
   first?.clusterId !== undefined && others.every(({ clusterId }) => clusterId === first.clusterId)
 
-/** A node that lost its disk belongs to no cluster, so a cluster that only such nodes knew does not count. */
+/**
+ * Whether nodes currently belong to different clusters (split brain). Clusters known only to lost disks do not count.
+ */
 const isSplit = ({ nodes }: World): boolean => new Set(nodes.flatMap(({ clusterId }) => clusterId ?? [])).size > 1
 
 function pathTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] {

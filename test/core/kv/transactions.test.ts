@@ -348,7 +348,7 @@ suite('expiry', ({ test }) => {
         store.apply({ timeMs: 1050 })
         if (isRemoved) store.removeAll()
         const result = 'op' in step ? store.run([step, get('a')]) : store.run([get('a')], { checks: [step] })
-        // Strips the revisions, because the removal has consumed one.
+        // Strip the revisions before comparing, because `removeAll` uses up one revision.
         return result.replace(/^r\d: /, '').replace(/(value \d) \d/, '$1')
       })
     expect.equal(results(false), results(true))

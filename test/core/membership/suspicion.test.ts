@@ -18,7 +18,7 @@ function deathMs(confirmers: readonly number[]): number {
   const solo = new SingleNodeHarness(1, { options })
   for (const number of [2, 3, 4, 5, 6]) solo.receiveGossip(number, record(number, 'alive@1.0'))
   solo.receiveGossip(3, record(2, 'suspect@1.0'))
-  // Member 3 relays them all: only the accuser counts, not the sender.
+  // Member 3 forwards all the confirmations, which count by their accuser, not by their sender.
   for (const number of confirmers) solo.receiveGossip(3, accused(number))
   for (;;) {
     const untilMs = solo.nowMs + 10

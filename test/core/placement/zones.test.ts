@@ -49,7 +49,7 @@ function evenSets(input: Case): number[][] {
   return sets.filter((set) => unevenness(input, set) === least)
 }
 
-/** The least cost among all ways to take one choice for each partition. */
+/** The minimum cost over all placements, by brute force. `choices` lists each partition's possible replica sets. */
 function leastCost(
   choices: readonly Placement[],
   costOf: (placement: Placement) => number,

@@ -125,7 +125,8 @@ suite('the trees of collections', ({ test }) => {
       records.run((keys) => keys.openOrCreate('k', 'list').elements.splice(0, 0, items))
       records.run((keys) => keys.delete('k'))
     }
-    // The master has the top record, but the replica that applies its effects does not.
+    // Simulate a replica that lacks the newest garbage record: delete it after the program runs, before its effects
+    // apply.
     const top = keyText(garbageId(1))
     records.run((keys) => {
       keys.collectGarbage(2)

@@ -449,7 +449,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
       const failure = await readRanges(disk, part('k', 'l', limit)).catch((error: unknown) => error)
       expect.ok(failure instanceof DiskError && failure.code === 'corrupt', `${JSON.stringify(limit)} gives no error`)
     }
-    // These reads share iterators, and each ends at its count.
+    // These short reads share iterators, and each stops at `countMax`. They must still report the corruption.
     const short = Array.from({ length: 1000 }, (_, at) => part(`k${at}`, 'l', { countMax: 2 }))
     const failure = await readRanges(disk, ...short).catch((error: unknown) => error)
     expect.ok(failure instanceof DiskError && failure.code === 'corrupt', 'short reads give no error')

@@ -103,7 +103,10 @@ class ByzantineMember {
     return items[this.#random.below(items.length)] as Item
   }
 
-  /** A copy in which most numbers, peers and cluster ids are those of real messages, or a little higher. */
+  /**
+   * Copies a generated message and makes it plausible: most numbers, peers and cluster ids are replaced by values seen
+   * in real messages, or slightly higher numbers.
+   */
   #imitate<Value>(value: Value, name = ''): Value {
     if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array)) {
       const copies = Object.entries(value).map(
@@ -142,7 +145,7 @@ class ByzantineMember {
     }
   }
 
-  /** Continues the victim's log, or goes back a little and contradicts it. */
+  /** Builds a forged append that either extends the victim's log or conflicts with its last entries. */
   #append(): Append {
     const last = this.#appends.get(this.#pick(this.partitions)) as Append
     const log = [{ index: last.prevIndex, term: last.prevTerm }, ...last.entries]

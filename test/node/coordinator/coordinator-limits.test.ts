@@ -147,7 +147,10 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.ok(next > 0 && next !== first, `${first}, then ${next}`)
   })
 
-  /** The first replica of each partition is its master; nodes 1 and 2 never reach each other. */
+  /**
+   * Runs the coordinator with reports in which nodes 1 and 2 cannot reach each other. Each partition's first replica is
+   * its master.
+   */
   const settleApart = (fixture: CoordinatorFixture, fromMs: number, forMs = 4 * REPLACE_AFTER_MS): void => {
     for (let nowMs = fromMs; nowMs < fromMs + forMs; nowMs += 500) {
       for (const { id, range, replicas } of fixture.map.partitions) {

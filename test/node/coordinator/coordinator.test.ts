@@ -280,7 +280,7 @@ suite('the coordinator', ({ test }) => {
     fixture.map = applyMapCommand(fixture.map, { kind: 'place', partition, from: replicas, to: there }).map
     leave(fixture, leaver)
     for (let i = 0; i < 20; i++, nowMs += 500) {
-      // No report for this partition: since the last one, its master may have placed a replica on the leaver.
+      // Withhold this partition's report, so that the coordinator cannot rule out a new replica on the leaving member.
       fixture.report([partition])
       expect.not(fixture.commands(nowMs).some(({ kind }) => kind === 'remove'))
     }

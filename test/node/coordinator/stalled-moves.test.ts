@@ -53,7 +53,8 @@ class MoveSimulator extends CoordinatorFixture {
             : rolesOf(replicas)
         for (const member of [...roles.voters, ...roles.learners])
           if (this.full.has(member)) this.#reportedFull.add(member)
-        // A full member is still reported after its move is undone: with too few members, its replica stays as a spare.
+        // Keep reporting a member with a full disk after the move to it is undone: with too few members, its replica
+        // stays as a spare.
         const full = [...this.#reportedFull]
         const right = this.map.partitions[position + 1]
         const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last

@@ -158,8 +158,8 @@ const ODD_KEYS = [
 const KEYS = [...numbered('k', 150), ...numbered('k00{tag}', 80), ...ODD_KEYS].sort()
 let shared: Promise<World> | undefined
 /**
- * Four nodes with four partitions, so that no node has them all. The databases 0 and 1 have `KEYS`, and 1025 shares a
- * bucket with 1.
+ * Four nodes with four partitions, so that no node has them all. Databases 0 and 1 hold `KEYS`. Database 1025, which
+ * shares a bucket with database 1, holds one other key.
  */
 const filledWorld = (): Promise<World> =>
   (shared ??= (async () => {

@@ -9,7 +9,7 @@ import type { Hello } from '../../../sim/world/non-member-peer.js'
 import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 
-/** How many other clusters a lone node knows of after `count` non-members have each claimed one. */
+/** How many foreign clusters a lone node reports after `count` non-members have each claimed to belong to one. */
 async function afterVisits(count: number, said: Partial<Hello>, isClosed = false): Promise<number | undefined> {
   const world = new World({ seed: 'visits' })
   const node = world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })

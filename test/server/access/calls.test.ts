@@ -14,7 +14,7 @@ const NAMES = Object.keys(CALLS) as CallName[]
 const OPEN = ['plan', 'settings', 'watchMap', 'surveyMembers', 'surveyPartitions', 'surveyMasters', 'activity']
 
 /**
- * Makes a call with nothing but options, which is all that the layers in front of the node read.
+ * Calls an API method with only its options argument, since the access checks read no other.
  * @returns its responses
  */
 function make(api: NodeApi, name: CallName, options: object = {}): unknown[] {

@@ -1,6 +1,6 @@
 /**
- * Turns the samples of `fuzz-samples.ts` into bytes, as they are or mutated. Most mutants keep their framing, so that
- * they reach the code behind it.
+ * Turns the samples of `fuzz-samples.ts` into bytes, as they are or mutated. Most mutated requests keep valid framing,
+ * so that they get past the parser.
  */
 import type { Prng } from '../../../src/base/index.js'
 import { crc32 } from '../../../src/core/disk-format/index.js'
@@ -28,7 +28,7 @@ const NUMBERS = [
   'Infinity',
   'inf',
   '9'.repeat(400),
-  // Both sides of the limits of buckets, databases, 32 bits, times, safe integers and 64 bits.
+  // Boundary values around the limits of buckets, databases, 32 bits, times, safe integers and 64 bits.
   ...[10n, 16n, 31n, 32n, 47n, 48n, 53n, 63n, 64n].flatMap((bits) =>
     [2n ** bits - 1n, 2n ** bits, -(2n ** bits)].map(String)
   ),
@@ -285,8 +285,8 @@ export class RequestMutator {
   }
 
   /**
-   * Damages base64url. A scan's cursor ends with a checksum of four bytes, and a watch's position with one of two. Any
-   * client can compute those.
+   * Mutates a base64url token and recomputes its trailing checksum, as any client could. The checksum has four bytes in
+   * a scan cursor, and two in a watch position.
    */
   #forge(old: string): string {
     const bytes = Buffer.from(old, 'base64url')

@@ -181,7 +181,7 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   ),
   http(200, 'POST /v1/watch?since=start', [FORM], 'key=k&prefix=n&db=0&db=1'),
   http(200, 'GET /v1/databases/1?consistency=local&timeout=900'),
-  // The cursor says: bucket 1, which has the key `s3232`, with no record or part passed, from the record key 0.
+  // The cursor points to the very start of bucket 1, which holds the key `s3232`.
   http(200, 'GET /v1/exports?id=$export&cursor=AAEAAAAAAAAAAAAAAAAAAAAAAA&timeout=900'),
   http(204, 'DELETE /v1/exports?id=$export'),
   http(200, 'POST /v1/exports?bucket=512'),

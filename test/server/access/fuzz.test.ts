@@ -27,8 +27,8 @@ import type { HttpSample } from './fuzz-samples.js'
 const FIRST_SEED = Number(process.env['FUZZ_SEED'] ?? 1)
 const ROUND_COUNT = Number(process.env['FUZZ_ROUNDS'] ?? 1)
 /**
- * The number of mutants per sample and round. An HTTP sample gets as many again for a query, and twice as many for a
- * body.
+ * The number of mutated requests per sample and round. For an HTTP sample, a query string adds this many more, and a
+ * body twice as many.
  */
 const MUTANT_COUNT = 20
 /** After this many turns of the event loop, the node has read the first chunk of a request. */
@@ -108,7 +108,7 @@ class FuzzTarget {
     return await this.send(bytes, bytes.length, Infinity)
   }
 
-  /** Restores the keys, and has the node issue the values that a sample names. */
+  /** Resets the test keys, and fetches from the node the values for the sample's `$name` placeholders. */
   async prepare(sample: HttpSample | string): Promise<void> {
     await this.request(redisBytes(commandsOf(PREPARATION), 'RESP2', TOKENS.admin))
     this.#node.advance(200) // until local reads see them too

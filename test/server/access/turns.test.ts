@@ -1,8 +1,8 @@
 /**
- * No token can stall a node. Each route and command that needs no administrator is sent in a pipeline of 128, with
- * its costliest arguments, while another client writes. Nothing here depends on the machine's speed: the clock moves
- * only when the node reads it, so work that the node does not time costs nothing, and shows as a whole pipeline in one
- * turn.
+ * Tests that no non-admin client can stall a node. Each route and command that needs no administrator is sent in a
+ * pipeline of 128, with its costliest arguments, while another client writes. Nothing here depends on the machine's
+ * speed: the clock moves only when the node reads it, so any work that the node fails to meter shows up as a whole
+ * pipeline running in one turn.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { requiredPermissionOf } from '../../../src/server/http/router.js'
@@ -179,8 +179,8 @@ interface Scene extends AuthFixture {
   /** The greedy client's HTTP requests so far. */
   readonly counts: { responded: number; failed: number }
   /**
-   * Runs turns until `isOver`, with a clock that advances only when it is read, while the other client keeps writing.
-   * @param spent each returns a count of the greedy client's requests so far
+   * Runs turns until `isOver` while a second, well-behaved client keeps writing. The clock advances only when read.
+   * @param spent functions that each count the greedy client's requests so far
    */
   readonly watch: (
     what: string,
@@ -306,8 +306,8 @@ suite('a pipeline of 128 requests', ({ test }) => {
         const { socket } = connect().write(bytesOf(flood, grant('greedy', { write: ['*'] })).repeat(PIPELINE_COUNT))
         socket.removeAllListeners('data').resume()
         let roundCount = 0
-        // For long-lived requests, stop after 50 rounds, because not all streams begin: node:http stops reading when
-        // the events of those behind the first fill its buffer.
+        // For long-lived requests, stop after 50 rounds, because not all streams begin: node:http stops reading
+        // requests once the queued responses of the pipelined streams fill its buffer.
         const isOver = (): boolean =>
           isLongLived
             ? heldStreams(limits) > 0 && ++roundCount > 50

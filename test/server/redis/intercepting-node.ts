@@ -218,7 +218,7 @@ export class InterceptingNode implements RedisNode {
     return this.#driver.pubsub
   }
 
-  /** The full node API, for the HTTP server. Only its calls of the store make the world run. */
+  /** The full node API, for the HTTP server. Only `get`, `write` and `store` calls advance the simulation. */
   get api(): NodeApi {
     return new Proxy(this.#driver, {
       get: (driver, name) => {

@@ -35,7 +35,7 @@ suite('Redis clients that read late', ({ test }) => {
       client.send('GET a', ...Array.from({ length: 1100 }, () => 'PING'))
       const read = await node.nextHeld()
       const other = connect()
-      // Meanwhile the pipeline fills.
+      // Make round trips on another connection, to give the server time to fill the first client's pipeline.
       for (let round = 0; round < 20; round++) await converse(other, [['PING', '+PONG']])
       client.send(['ECHO', 'x'.repeat(MIB)])
       const results = [{ kind: 'value', value: Buffer.alloc(2 * MIB), revision: 1 }]

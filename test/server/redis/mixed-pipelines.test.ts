@@ -11,8 +11,8 @@ const short = (replies: readonly string[]): string[] =>
   replies.map((reply) => (reply.length > 200 ? `${reply.length - 2} bytes` : reply))
 
 /**
- * Runs the commands together, and returns their replies. They queue behind a held command on the key `a`, so that their
- * lane has them all when it continues.
+ * Makes the server execute the commands together, by queueing them behind a stalled command on the key `a`.
+ * @returns their replies
  */
 async function together({ connect, node, redis }: RedisFixture, commands: readonly Words[]): Promise<string[]> {
   node.hold()

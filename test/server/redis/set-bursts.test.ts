@@ -15,7 +15,10 @@ const NEIGHBOUR = Array.from({ length: 10_000 }, (_, at) => `n${at}`).find(
   (key) => bucketOf(Buffer.from(key)) === bucketOf(Buffer.from('a'))
 ) as string
 
-/** A client that has been admitted, which a burst needs. The store's calls are held from now on. */
+/**
+ * Connects a client and runs one command, since only an admitted client gets the `SET` fast path. Then holds back all
+ * calls to the store.
+ */
 async function admitted({ connect, node }: RedisFixture): Promise<RespClient> {
   const client = connect()
   await converse(client, [['GET a', 'nil']])

@@ -52,7 +52,8 @@ suite('a Redis client that leaves', ({ test }) => {
       script.socket.end(encodeCommands('SET b 1'))
       const leaving = connect().send('FLUSHDB', 'SET c 1')
       await until('the store is called', () => node.held.length === 2)
-      // This connection serves as a timer: it is paused, so the node notices its end only after a second.
+      // Use this connection as a one-second timer: the node has paused it, and so notices its close only a second
+      // later.
       const clock = connect().send('SET d 1', 'DBSIZE', 'PING')
       await until('the store is called', () => node.held.length === 3)
       clock.socket.end(encodeCommands('PING'))

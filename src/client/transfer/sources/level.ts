@@ -1,4 +1,4 @@
-/** The directory of a LevelDB, as `level` writes it. LevelDB changes what it opens, so a copy is read. */
+/** Imports from a LevelDB directory written by `level`. Reads a copy, because opening a LevelDB modifies its files. */
 import { constants, existsSync, rmSync } from 'node:fs'
 import { access, copyFile, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -50,8 +50,8 @@ async function listFiles(path: string): Promise<Array<readonly [name: string, si
 }
 
 /**
- * Copies the database. Links would be quicker. But LevelDB overwrites a table that a crash has left, and would do so
- * through its link.
+ * Copies the database's files. Linking them would be faster, but LevelDB overwrites table files left by a crash, which
+ * would modify the source.
  */
 async function copyDatabase(path: string, scratch: string): Promise<string> {
   const copy = join(scratch, 'copy')
@@ -60,7 +60,8 @@ async function copyDatabase(path: string, scratch: string): Promise<string> {
   try {
     const files = await listFiles(path)
     for (const [name] of files) await copyFile(join(path, name), join(copy, name), constants.COPYFILE_FICLONE)
-    // Detects a concurrent writer: the lock may be missing, and LevelDB's ports to other languages use another kind.
+    // Fails if the files changed during the copy. LevelDB's lock does not rule that out: it may be missing, and ports
+    // to other languages lock differently.
     if (String(await listFiles(path)) !== String(files)) throw new Error(IN_USE)
   } finally {
     await lock?.close()

@@ -56,7 +56,7 @@ async function* readChunks(path: string): AsyncGenerator<Buffer, void> {
   }
 }
 
-/** Cuts chunks into lines. Of a line that is too long, it keeps only the size. */
+/** Splits chunks into lines. An oversized line is discarded, and only its size is kept. */
 class NdjsonParser {
   #number = 0
   #begun: Buffer[] = []

@@ -139,7 +139,7 @@ const rejectChanged = (
   error = 'its type has changed meanwhile'
 ): void => batch.reject({ database, key }, 'changed', error)
 
-/** The commands that are sent after a collection's last elements. */
+/** The commands sent after a collection's last page, to read its expiry and, for a stream, its metadata. */
 const closingCommands = ({ key, type }: Found, { expiryCommand }: ReadContext): Command[] => [
   [expiryCommand, wordOf(key)],
   ...(type === 'stream' ? [['XINFO', 'STREAM', wordOf(key)]] : [])
@@ -209,7 +209,7 @@ const hasChanged = async ({ connection }: ReadContext): Promise<boolean> =>
   expectSuccess((await connection.send([['MULTI'], ['EXEC']]))[1], 'EXEC') === null
 
 interface Page {
-  /** The number of elements in the pages before, and the last of them. */
+  /** How many elements the previous pages contained. `lastTaken` is the last of those elements. */
   readonly takenCount: number
   readonly lastTaken?: Element | undefined
   /** The replies to `closingCommands`, if this is the last page. */

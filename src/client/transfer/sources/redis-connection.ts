@@ -22,7 +22,9 @@ export type Reply = string | number | Buffer | null | ErrorReply | readonly Repl
 /** A command and its arguments as Latin-1 strings: one character per byte. */
 export type Command = readonly string[]
 
-/** Longer bulk strings are cut to this size, at which they are too large for the store too. */
+/**
+ * Bulk strings are truncated to this size: one byte over the store's limit, so they are still rejected as too large.
+ */
 const BULK_BYTES_MAX = VALUE_SIZE_BYTES_MAX + 1
 const LINE_BYTES_MAX = 64 * 1024
 const [CR, LF] = [0x0d, 0x0a]

@@ -40,7 +40,7 @@ export async function logIn(server: Server, options: SourceOptions): Promise<Red
   try {
     const reply = await connection.request('AUTH', ...words)
     if (!(reply instanceof ErrorReply)) return connection
-    // The reply is not quoted, because a server without AUTH repeats the arguments.
+    // The error omits Redis' reply, because a server that lacks AUTH echoes the arguments, including the password.
     throw new Error(
       reply.text.startsWith('DENIED')
         ? `${hostText(server)} is in protected mode, and takes only connections from its own machine`
@@ -84,7 +84,7 @@ async function fetchMasters(
   })
 }
 
-/** @throws {Error} unless a master of a cluster has exactly the slots that it had, and none of them moves */
+/** Detects resharding. @throws {Error} if a Redis Cluster master's hash slots have changed or are migrating */
 export async function checkSlots({ server, slots }: Omit<Shard, 'databases'>, options: SourceOptions): Promise<void> {
   if (slots === undefined) return
   const masters = await withConnection(server, options, (connection) => fetchMasters(connection, server))

@@ -7,9 +7,7 @@ import type { ReadContext } from './redis-reading.js'
 import { expectSuccess, checkSlots, discoverShards, logIn, textOf } from './redis-servers.js'
 import type { Batches, Server, SourceOptions } from './source.js'
 
-/**
- * The `COUNT` of each `SCAN`. Redis serves its other clients between any two commands, and this one takes about 1 ms.
- */
+/** The `COUNT` of each `SCAN`. A `SCAN` of this size blocks Redis' other clients for only about 1 ms. */
 const SCAN_COUNT = 1000
 
 export async function* read(first: Server, options: SourceOptions): Batches {
@@ -47,7 +45,7 @@ export async function* read(first: Server, options: SourceOptions): Batches {
   for (const holder of holders) await checkSlots(holder, options)
 }
 
-/** Lists each key that exists throughout at least once. */
+/** Lists keys with `SCAN`. Every key that exists for the whole scan is yielded at least once. */
 async function* scan({ connection, options }: ReadContext): AsyncGenerator<readonly Buffer[]> {
   const match = options.prefix.length === 0 ? [] : ['MATCH', `${wordOf(options.prefix).replace(/[\\*?[\]]/g, '\\$&')}*`]
   let cursor = '0'
@@ -59,7 +57,10 @@ async function* scan({ connection, options }: ReadContext): AsyncGenerator<reado
   } while (cursor !== '0')
 }
 
-/** Reads the sizes first, so that a value that is too large is never fetched, and a pipeline has a known size. */
+/**
+ * Reads the keys' values in batches. Fetches the sizes first, to skip oversized values and to bound each pipeline's
+ * size.
+ */
 async function* readBatches(keys: readonly Buffer[], reading: ReadContext): Batches {
   const { connection, database, options } = reading
   const sizes = await connection.send(keys.map((key) => ['STRLEN', wordOf(key)]))

@@ -8,7 +8,7 @@ import type { Args } from './command.js'
 const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/
 const FLOAT = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|(inf|infinity))$/i
 const FLOAT_BYTES_MAX = 512
-/** The shortest element of a reply, in bytes. */
+/** The minimum encoded size of one element of an array reply, in bytes. */
 const ELEMENT_BYTES_MIN = 6
 
 /** Lower-cases a command name or option. */
@@ -30,14 +30,14 @@ export function parseBigint(text: ByteString): bigint | undefined {
   return found === undefined || found < INTEGER_MIN || found > INTEGER_MAX ? undefined : found
 }
 
-/** A signed 64-bit integer, as a position or a count. Beyond 2^53 it is rounded. */
+/** Parses a signed 64-bit integer argument, such as an index or a count. Beyond 2^53 it is rounded. */
 export function integer(arg: ByteString | undefined, error = NOT_AN_INTEGER): number {
   const text = required(arg)
   if (text.length < 19 ? !INTEGER.test(text) : parseBigint(text) === undefined) throw new CommandError(error)
   return Number(text)
 }
 
-/** A signed 64-bit integer, exactly. */
+/** Parses a signed 64-bit integer argument without rounding. Throws `error` if it is invalid. */
 export function bigint(arg: ByteString | undefined, error = NOT_AN_INTEGER): bigint {
   const found = parseBigint(required(arg))
   if (found === undefined) throw new CommandError(error)
@@ -52,7 +52,7 @@ export function parsePairs(args: Args, command: string): Map<ByteString, ByteStr
   return pairs
 }
 
-/** An integer of at least `min`. */
+/** Parses an integer argument. Throws `error` if it is invalid or below `min`. */
 export function atLeast(min: number, arg: ByteString | undefined, error: string): number {
   const number = integer(arg, error)
   if (number < min) throw new CommandError(error)
@@ -86,7 +86,7 @@ export const untilNul = (text: ByteString): ByteString => text.split('\0', 1)[0]
 export const parseLenientDouble = (text: ByteString): number | undefined =>
   parseAnyFloat((untilNul(text) || '0').replace(/^[ \t-\r]+/, ''))
 
-/** The timeout of a blocking command, which is given in seconds, in ms. Infinity for 0. */
+/** Parses a blocking command's timeout in seconds, and returns it in ms. 0 becomes Infinity. */
 export function timeoutMs(arg: ByteString | undefined): number {
   const seconds = parseDouble(required(arg))
   if (seconds === undefined) throw new CommandError('ERR timeout is not a float or out of range')

@@ -62,7 +62,7 @@ function holds(key: ByteString, { condition, expected }: SetOptions, keys: Keysp
   return condition === undefined || (keys.find(key) === undefined) === (condition === 'nx')
 }
 
-/** Sets all keys or none. @returns whether the condition holds for all */
+/** Sets all keys if each meets the condition (such as `NX`), and otherwise none. Returns whether it set them. */
 function setAll(pairs: ReadonlyMap<ByteString, ByteString>, options: SetOptions, { keys }: Context): boolean {
   const { expiry } = options
   for (const [key, value] of pairs) keys.checkString(key, value.length)

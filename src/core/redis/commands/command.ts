@@ -1,4 +1,4 @@
-/** How a command on keys is declared. `table.ts` has them all. */
+/** Types and helpers for declaring Redis commands on keys. `table.ts` lists the commands. */
 import type { Prng } from '../../../base/index.js'
 import type {
   ByteString,
@@ -19,9 +19,12 @@ export type Args = Words
 
 /** Records which keys of a database are written. `generation` is that of the database, which a clear raises. */
 export interface Journal {
-  /** Begins or continues recording. @returns the present position */
+  /** Starts recording written keys if necessary, and returns the current position, for `keysSince`. */
   mark(database: number, generation: number): string
-  /** The keys written since a mark, with duplicates. Undefined if the mark is too old, or from another node. */
+  /**
+   * The keys written since a position returned by `mark()`, with duplicates. Undefined if that position is too old, or
+   * from another node.
+   */
   keysSince(database: number, generation: number, mark: string): Words | undefined
 }
 
@@ -59,7 +62,7 @@ export interface Context {
   commandIndex: number
   /** The version of RESP in which the reply will be read: the client's, or that of a script. */
   readonly protocol: Protocol
-  /** False in a transaction and in a script, where a blocking command replies as if its time had run out. */
+  /** Whether a blocking command may wait. In a transaction or script, it replies as if it had timed out. */
   readonly mayBlock: boolean
   /** What the step's scripts have published. */
   readonly messages: ProgramMessage[]
@@ -73,7 +76,7 @@ export interface Context {
 export interface Blocking {
   readonly keys: Args
   readonly type: CollectionType
-  /** Infinity for no limit. */
+  /** How long the command may block. Infinity for no limit. */
   readonly timeoutMs: number
 }
 
@@ -124,7 +127,7 @@ type Run = (key: ByteString, args: Args, context: Context) => Reply
 
 const row =
   (isWrite: boolean) =>
-  /** @param usage the name, and the syntax after it */
+  /** @param usage the command's name followed by its argument syntax, such as `GET key` */
   (usage: string, arity: number, summary: string, run: Run, { keys = [1, 1, 1], ...rest }: Options = {}): Command => {
     const [name = '', ...syntax] = usage.split(' ')
     return {

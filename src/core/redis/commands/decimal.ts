@@ -7,7 +7,7 @@
 export type Decimal = { readonly digits: bigint; readonly exponent: number } | 'infinite'
 
 const DECIMALS = 17
-/** The range of a long double, as a power of ten, and the longest text that Redis reads as one. */
+/** The largest decimal exponent of a C long double, and the longest text that Redis parses as a long double. */
 const EXPONENT_MAX = 4932
 const TEXT_BYTES_MAX = 5119
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i

@@ -7,7 +7,7 @@ export function formatDouble(number: number): string {
   if (Number.isSafeInteger(number)) return Object.is(number, -0) ? '-0' : String(number)
   if (!Number.isFinite(number)) return number > 0 ? 'inf' : number < 0 ? '-inf' : 'nan'
   const sign = number < 0 ? '-' : ''
-  // Exactly half way, C rounds to the even digit, and JavaScript away from zero.
+  // Detect a rounding tie, which C rounds to the even digit, but JavaScript away from zero.
   const tie = /^(\d\.\d{15}[02468])50*(e.*)$/.exec(Math.abs(number).toExponential(2 * DIGITS + 6))
   const [mantissa = '', power = ''] = (tie?.slice(1).join('') ?? Math.abs(number).toExponential(DIGITS - 1)).split('e')
   const digits = mantissa.replace('.', '').replace(/0+$/, '')

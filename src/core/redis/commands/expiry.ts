@@ -36,7 +36,7 @@ export function positiveExpiry(arg: ByteString | undefined, unit: TimeUnit, comm
   return expiry
 }
 
-/** When each option lets the expiry change from `old` to `wanted`. A key without an expiry counts as Infinity. */
+/** For each option of `EXPIRE`, whether the expiry may change from `old` to `wanted`. No expiry counts as Infinity. */
 const OPTIONS: Readonly<Record<string, (old: number, wanted: number) => boolean>> = {
   nx: (old) => old === Infinity,
   xx: (old) => old !== Infinity,
@@ -71,8 +71,8 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
 }
 
 /**
- * Declares a `TTL`-style command. It replies -2 without a key, and -1 without an expiry. A key that is still there has
- * at least 1 ms, whatever the clock says.
+ * Declares a `TTL`-style command. It replies -2 without a key, and -1 without an expiry. The time is clamped to at
+ * least 1 ms, even if the clock has passed the expiry.
  */
 function ttlCommand(name: string, summary: string, unitMs: number, since: (keys: Keyspace) => number): Command {
   return readCommand(`${name} key`, 2, summary, (key, _args, { keys }) => {

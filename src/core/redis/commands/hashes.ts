@@ -27,7 +27,7 @@ function setFields(name: string, key: ByteString, args: Args, context: Context):
   return hashAt(key, context).setAll(pairs)
 }
 
-/** Replaces the number in a field, which is 0 if it is absent. */
+/** Sets a hash field to `sumOf` its old value, and returns the result. An absent field counts as 0. */
 function change<Sum extends bigint | ByteString>(
   [key = '', field = '']: Args,
   context: Context,

@@ -128,14 +128,17 @@ function moveCommands(
   ]
 }
 
-/** The rank of a position, of which a negative one counts from the end. Undefined if it is outside the list. */
+/** Converts a list index argument (negative: from the end) to a rank from 0. Undefined if out of range. */
 function rankIn({ size }: CountedBTree, arg: ByteString | undefined): number | undefined {
   const position = integer(arg)
   const rank = position < 0 ? position + size : position
   return rank >= 0 && rank < size ? rank : undefined
 }
 
-/** The ranks of an element, beginning at one end, until `wanted` are found or `lengthMax` elements are compared. */
+/**
+ * Returns the indexes at which `element` occurs, searching from one end. Stops after `wanted` matches or `lengthMax`
+ * comparisons.
+ */
 function search(
   list: CountedBTree,
   element: ByteString,

@@ -17,7 +17,7 @@ const PATTERN_BYTES_MAX = 4 * KEY_SIZE_BYTES_MAX
 /** The cap on a scan's `COUNT`, which is only a hint. It keeps one step of the scan within the limit of work. */
 const SCAN_COUNT_MAX = 10_000
 
-/** @param options what follows the cursor */
+/** Parses the `MATCH` and `COUNT` options of a scan. @param options the arguments after the cursor */
 function scanArguments(
   options: Args,
   work: WorkMeter
@@ -76,7 +76,8 @@ export function scan(
 }
 
 /**
- * The count of `HRANDFIELD`, `SRANDMEMBER` or `ZRANDMEMBER`, and whether the option follows it.
+ * Parses the count of `HRANDFIELD`, `SRANDMEMBER` or `ZRANDMEMBER`, and whether `option` (such as `WITHVALUES`) follows
+ * it.
  * @param args all arguments, including the key
  */
 export function randomArguments(args: Args, option?: string): { readonly count: number; readonly hasOption: boolean } {
@@ -100,7 +101,7 @@ export function randomRanks(size: number, count: number, { host, keys }: Context
   return count >= size ? buildList(size, (rank) => rank) : differentRanks(size, count, host.random)
 }
 
-/** The first steps of a Fisher–Yates shuffle, which keeps only the positions that it has changed. */
+/** Draws `count` distinct ranks below `size`, by a partial Fisher–Yates shuffle that stores only swapped positions. */
 function differentRanks(size: number, count: number, random: Prng): number[] {
   const moved = new Map<number, number>()
   return buildList(count, (at) => {

@@ -17,7 +17,8 @@ type Page = readonly [cursor: ByteString, keys: Words]
 export const isListing = (name: string | undefined): boolean => name === 'keys' || name === 'scan'
 
 /**
- * The origin's reply to a command. In a database above 0, a reply about keys is corrected to the present state.
+ * Returns the reply to a command that is delegated to the origin (the node that sent the program). In a database above
+ * 0, a reply about keys is updated for writes made since.
  * @throws {StepInterruption} if the step has no usable reply. The origin then executes the command, and sends the step
  * again
  */
@@ -47,7 +48,7 @@ function requestReply(words: Words, { host, keys, program: { database } }: Conte
   return new StepInterruption({ kind: 'command', words, mark })
 }
 
-/** Brings a listing up to date. Only the keys written since its mark can be stale, so only those are read. */
+/** Updates a `KEYS` or `SCAN` result by rereading only the keys written since the journal position `scope.mark`. */
 function correctListing(words: Words, listed: Words, scope: ListingScope, context: Context): Words {
   const { host, keys, program } = context
   const { mark, pattern, type, after, last, expiries } = scope
@@ -68,7 +69,7 @@ function correctListing(words: Words, listed: Words, scope: ListingScope, contex
   return changed.size === 0 ? found : found.sort()
 }
 
-/** The fallback for `RANDOMKEY`, if the origin found no key or its key no longer exists. */
+/** Picks a key for `RANDOMKEY` by scanning, if the client's node found none, or one that no longer exists. */
 function pickKey(context: Context): Reply {
   for (let cursor = '0'; ;) {
     const page = runAtOrigin(['scan', cursor, 'count', '1000'], context)

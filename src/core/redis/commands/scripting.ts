@@ -12,7 +12,10 @@ import type { Args, Command, Context } from './command.js'
 import { runAtOrigin } from './origin-commands.js'
 
 const WRONG_ARITY = errorReply('ERR Wrong number of args calling Redis command from script')
-/** The most messages that a step's scripts may publish. The origin keeps them in memory until it has published them. */
+/**
+ * The most messages that a step's scripts may publish. The client's node keeps them in memory until it has published
+ * them.
+ */
 const MESSAGE_COUNT_MAX = 10_000
 
 function keysOf(args: Args): Args {
@@ -28,7 +31,8 @@ const covers = (patterns: readonly ByteString[], name: ByteString): boolean =>
   patterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern))
 
 /**
- * Returns the error reply if a command accesses a key or channel without permission. Its name must be in lower case.
+ * Returns the error reply if a command accesses a key or channel without permission. The command's name must be in
+ * lower case.
  */
 function checkPermissions(
   words: Words,
@@ -75,7 +79,10 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
   )
 }
 
-/** Validates and queues a script's message. It is sent after the commit, when an error could no longer be reported. */
+/**
+ * Validates and queues a message that a script publishes. It is only sent after the commit, too late to report an
+ * error.
+ */
 function publish([name, channel = '', payload = '']: Words, context: Context): Reply {
   const { host, keys, messages, stepIndex: step, commandIndex: command } = context
   if (channel.length > KEY_SIZE_BYTES_MAX || payload.length > VALUE_SIZE_BYTES_MAX)

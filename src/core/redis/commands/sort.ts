@@ -36,8 +36,9 @@ function parseOptions(args: Args, mayStore: boolean): Options {
 }
 
 /**
- * The keys of `SORT`. A pattern counts as two keys that share only its literal prefix. So the client needs permission
- * for that prefix, and in database 0 the prefix has to contain the tag.
+ * The keys that `SORT` may access. A `BY` or `GET` pattern is represented by two made-up keys that share only the text
+ * before its `*`. So the client needs permission for that prefix, and in database 0 the prefix must contain the hash
+ * tag.
  */
 function keysOf(args: Args, mayStore: boolean): Args {
   const { by = '', gets, destination } = parseOptions(args, mayStore)

@@ -11,9 +11,9 @@ import { double } from './double.js'
 export type Scored = readonly [member: ByteString, score: number]
 
 type Order = 'rank' | 'score' | 'lex'
-/** Finds the ranks from `from` (included) to `to` (excluded). */
+/** A parsed range, as a function that returns its ranks in a set: `from` inclusive, `to` exclusive. */
 type Range = (set: SortedSet) => readonly [from: number, to: number]
-/** Finds how many members lie before one end of a range. */
+/** One end of a range, as a function that counts the set's members before it. */
 type Bound = (set: SortedSet) => number
 
 /** Opens the sorted set at a key. An absent key gives an empty set, and is created only if that set is changed. */
@@ -59,7 +59,10 @@ function lexBound(arg: ByteString, isUpper: boolean): Bound {
   }
 }
 
-/** @param args the key, and the two ends in the order in which members are wanted */
+/**
+ * Parses a range by rank, score or member.
+ * @param args the key and the two bounds, in the direction in which members are returned
+ */
 function parseRange(order: Order, [, first = '', last = '']: Args, isReverse = false): Range {
   if (order === 'rank') {
     const [start, stop] = [integer(first), integer(last)]

@@ -1,4 +1,4 @@
-/** The ids of a stream's entries, as clients write them. */
+/** Parsing and other helpers for the ids of stream entries, which clients write as `<ms>-<sequence>`. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
 import { encodeFixedUint } from '../storage/byte-strings.js'
@@ -43,7 +43,7 @@ export function nextId(id: StreamId): StreamId {
 /** The lowest key above an id, for `CountedBTree.rankOf`. */
 export const above = (id: StreamId): ByteString => `${id}\0`
 
-/** One end of a range, as a key for `CountedBTree.rankOf`. */
+/** Parses the start or end of a range of stream ids into a search key for `CountedBTree.rankOf`. */
 export function parseBound(text: ByteString, end: 'start' | 'end'): ByteString {
   const [isOpen, isEnd] = [text.startsWith('('), end === 'end']
   const id =

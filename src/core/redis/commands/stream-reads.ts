@@ -45,7 +45,7 @@ const rangeCommand = (usage: string, isReverse: boolean): Command =>
     }
   )
 
-/** The arguments of `XREAD`. Its ids follow its keys. */
+/** Parses the arguments of `XREAD`, where all stream keys come first and then one id for each. */
 function readArguments(args: Args): { keys: Args; count: number; blocking: Blocking | undefined } {
   let [count, at] = [0, 0]
   let blockMs: number | undefined

@@ -64,7 +64,7 @@ function parseOptions(args: Args, isAdding: boolean): Options {
   throw new CommandError(`${SYNTAX}, LIMIT cannot be used without ${missing}`)
 }
 
-/** @returns how many entries it has removed */
+/** Removes the oldest entries according to `MAXLEN` or `MINID`, and returns their number. */
 function trim(stream: Stream, { dueCount, isApproximate, limit = TRIM_COUNT_MAX }: Options): number {
   const { entries } = stream
   let count = dueCount?.(entries) ?? 0

@@ -15,7 +15,7 @@ const CELL_COST = 0.03
 /** A common substring: its offset in each string, and its length. */
 type Run = [left: number, right: number, length: number]
 
-/** The runs of the subsequence, last first. Of several longest ones, it finds the one that Redis does. */
+/** Finds the longest common subsequence, and returns its contiguous matches, last first. Ties break as in Redis. */
 function findCommonRuns(left: ByteString, right: ByteString, work: WorkMeter): Run[] {
   const width = right.length + 1
   work.spend(CELL_COST * (left.length + 1) * width)

@@ -13,7 +13,7 @@ import type { RecordContent } from './record-content.js'
 export interface Entry {
   readonly type: ValueType
   readonly revision: number
-  /** The expiry in logged time, which may be ahead of the clocks (`ProgramClock.aheadMs`). */
+  /** When the key expires, on the Raft log's clock, which may be ahead of real time (`ProgramClock.aheadMs`). */
   readonly expiresAtMs: number | undefined
   /** A string's value, or a collection's root. */
   readonly content: RecordContent
@@ -103,7 +103,10 @@ export class ChangeMerger {
     else last.after = after
   }
 
-  /** @param revision the partition's newest revision after the batch */
+  /**
+   * Builds the log entry's effects from the merged changes.
+   * @param revision the partition's newest revision after the batch
+   */
   buildEffects(revision: number): Pick<Effects, 'keys' | 'trees'> {
     const keys = this.#keys.map(({ key, before, after, revisions }) =>
       keyEffect(key, before, after, Buffer.from(revisions.map((each) => revision - each)))

@@ -21,7 +21,7 @@ export class Collection implements TreeOwner {
   readonly type: CollectionType
   /** The collection's trees. The first has one item per element. */
   readonly trees: readonly CountedBTree[]
-  /** See `Root.flags`. They are stored with the next change of a tree. */
+  /** The collection's flag bits (`Root.flags`). A change is only stored with the next change of a tree. */
   flags: number
   readonly work: WorkMeter
   readonly #onChange: (collection: Collection, hasShrunk: boolean) => void

@@ -33,7 +33,7 @@ export interface TreeOwner {
   onRecordAllocated(): void
 }
 
-/** What one call of `splice` does. */
+/** The properties of one `splice` call that affect how nodes are merged and split. */
 interface Edit {
   readonly isShrinking: boolean
   /** The end of the tree at which the edit inserts, or undefined if it inserts elsewhere. */
@@ -61,7 +61,10 @@ export class CountedBTree {
   #leaf: TreeNode | undefined
   #leafRank = 0
   #path: PathLink | undefined
-  /** The last `rankOf` since the last change. A command often searches a key to read it, and again to write it. */
+  /**
+   * Caches the last `rankOf` search until the tree changes. A command often looks up a key twice: to read, then to
+   * write.
+   */
   #searchedKey: ByteString | undefined
   #searchedRank = 0
 
@@ -75,12 +78,15 @@ export class CountedBTree {
     return this.root.size
   }
 
-  /** @param rank below `size`, here and in `valueAt` */
+  /** The key of the item at a rank. Here and in `valueAt`, `rank` must be below `size`. */
   keyAt(rank: number): ByteString {
     return this.#leafOf(rank).keyAt(rank - this.#leafRank)
   }
 
-  /** @param usedBytes see `RecordContent.text` */
+  /**
+   * The value of the item at a rank.
+   * @param usedBytes the most bytes that the caller will compare, for metering work (`RecordContent.text`)
+   */
   valueAt(rank: number, usedBytes?: number): ByteString {
     const leaf = this.#leafOf(rank)
     const at = rank - this.#leafRank
@@ -88,7 +94,7 @@ export class CountedBTree {
     return this.#records.content(leaf.idAt(at)).text(this.#records.work, usedBytes)
   }
 
-  /** The number of items whose key is below this one. */
+  /** The number of items whose key sorts before `key`. */
   rankOf(key: ByteString): number {
     if (key === this.#searchedKey) return this.#searchedRank
     const leaf = this.#descend(key)
@@ -103,7 +109,10 @@ export class CountedBTree {
     return this.#descend(rank)
   }
 
-  /** Finds and remembers the leaf with a rank, or with the last item below a key. */
+  /**
+   * Descends to a leaf and caches it: the leaf with the item at rank `target`, or with the last item below key
+   * `target`.
+   */
   #descend(target: number | ByteString): TreeNode {
     let node = this.root
     let rank = 0
@@ -157,7 +166,7 @@ export class CountedBTree {
    * @returns false, and changes nothing, for any other edit
    */
   #spliceLeaf(rank: number, count: number, items: readonly Item[], inserted: ByteString): boolean {
-    // An item between two leaves goes to the left one, so that no first key changes.
+    // Insert an item that falls between two leaves into the left one, so that neither leaf's first key changes.
     const before = this.#leafOf(count === 0 && rank > 0 ? rank - 1 : rank)
     const from = rank - this.#leafRank
     const to = from + count
@@ -252,7 +261,10 @@ export class CountedBTree {
     return this.#records.newId()
   }
 
-  /** @returns the items that the node has afterwards. They may be none, or too many for one node */
+  /**
+   * Replaces `count` items from `rank` on with `inserted`, in the subtree of `node`.
+   * @returns the node's new items, encoded. There may be none, or too many for one node
+   */
   #spliced(node: TreeNode, rank: number, count: number, inserted: ByteString, edit: Edit): ByteString {
     const records = this.#records
     if (node.height === 0) {
@@ -308,7 +320,10 @@ export class CountedBTree {
   }
 }
 
-/** Splits a node that is too long: evenly, unless the tree grows at an end. A part may exceed its size by one item. */
+/**
+ * Splits an oversized node into equal parts, or into nearly full ones if the tree is growing at one end. A part may
+ * exceed its target size by one item.
+ */
 function splitNode(unsplit: TreeNode, end: Edit['end']): TreeNode[] {
   const { text, height } = unsplit
   if (text.length <= NODE_BYTES_MAX) return [unsplit]

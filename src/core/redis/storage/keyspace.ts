@@ -25,11 +25,11 @@ import { UndoableRecordMap } from './undoable-record-map.js'
 /** Passed in place of a step's hash tag to allow any key, when the keys are known to lie in this bucket. */
 export const ANY_TAG = Symbol('any tag')
 
-/** What a step has done. */
+/** How much a step has written, and whether it has added or removed data. */
 export interface StepCost {
   /** The full size of the records that the step has written. */
   readonly writtenBytes: number
-  /** By how many bytes the stored data will have grown once the garbage is removed, at most. */
+  /** An upper bound on the step's net growth of the stored data in bytes, after garbage collection. */
   readonly grownBytes: number
   /** Whether the step has deleted a key, or an element of anything but a stream. */
   readonly hasRemoved: boolean
@@ -37,13 +37,13 @@ export interface StepCost {
   readonly hasAdded: boolean
 }
 
-/** `revision` is the partition's newest after the program. */
+/** The changes that a program has made, and the partition's newest revision after it. */
 export type Changes = Pick<Effects, 'keys' | 'trees' | 'treeBytes' | 'garbageCount'> & { readonly revision: number }
 
 /**
- * One database in one bucket, as programs see and change it. Nothing reaches the stored state: `takeChanges` says what
- * has to be logged, and later programs see that as done. Methods that take a key throw a `CommandError` if it is too
- * long or empty, and a `StepInterruption` if it is not colocated with the step's other keys.
+ * One database in one bucket, as programs see and change it. Writes are only buffered: `takeChanges` returns them for
+ * the Raft log, and later programs already see them. Methods that take a key throw a `CommandError` if it is too long
+ * or empty, and a `StepInterruption` if it is not colocated with the step's other keys.
  */
 export class Keyspace {
   readonly work: WorkMeter
@@ -54,21 +54,21 @@ export class Keyspace {
   readonly #open = new Map<ByteString, Collection>()
   /** The collections that the present command has changed. */
   readonly #changed = new Set<Collection>()
-  /** The contents of keys whose bytes no replica has. */
+  /** The values that are lost: their key exists, but no replica has their bytes. */
   readonly #lost = new Set<RecordContent>()
   /** The keys that earlier programs have written. The source does not have those changes yet. */
   readonly #written = new Set<ByteString>()
   #tag: ByteString | typeof ANY_TAG | undefined
-  /** See `StepCost`. */
+  /** Whether the current step has removed data, and whether it has added data (see `StepCost`). */
   #hasRemoved = false
   #hasAdded = false
-  /** Like `#hasRemoved` and `#hasAdded`, for all of the program's steps that were kept. */
+  /** Whether any step of the program that was not undone has removed data, and whether any has added data. */
   #programHasRemoved = false
   #programHasAdded = false
   #totalsBeforeStep: TreeTotals
   #totalsBeforeProgram: TreeTotals
 
-  /** @param mayOverwrite see `TreeRecordStore.mayOverwrite` */
+  /** @param mayOverwrite whether all replicas support patches with `Patch.overwrites` */
   constructor(source: Source, clock: ProgramClock, work: WorkMeter, mayOverwrite = false) {
     this.work = work
     this.clock = clock
@@ -86,7 +86,7 @@ export class Keyspace {
     }, true)
   }
 
-  /** Undefined if the key is absent or has expired. */
+  /** Looks up a key. Undefined if it is absent or has expired. */
   find(key: ByteString): Entry | undefined {
     if (key.length === 0 || key.length > KEY_SIZE_BYTES_MAX)
       throw new CommandError(`LIMIT a key must have 1 to ${KEY_SIZE_BYTES_MAX} bytes; this one has ${key.length}`)
@@ -100,7 +100,8 @@ export class Keyspace {
   }
 
   /**
-   * Like `find`, for callers that need the type or size. Throws for a lost value, whose type and size may be lost too.
+   * Like `find`, but throws if no replica has the value's bytes. For callers that need its type or size, which may be
+   * lost too.
    */
   inspect(key: ByteString): Entry | undefined {
     const entry = this.find(key)
@@ -144,7 +145,7 @@ export class Keyspace {
     return [...this.#written, ...this.#keys.beforeProgram.keys(), ...this.#keys.beforeStep.keys()]
   }
 
-  /** See `Source.keyCount`. */
+  /** Counts the keys, including the programs' pending changes. Keys that have just expired may still count. */
   countKeys(): number {
     let count = this.#source.keyCount
     for (const key of new Set(this.writtenKeys)) {
@@ -159,7 +160,7 @@ export class Keyspace {
     return content.root(this.work).nodes[0]?.size ?? 0
   }
 
-  /** Resolves an expiry to an absolute logged time, in ms. */
+  /** Converts a TTL or deadline to the absolute expiry time, in ms, that is written to the Raft log. */
   resolveExpiry({ kind, ms }: Expiry): number {
     return Math.min(TIME_MS_MAX, ms + (kind === 'after' ? this.clock.timeMs() : this.clock.aheadMs))
   }
@@ -169,7 +170,10 @@ export class Keyspace {
     return this.findAs(key, 'string')?.content.text(this.work)
   }
 
-  /** Replaces a key of any type. If `expiresAtMs` has passed, that deletes it. @throws {CommandError} if too long */
+  /**
+   * Sets a key of any type to a string, or deletes it if `expiresAtMs` has passed.
+   * @throws {CommandError} if the key or value is too long
+   */
   setString(key: ByteString, value: ByteString, expiresAtMs: number | undefined): void {
     this.checkString(key, value.length)
     if (this.#isPast(expiresAtMs)) return void this.delete(key)
@@ -222,14 +226,14 @@ export class Keyspace {
     this.#keys.set(from, undefined)
   }
 
-  /** Undefined if the key is absent. @throws {CommandError} for another type */
+  /** Opens the collection at a key, if the key exists. @throws {CommandError} if it has another type */
   open(key: ByteString, type: CollectionType): Collection | undefined {
     return this.findAs(key, type) === undefined ? undefined : this.openOrCreate(key, type)
   }
 
   /**
-   * If the key is absent, an empty collection, which creates the key only if it is changed.
-   * @throws {CommandError} for another type
+   * Opens the collection at a key. An absent key gives an empty one, and is created only if that is changed.
+   * @throws {CommandError} if the key has another type
    */
   openOrCreate(key: ByteString, type: CollectionType): Collection {
     const entry = this.findAs(key, type)
@@ -283,7 +287,7 @@ export class Keyspace {
     this.#changed.clear()
   }
 
-  /** See `TreeRecordStore.collect`. */
+  /** Removes records of deleted trees, until about `count` records have been read. */
   collectGarbage(count: number): void {
     this.#trees.collect(count)
   }
@@ -296,7 +300,7 @@ export class Keyspace {
     this.#totalsBeforeProgram = { ...this.#trees.totals }
   }
 
-  /** @param tag see `ProgramStep.tag` */
+  /** @param tag in database 0, the hash tag of all keys that the step may access (`ProgramStep.tag`) */
   beginStep(tag: ByteString | typeof ANY_TAG | undefined): void {
     this.#tag = tag
     this.#hasRemoved = this.#hasAdded = false
@@ -318,7 +322,7 @@ export class Keyspace {
     return { writtenBytes, grownBytes, hasRemoved: this.#hasRemoved, hasAdded: this.#hasAdded }
   }
 
-  /** The `StepCost.writtenBytes` of the program's earlier steps that this step supersedes. */
+  /** The bytes that the program's earlier steps wrote to records which this step has written again. */
   get rewrittenBytes(): number {
     const { versions } = this.#trees
     const { effect } = PROGRAM_PART_OVERHEAD_BYTES
@@ -355,8 +359,8 @@ export class Keyspace {
   }
 
   /**
-   * Whether the program has removed a key or an element, and added none. The stored data bounds the number of such
-   * programs.
+   * Whether the program has removed a key or an element, and added none. Such a program may run even while the state
+   * must shrink: there is only so much data to remove.
    */
   get hasOnlyRemoved(): boolean {
     return this.#programHasRemoved && !this.#programHasAdded
@@ -387,7 +391,7 @@ export class Keyspace {
     this.#changed.clear()
   }
 
-  /** Ends the program. */
+  /** Ends the program, and returns its changes for the Raft log. */
   takeChanges(): Changes {
     const { treeBytes, garbageCount } = this.#trees.totals
     const revision = this.#endProgram()
@@ -403,14 +407,17 @@ export class Keyspace {
     return revision
   }
 
-  /** Ends a batch. @param revision the partition's newest revision */
+  /**
+   * Ends a batch, and returns the merged changes of its calls.
+   * @param revision the partition's newest revision
+   */
   takeMergedChanges(merger: ChangeMerger, revision: number): Changes {
     const { treeBytes, garbageCount } = this.#trees.totals
     const { keys, trees } = merger.buildEffects(revision)
     return { keys, trees, treeBytes, garbageCount, revision }
   }
 
-  /** @returns the partition's newest revision */
+  /** Records which keys the program has written, and returns the partition's newest revision after it. */
   #endProgram(): number {
     let isRevised = this.#trees.totals.idCount > 0
     for (const [key, before] of this.#keys.beforeProgram) {

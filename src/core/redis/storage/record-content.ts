@@ -7,8 +7,8 @@ import type { Root } from './root.js'
 import { TreeNode } from './tree-node.js'
 
 /**
- * A patch must keep at least this many of a record's bytes, or the record is logged in full. Keeping fewer is not worth
- * the read that a patch costs each replica.
+ * A change is logged as a patch only if it leaves at least this many of the record's bytes unchanged. A smaller saving
+ * is not worth each replica's read of the old record.
  */
 const KEPT_BYTES_MIN = 48
 const NO_BYTES = new Uint8Array(0)
@@ -51,12 +51,18 @@ export class RecordContent {
     return this.#node !== undefined
   }
 
-  /** @throws what `text` throws */
+  /**
+   * Returns the record as a B+tree node, and caches it.
+   * @throws what `text` throws
+   */
   node(work: WorkMeter, height: number): TreeNode {
     return (this.#node ??= new TreeNode(this.text(work), height))
   }
 
-  /** @throws what `text` throws, and {DecodeError} */
+  /**
+   * Decodes the record as a collection's root, and caches it.
+   * @throws what `text` throws, and {DecodeError}
+   */
   root(work: WorkMeter): Root {
     return (this.#root ??= decodeRoot(this.text(work)))
   }
@@ -123,7 +129,7 @@ export class RecordContent {
   }
 }
 
-/** The length of the run that two strings share. Comparing halves is quicker than comparing character by character. */
+/** Finds the length of a common prefix or suffix by binary search, which is faster than comparing each character. */
 function longest(lengthMax: number, isEqual: (from: number, to: number) => boolean): number {
   let low = 0
   for (let high = lengthMax; low < high;) {

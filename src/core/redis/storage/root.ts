@@ -11,7 +11,7 @@ import { TreeNode } from './tree-node.js'
 
 export interface Root {
   readonly nodes: readonly TreeNode[]
-  /** `HAS_TREE_RECORDS`, and what the type keeps in the other bits. */
+  /** Bit flags: `HAS_TREE_RECORDS`, and others that are specific to the collection's type. */
   readonly flags: number
 }
 
@@ -23,7 +23,7 @@ export function encodeRoot({ nodes, flags }: Root): ByteString {
   return text + String.fromCharCode(nodes.length, flags)
 }
 
-/** The length of `encodeRoot`. */
+/** The size in bytes that `encodeRoot` would produce. */
 export const rootBytes = ({ nodes }: Root): number => nodes.reduce((sum, node) => sum + node.sizeBytes + 3, 0)
 
 /** `TreeNode.diffCounts` for a root. If it returns false, the caller must discard the visited bytes. */

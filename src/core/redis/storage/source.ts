@@ -19,11 +19,11 @@ export type TreeRecord = Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'>
  */
 export interface Source {
   readonly database: number
-  /** Raised by each clear of the database. */
+  /** A counter that increases each time the database is cleared. */
   readonly generation: number
   /** The number of keys, which may include some that have just expired. */
   readonly keyCount: number
-  /** See `TreeCounts`. */
+  /** Bytes of B+tree records, including those of deleted trees that are still on disk. */
   readonly treeBytes: number
   readonly garbageCount: number
   /** Reads a key's record, even if the key has expired. */
@@ -31,11 +31,11 @@ export interface Source {
   treeRecord(id: ByteString): TreeRecord | undefined
   /** An upper bound on the revision of the key's latest change of this kind (`Tombstones` of src/core/kv). */
   tombstone(kind: 'deletions' | 'expiries', key: ByteString): number
-  /** Whether a key of database 0 lies in this bucket, and has this tag or is this tag. */
+  /** Whether a key of database 0 lies in this bucket, and either its hash tag or the whole key equals `tag`. */
   hasTag(key: ByteString, tag: ByteString): boolean
 }
 
-/** As much of a `Source` as trees need. */
+/** The subset of `Source` that the B+trees use. */
 export type TreeSource = Pick<Source, 'treeBytes' | 'garbageCount' | 'treeRecord'>
 
 /** The clock that programs see, as Unix time in ms. Its methods throw if the master does not know the time. */
@@ -44,6 +44,6 @@ export interface ProgramClock {
   hasPassed(expiresAtMs: number): boolean
   /** The current time, from which TTLs are counted. */
   timeMs(): number
-  /** See `CommandEntry.aheadMs`. */
+  /** How far this clock is ahead of the master's estimate of the true time (`CommandEntry.aheadMs`). */
   readonly aheadMs: number
 }

@@ -38,9 +38,9 @@ interface LeafEdit {
 
 /** An immutable B+tree node. It is parsed lazily, and after `withCount` also encoded lazily. */
 export class TreeNode {
-  /** 0 for a leaf. */
+  /** The node's level in the tree: 0 for a leaf. */
   readonly height: number
-  /** The encoded node, but with the counts of `#original` if that is set. */
+  /** The encoded node. If `#original` is set, the per-child element counts in it are still those of that node. */
   readonly #base: ByteString
   /** The branch from which this node differs only in counts. */
   #original: TreeNode | undefined
@@ -48,7 +48,7 @@ export class TreeNode {
   #offsets: number[] | undefined
   #counts: number[] | undefined
   #size: number | undefined
-  /** The edit that made this leaf, or the start of a chain. */
+  /** The edit that produced this leaf. The first leaf in a chain of edits gets an empty placeholder. */
   #edit: LeafEdit | undefined
 
   constructor(text: ByteString, height: number) {
@@ -122,7 +122,7 @@ export class TreeNode {
     return this.counts[at] as number
   }
 
-  /** The number of elements below the children before this one. */
+  /** The total number of elements in the subtrees of the first `end` children. */
   countBefore(end: number): number {
     const { counts } = this
     let sum = 0
@@ -130,12 +130,12 @@ export class TreeNode {
     return sum
   }
 
-  /** The bytes of an element with a record of its own. */
+  /** The size in bytes of element `at`, which must be one that is stored outside the leaf. */
   referencedBytesAt(at: number): number {
     return readFixedUint(this.text, (this.offsets[at + 1] as number) - LENGTH_BYTES, LENGTH_BYTES)
   }
 
-  /** The number of items whose key is below this one. */
+  /** The number of items whose key sorts before `key`. */
   countBelow(key: ByteString): number {
     const { offsets } = this
     let low = 0
@@ -157,7 +157,7 @@ export class TreeNode {
     return this.items(0, from) + items + this.items(to, this.length)
   }
 
-  /** This leaf with `count` encoded items in place of those from `from` to `to`. */
+  /** Returns a copy of this leaf in which `inserted` (`count` encoded items) replaces the items `from` to `to`. */
   withItems(from: number, to: number, inserted: ByteString, count: number): TreeNode {
     const leaf = new TreeNode(this.spliced(from, to, inserted), 0)
     const previous = (this.#edit ??= { previous: undefined, keptStart: 0, keptEnd: 0, inserted: '' })
@@ -166,7 +166,7 @@ export class TreeNode {
     return leaf
   }
 
-  /** This branch with `added` more elements, or fewer, below one child. */
+  /** Returns a copy of this branch in which child `at`'s element count is changed by `added`. */
   withCount(at: number, added: number): TreeNode {
     const branch = new TreeNode(this.#base, this.height)
     branch.#original = this.#original ?? this
@@ -199,7 +199,7 @@ export class TreeNode {
 
   /**
    * Visits the bytes of `text` that may differ from those of another version of this node.
-   * @returns false, and visits nothing, if anything but `withCount` lies between the two
+   * @returns false, and visits nothing, if the two versions differ by any edit other than `withCount`
    */
   diffCounts(before: TreeNode, visit: (offset: number, byte: number) => void): boolean {
     if (before === this) return true

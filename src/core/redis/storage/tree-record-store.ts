@@ -26,23 +26,26 @@ const countedBytes = (content: RecordContent | undefined): number =>
 
 /** The counters that an undo must restore along with the records. */
 export interface TreeTotals {
-  /** See `TreeCounts`. */
+  /** Bytes of B+tree records, including those of deleted trees that are still on disk. */
   treeBytes: number
   garbageCount: number
-  /** The bytes among `treeBytes` that the programs so far have put onto the garbage stack. */
+  /** The part of `treeBytes` that the programs so far have queued for garbage collection. */
   pushedBytes: number
-  /** How many ids the present program has used. */
+  /** The number of tree record ids that the current program has allocated. */
   idCount: number
 }
 
 /**
  * The records of one database's trees in one bucket: nodes, large elements, and the garbage stack. Each record of that
- * stack has the top nodes of trees that no key leads to any more.
+ * stack holds the root nodes of deleted trees, which await garbage collection.
  */
 export class TreeRecordStore {
   readonly versions: UndoableRecordMap<RecordContent>
   readonly work: WorkMeter
-  /** Whether all replicas know `Patch.overwrites`. If not, changed branches and roots are kept as text. */
+  /**
+   * Whether all replicas support `Patch.overwrites`. If not, changed branches and roots are kept as encoded text, whose
+   * patches do not use it.
+   */
   readonly mayOverwrite: boolean
   totals: TreeTotals
   /**

@@ -50,7 +50,7 @@ export class UndoableRecordMap<Value extends object> {
     this.#restore(this.beforeProgram)
   }
 
-  /** Ends the program. Its last step has been kept or undone. */
+  /** Returns the program's changes and clears its undo log. Its last step must already be kept or undone. */
   takeChanges<Change>(change: (name: string, before: Value | undefined, after: Value | undefined) => Change): Change[] {
     const changes = this.#changes(this.beforeProgram, change)
     if (this.beforeProgram.size > 0) this.beforeProgram.clear()

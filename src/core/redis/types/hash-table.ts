@@ -19,10 +19,13 @@ const itemOf = (field: ByteString, value: ByteString): Item => ({
   key: keyOf(field),
   value: withLengthPrefix(field) + value
 })
-/** The field and the value in an item's value. */
+/** Decodes a tree item's value into the hash field and its value. */
 const pairOf = (element: ByteString): Pair => splitLengthPrefixed(element, 1) as [ByteString, ByteString]
 
-/** Fields with values, in the first tree of a hash, a set (whose values are empty) or a sorted set. */
+/**
+ * A map from fields to values, stored in a collection's first tree. Backs hashes, sets (with empty values) and sorted
+ * sets.
+ */
 export class HashTable {
   readonly #collection: Collection
   readonly #tree: CountedBTree
@@ -65,8 +68,8 @@ export class HashTable {
   }
 
   /**
-   * @param replaces whether fields that exist are written, even those that have the value already
-   * @returns how many are new
+   * Sets fields, and returns how many are new.
+   * @param replaces whether existing fields are overwritten (even with an equal value)
    */
   setAll(pairs: ReadonlyMap<ByteString, ByteString>, replaces = true): number {
     const tree = this.#tree

@@ -5,7 +5,7 @@ import type { Item, CountedBTree } from '../storage/counted-btree.js'
 import { HashTable } from './hash-table.js'
 
 const SCORE_BYTES = 8
-/** At most this many bytes of a member are in its item's key. The rest is the item's value. */
+/** Maximum bytes of a set member that go into the B+tree key. The rest is stored as the item's value. */
 const PREFIX_BYTES = 120
 /** Sorts after every member prefix. */
 const AFTER_ALL = '\xff'.repeat(PREFIX_BYTES + 1)
@@ -19,7 +19,7 @@ function encodeScore(score: number): ByteString {
   return scratch.toString('latin1')
 }
 
-/** The score with which a text begins. */
+/** Decodes the score from the first 8 bytes of `text`. The inverse of `encodeScore`. */
 export function decodeScore(text: ByteString): number {
   for (let at = 0; at < SCORE_BYTES; at++) scratch[at] = text.charCodeAt(at)
   flip(text.charCodeAt(0) < 0x80)
@@ -55,7 +55,7 @@ export class SortedSet {
     return score === undefined ? undefined : decodeScore(score)
   }
 
-  /** @param rank from 0 to `size` - 1, here and in `scoreAt` */
+  /** The member at a rank. Here and in `scoreAt`, `rank` must be from 0 to `size` - 1. */
   memberAt(rank: number): ByteString {
     return this.#order.keyAt(rank).slice(SCORE_BYTES) + this.#order.valueAt(rank)
   }
@@ -69,7 +69,7 @@ export class SortedSet {
     return this.#order.rankOf(encodeScore(score) + (isAfter ? AFTER_ALL : ''))
   }
 
-  /** How many members come before this one with this score, whether it exists or not. */
+  /** The rank that `member` has, or would have, with this score. */
   rankOf(score: number, member: ByteString): number {
     return this.#rankOf(itemOf(encodeScore(score), member))
   }
@@ -92,7 +92,7 @@ export class SortedSet {
     return low
   }
 
-  /** Adds members, or gives them other scores. None may be NaN. */
+  /** Adds members, or updates their scores. No score may be NaN. */
   setAll(scores: ReadonlyMap<ByteString, number>): void {
     const encoded = new Map<ByteString, ByteString>()
     const items: Item[] = []

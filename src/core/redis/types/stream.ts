@@ -58,7 +58,7 @@ export class Stream {
     return splitLengthPrefixed(this.entries.valueAt(rank))
   }
 
-  /** @param id above `history.lastId` */
+  /** Appends an entry. `id` must be above `history.lastId`. */
   append(id: StreamId, fields: readonly ByteString[]): void {
     const { maxDeletedId, addedCount } = this.history
     this.entries.splice(this.entries.size, 0, [{ key: id, value: fields.map(withLengthPrefix).join('') }])

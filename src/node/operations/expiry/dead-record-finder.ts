@@ -19,8 +19,7 @@ const ROUND_BUCKETS_MAX = 64
 /** The bytes that a record with a short key adds to `expiryBytes`. */
 const SHORT_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 4
 /**
- * One entry removes values of about this many bytes in all, because every replica reads each value before it removes
- * it.
+ * Approximate limit on the value bytes that one log entry removes, because every replica reads a value to remove it.
  */
 const ROUND_BYTES_MAX = 1024 * 1024
 
@@ -100,13 +99,13 @@ export class DeadRecordFinder {
     return undefined
   }
 
-  /** Makes later rounds check these keys, in the buckets in which something is due by this time. */
+  /** Starts a search for expired keys among `watched`, in the buckets that have an expiry due by `timeMs`. */
   searchWatched(watched: readonly WatchedKeys[], timeMs: number): void {
     const due = [...this.#expiries].filter(([, { dueMs }]) => dueMs <= timeMs)
     this.#watched.begin(watched, new Set(due.map(([bucket]) => bucket)))
   }
 
-  /** `round`, for watched keys only. */
+  /** Plans the next reads that find expired records, like `round`, but only among watched keys. */
   watchedRound(countMax: number): Round | undefined {
     return this.#watched.round(countMax, (bucket) => this.#isDue(bucket, this.#machine.counts.timeMs))
   }
@@ -120,7 +119,7 @@ export class DeadRecordFinder {
     const { timeMs } = counts
     const due = this.dueBuckets(timeMs)
     if (due.length === 0) return undefined
-    // 1.5 times the average, so that one read is enough for most buckets.
+    // Read 1.5 times the average number of expired keys per bucket, so that one read suffices for most.
     const expected = (1.5 * counts.expired.keyCount) / due.length
     const share = Math.ceil(Math.max(expected, countMax / Math.min(ROUND_BUCKETS_MAX, due.length)))
     const reads: BucketRead[] = []

@@ -83,7 +83,7 @@ export class ExpiryIndexReader {
       },
       (outcome) => {
         this.#readAtMs = this.#node.turn.nowMs + PAUSE_MS
-        // The next periodic check retries.
+        // Discard the result if the read failed or is no longer needed. The next periodic check tries again.
         if (outcome.kind === 'failed' || this.#plan(queue).length === 0) {
           take([])
           if (outcome.kind === 'failed' && outcome.isDamage && queue.replica.serves)
@@ -103,6 +103,6 @@ export class ExpiryIndexReader {
   }
 }
 
-/** Converts a read's result. Returns an empty list if the disk skipped the read. */
+/** Converts a bucket read to a page of the expiry index. Returns an empty list if the disk skipped the read. */
 const partOf = (bucket: BucketRead['bucket'], { records, rest, last }: BucketResult): ExpiryIndexPage[] =>
   rest !== undefined && last === undefined ? [] : [{ bucket, records, rest: rest?.from }]

@@ -20,7 +20,7 @@ const CHECK_EVERY_MS = 1000
 const SLOW_UNLOGGED_MS_MAX = 1000
 /** While there is something to remove, rounds begin this many ms apart at the least. */
 const STEP_EVERY_MS = 10
-/** How many of a node's partitions read for a round at once. */
+/** Maximum number of this node's partitions that search for expired records at the same time. */
 const ROUNDS_MAX = 8
 /** The rounds in progress remove at most this many records together. More would only make clients wait longer. */
 const IN_FLIGHT_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
@@ -30,8 +30,8 @@ const IN_FLIGHT_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
  */
 const PROMPT_COUNTS = { any: 16, watched: 64 } as const
 /**
- * If a partition has been behind and larger than before for this many ms, clients create dead records too fast.
- * Removals then run unthrottled.
+ * If a partition's backlog of expired or cleared records stays above its earlier size for this many ms, removals are no
+ * longer throttled.
  */
 const BACKLOG_MS_MAX = 5 * 60_000
 
@@ -49,7 +49,8 @@ interface Job {
   /** The kinds of rounds that the job may still begin without being throttled. */
   readonly prompt: Set<keyof typeof PROMPT_COUNTS>
   /**
-   * The time and size of the backlog at the last check at which it had not grown, or the job had just become active.
+   * The baseline for detecting a growing backlog: its size and time when it last had not grown, or when the job became
+   * active.
    */
   progress: Progress
 }
@@ -71,9 +72,9 @@ const progressOf = (
 
 /**
  * Expires keys and removes them from the disks, in the partitions that this node is the master of. Once a second it
- * logs the time wherever something is due, which makes those keys invisible all at once. Then it logs their names,
- * round by round in the time left over by client requests, and also those of cleared databases' keys. It also removes
- * the idle sessions of members without replicas.
+ * appends the current time to the Raft log of each partition with due keys, which hides them all at once. It then
+ * proposes their deletion in throttled batches, and likewise for the keys of cleared databases. It also removes the
+ * idle sessions of members without replicas.
  */
 export class ExpiryReaper {
   readonly #node: ClusterContext
@@ -110,7 +111,10 @@ export class ExpiryReaper {
     if (nowMs >= this.#forgetAtMs) this.#forget(nowMs)
   }
 
-  /** Proposes to remove the sessions that have had no new write since the last call. No wall clock is involved. */
+  /**
+   * Proposes to remove the write deduplication sessions that have had no new write since the last call. No wall clock
+   * is involved.
+   */
   #forget(nowMs: number): void {
     this.#forgetAtMs = nowMs + sessionKeptMsOf(this.#node.options.tuning)
     const before = this.#newestMs
@@ -156,7 +160,10 @@ export class ExpiryReaper {
     if (behind.length > 0 && nowMs >= this.#queryAtMs) this.#searchWatched(behind, nowMs)
   }
 
-  /** Prioritizes watched keys in jobs that are behind. Otherwise `expired` events would wait for the entire backlog. */
+  /**
+   * In partitions with a backlog of expired keys, removes the watched ones first, so that their `expired` events are
+   * not delayed.
+   */
   #searchWatched(jobs: readonly Job[], nowMs: number): void {
     this.#queryAtMs = nowMs + CHECK_EVERY_MS
     this.#watched.query(nowMs, (watched) => {

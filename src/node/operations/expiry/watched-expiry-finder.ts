@@ -36,8 +36,8 @@ interface Range extends KeyRange {
 
 /**
  * Finds the expired keys among those that are watched, by reading these keys instead of the expiry index. So the time
- * that it takes does not depend on how many other keys have expired. A pass begins each range, and those that are not
- * finished at once are continued behind all others: a watched cache does not hold up a watched lock.
+ * that it takes does not depend on how many other keys have expired. A watched range that one read does not finish goes
+ * to the back of the queue, so a large prefix does not delay a single key.
  */
 export class WatchedExpiryFinder {
   readonly #machine: KvMachine
@@ -48,7 +48,7 @@ export class WatchedExpiryFinder {
     this.#machine = machine
   }
 
-  /** Begins a pass through these buckets, unless one is in progress. */
+  /** Starts searching these buckets for watched keys that have expired, unless a search is in progress. */
   begin(watched: readonly WatchedKeys[], buckets: ReadonlySet<Bucket>): void {
     this.#pass ??= this.#ranges(watched, buckets)
   }

@@ -14,7 +14,7 @@ const COUNT_MAX = 4 * WATCHED_COUNT_MAX
 
 /** The watches of this node's clients. `WatchService` implements this interface. */
 export interface OwnWatches {
-  /** Each key or prefix once. `text` has one character for each byte. */
+  /** The watched keys and prefixes, without duplicates. `text` has one character per byte. */
   targets(): Iterable<{ readonly database: number; readonly kind: 'key' | 'prefix'; readonly text: string }>
 }
 

@@ -30,13 +30,13 @@ import type { RepairedRecords } from './export-tree-reader.js'
 import { spanOf } from '../scans/key-spans.js'
 
 /**
- * The maximum number of open exports. Each holds the writes that were not flushed at its moment, a few MiB at most. A
- * backup needs three at a time.
+ * The maximum number of open exports. Each keeps in memory the writes that were unflushed when it was opened, a few MiB
+ * at most. A backup needs three at a time.
  */
 const HELD_COUNT_MAX = 16
 /**
- * An export keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all
- * within `UNREAD_MS_MAX`. The latter happens if a query was sent twice, or its response was lost.
+ * An export is released after this many ms without a read, because it pins overwritten data on disk. One that is never
+ * read (after a duplicate query or a lost response) is released after `UNREAD_MS_MAX`.
  */
 export const HELD_IDLE_MS_MAX = 60_000
 const UNREAD_MS_MAX = 15_000
@@ -77,7 +77,7 @@ interface ExportPosition {
   readonly bucket: Bucket
   readonly passedCount: number
   readonly from: Uint8Array
-  /** Inside that record's collection: the number of the next part, and the rank of its first element. */
+  /** Set if the page resumes inside a collection: the next part's number, and the rank of its first element. */
   readonly inside?: { readonly number: number; readonly rank: number }
 }
 
@@ -106,7 +106,10 @@ export class ExportRegistry {
     this.#lastNumber = firstIdOf(node.boot.generation)
   }
 
-  /** Keeps the replica's applied state, from the bucket of `work` on, and settles `work`. @throws {DiskError} */
+  /**
+   * Starts an export: pins a snapshot of the replica's state from `work`'s bucket on, and responds to `work`.
+   * @throws {DiskError}
+   */
   hold(queue: RequestQueue, work: PendingRead): void {
     const {
       cluster: { selfMember },
@@ -266,7 +269,7 @@ function decodeCursor(cursor: Uint8Array, { first, last }: BucketRange): ExportP
 
 const isUnfiltered = ({ database, prefix }: HeldQuery): boolean => database === undefined && prefix.length === 0
 
-/** For each bucket, the ranges of its records that have the selected keys, in their order. */
+/** Returns a function that lists, in order, a bucket's record ranges for the export's database and prefix. */
 function selectedRanges(counts: PartitionCounters, query: HeldQuery): (bucket: Bucket) => readonly KeyRange[] {
   if (isUnfiltered(query)) return () => [{ from: NOTHING, to: VALUE_RECORDS_END }]
   const { database: wanted, prefix } = query
@@ -309,9 +312,9 @@ function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPos
 }
 
 /**
- * Makes a page of the keys that were visible at the export's moment. A bucket that is read completely must have as many
- * records as were counted, or some are lost.
- * @param fetched for the first damaged records, in their order. The page ends before the next one
+ * Makes a page of the keys that were visible when the export was opened. A bucket that is read completely must have as
+ * many records as were counted, or some are lost.
+ * @param fetched replacements for the first damaged records, in order. The page ends before any further damaged record
  * @throws as `ExportTreeReader.part` does
  */
 function collect(

@@ -42,7 +42,8 @@ export class ExportTreeReader {
   }
 
   /**
-   * See `readPart`. Undefined if no replica has a good copy of one of the part's records.
+   * Reads one part of a collection, starting at element `rank`. Undefined if no replica has a good copy of one of the
+   * part's records.
    * @throws {DamagedTreeError | DiskError | DecodeError}
    */
   part(

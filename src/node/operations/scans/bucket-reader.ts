@@ -26,7 +26,7 @@ const EXPIRED_AHEAD_MAX = 10_000
  */
 const REPEATED_PAGES_MAX = 8
 
-/** One read of a round, as it was planned at the round's moment. */
+/** One bucket read, divided into the keys that were cached when it was planned and the rest to read from disk. */
 export interface PlannedRead {
   readonly request: RunRead<Bucket>
   /** The disk read. Undefined if the cache has the complete result. */
@@ -60,15 +60,16 @@ export class BucketReader {
    */
   readonly #usesCache: boolean
   /**
-   * Whether this is a first page over many buckets that was not requested recently. It may be the only page, so only
-   * reads that reach the end of the span are cached: they may have skipped many deleted keys.
+   * Whether this is the first page of a multi-bucket scan that was not requested recently. No further page may follow,
+   * so reads are only cached if they reach the end of the key range: such reads can be costly, because they skip
+   * deleted keys.
    */
   readonly #isFirstTime: boolean
   readonly #values: CacheScope['values']
   readonly #expiredCounts = new Map<Bucket, number>()
   /** The buckets that were read from the disk. */
   readonly #read = new Set<Bucket>()
-  /** The limits of the query's first read: a bucket's share of the page. */
+  /** The limits of the query's first read, which give one bucket's share of the page's keys and bytes. */
   #share: PageLimits | undefined
 
   constructor(cache: ListingCache, queue: RequestQueue, query: ScanQuery) {
@@ -139,7 +140,8 @@ export class BucketReader {
       givesDamage: true
     }
     if (!this.#usesCache) return { request, disk, known }
-    // The new cached range keeps what the query has read, because the page may end before it.
+    // Carry the keys that this query has already read into the new range: the page may end early, leaving them for the
+    // next.
     const { passed, keys = [] } = before?.divide(this.#span) ?? {}
     const full = before === undefined ? span : withStart(span, startOf(before.span, reverse), reverse)
     const cachedRange = this.#cache.begin(subject, spanAfter(full, passed, reverse), this.#aheadBytes)
@@ -237,7 +239,7 @@ export class BucketReader {
     const span = spanAfter(this.#query.span, request.after, request.reverse)
     if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
     const share = this.#share ?? request
-    // Allow at least a quarter of the bucket's share of the bytes, which is what it uses in an average page.
+    // Read at least a quarter of the bucket's byte allowance, which is what an average page takes from one bucket.
     return {
       span,
       countMax: Math.max(Math.min(countMax, share.countMax), aheadCount),
@@ -261,7 +263,7 @@ function withoutExpired(keys: readonly FoundKey[], timeMs: number): readonly Fou
   return keys
 }
 
-/** The client's key in the key of a value's record. */
+/** Extracts the client's key from a record's storage key. */
 function clientKeyOf(record: Uint8Array): Uint8Array {
   const parsed = parseRecordKey(record)
   return parsed.kind === 'value' ? parsed.key : record

@@ -5,8 +5,8 @@ import { countOfFullPage } from './page-merge.js'
 import type { PageLimits, PagePart, Run, RunRead } from './page-merge.js'
 
 /**
- * If the buckets of a round have not filled the page, as when few keys have the prefix, the next round reads as far
- * ahead as their share of such keys suggests, but at most this many times as far as the last one.
+ * The most by which the read-ahead over buckets may grow from one round to the next. It grows when a round has not
+ * filled the page, based on the share of keys that matched so far.
  */
 const REACH_FACTOR = 4
 

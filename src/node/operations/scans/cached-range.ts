@@ -22,10 +22,7 @@ const HEAD_BYTES = 23
  * The tag that says what is stored with a packed key. For a collection, it is `collection` plus the tag of its type.
  */
 const FORM = { key: 0, value: 1, head: 2, collection: 3 } as const
-/**
- * Estimates, in bytes: a cached range with its span and buffer, an element of its array, and the buffer of a written
- * key.
- */
+/** Estimated memory overheads in bytes: per cached range, per key in it, and per key that a later write adds. */
 export const CACHED_RANGE_BYTES = 800
 const PLACE_BYTES = 8
 const WRITTEN_BYTES = SCANNED_KEY_OVERHEAD_BYTES + 200
@@ -35,8 +32,8 @@ const WRITTEN_BYTES = SCANNED_KEY_OVERHEAD_BYTES + 200
  */
 const EARLY_COUNT_MAX = 256
 /**
- * After this many sets without a read, each further set truncates the cached range at its key, to bound the cost of
- * updates.
+ * After this many writes to a cached range without a read, each further write cuts the range off at the written key.
+ * That bounds the cost of keeping it up to date.
  */
 const UNREAD_COUNT_MAX = 1024
 const NO_BYTES = Buffer.alloc(0)
@@ -47,7 +44,10 @@ export interface CacheScope {
   readonly database: number
   readonly generation: number
   readonly reverse: boolean
-  /** With `small`, a value of `LARGE_VALUE_BYTES` or more is represented by its size. */
+  /**
+   * Which values are cached with the keys. With `small`, a value of `LARGE_VALUE_BYTES` or more is represented by its
+   * size.
+   */
   readonly values: 'none' | 'small' | 'all'
 }
 
@@ -61,7 +61,10 @@ export interface CachedKeys {
   readonly end: 'limit' | 'span' | 'cached-range'
 }
 
-/** @param valueBytes the size of the value, if `stored` is only its head */
+/**
+ * Converts a stored value to an entry of a scan result.
+ * @param valueBytes the value's size, if `stored` has only its metadata
+ */
 export function toFoundKey(
   key: Uint8Array,
   stored: StoredValue,
@@ -98,7 +101,10 @@ export class CachedRange {
    * changes.
    */
   isRepeated = false
-  /** Whether a scan has used this range since the last eviction pass, and whether none has since the last sweep. */
+  /**
+   * Cache eviction flags. `isUsed`: read since the last eviction pass. `isIdle`: not read since the last periodic
+   * sweep.
+   */
   isUsed = false
   isIdle = false
   sizeBytes = CACHED_RANGE_BYTES
@@ -122,7 +128,8 @@ export class CachedRange {
   }
 
   /**
-   * @param keys all keys of the span at the moment when the cached range was created, up to `after` if that is given
+   * Fills the range with the keys read from disk.
+   * @param keys all keys of the span when the range was created, up to `after` if that is given
    */
   fill(keys: readonly FoundKey[], after: Uint8Array | undefined): void {
     const { reverse } = this.subject
@@ -242,7 +249,7 @@ export class CachedRange {
     return typeof kept === 'number' ? unpack(this.#packed, kept) : kept
   }
 
-  /** How many keys a scan meets before an edge of a span. */
+  /** The number of cached keys that come before `edge` in scan order. */
   #countBefore(edge: Uint8Array | undefined): number {
     const { reverse } = this.subject
     let [low, high] = [0, this.#keys.length]
@@ -255,7 +262,7 @@ export class CachedRange {
     return low
   }
 
-  /** Like `compareKeys`, without a view of a packed key. */
+  /** Compares the cached key at index `at` with `key`, without allocating a buffer view. */
   #compareAt(at: number, key: Uint8Array): number {
     const kept = this.#keys[at] as FoundKey | number
     if (typeof kept !== 'number') return compareKeys(kept.key, key)
@@ -269,7 +276,7 @@ export class CachedRange {
   }
 }
 
-/** @returns where the packed key ends */
+/** Encodes a key with its metadata and value into `packed` at offset `at`. Returns the end offset. */
 function pack({ key, revision, value, valueBytes, type, expiresAtMs }: FoundKey, packed: Buffer, at: number): number {
   packed.writeUInt16LE(key.length, at)
   packed.writeUInt32LE(value?.length ?? valueBytes ?? 0, at + 2)

@@ -86,8 +86,8 @@ export const spanBefore = (span: KeySpan, key: Uint8Array | undefined, reverse: 
   spanAfter(span, key, !reverse)
 
 /**
- * The bytes with which all keys of a span begin. They are not always the longest such bytes, but they include the
- * prefix that the span was made of.
+ * A prefix that all keys in the span share. It may not be the longest, but for a span built from a prefix, it is at
+ * least that prefix.
  */
 export function sharedPrefixOf({ from, to }: KeySpan): Uint8Array {
   if (to === undefined) return from.subarray(0, skipHighest(from, 0))

@@ -105,7 +105,7 @@ export class ListingCache implements WriteBufferObserver {
     return best
   }
 
-  /** `CachedRange.read`, which may change the cached range's size. */
+  /** Reads keys from a cached range, and updates the cache's total size, which the read may change. */
   read(
     cachedRange: CachedRange,
     span: KeySpan,

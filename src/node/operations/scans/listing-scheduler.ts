@@ -19,8 +19,8 @@ const EXPIRE_EVERY_MS = 100
 /** The maximum number of running and waiting listings. */
 const COUNT_MAX = 4096
 /**
- * The running listings of one queue request at most this many keys together. Their responses may all come in one turn,
- * and then take some 50 ms. Querying one partition costs as much as `KEYS_PER_PARTITION`.
+ * Maximum keys that the running listings in one client's queue may request together. Their responses may all arrive in
+ * one turn, which then takes some 50 ms. Each queried partition counts as `KEYS_PER_PARTITION` keys.
  */
 const KEYS_PER_CLIENT_MAX = 16_000
 const KEYS_PER_PARTITION = 10

@@ -28,7 +28,7 @@ export interface Run<Source> {
   source: Source
   /** The run has been read up to this key. */
   after: Uint8Array | undefined
-  /** Whether the run has nothing more for this page. */
+  /** Whether this run (a sorted source of keys) has no more keys for the page. */
   isDone: boolean
 }
 
@@ -60,7 +60,9 @@ export class PageMerge<Source> {
     for (const source of sources) this.addRun(source, limits.after)
   }
 
-  /** Adds a run that has been read up to `after`, because a source has turned out to be two. */
+  /**
+   * Adds a source of keys that resumes after the key `after`. Also used when a source splits in two during the scan.
+   */
   addRun(source: Source, after: Uint8Array | undefined): void {
     this.#open.push({ source, after, isDone: false })
   }
@@ -80,9 +82,9 @@ export class PageMerge<Source> {
     const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
     const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
     return open.map((run, at) => {
-      // The difference is below 1 only if a peer has sent keys out of order.
+      // Request at least 1 key. The remainder can only be lower if a peer has sent keys out of order.
       const remainingCount = Math.max(1, countMax - this.#countUpTo(run.after))
-      // A run that lags behind all others may hold the whole rest of the page, as the keys of one {tag} do.
+      // The source that is furthest behind may supply the whole rest of the page, as when the keys share a {tag}.
       const isLagging = at === 0 && run.after !== this.#limits.after
       return {
         run,
@@ -152,7 +154,7 @@ export class PageMerge<Source> {
   }
 }
 
-/** The first `countMax` keys of sorted lists, of which there is at least one. */
+/** Merges one or more sorted lists, and returns the first `countMax` keys. */
 function mergeAll(lists: ReadonlyArray<readonly FoundKey[]>, reverse: boolean, countMax: number): readonly FoundKey[] {
   if (lists.length === 1) return lists[0] as readonly FoundKey[]
   const half = lists.length >> 1
@@ -160,10 +162,7 @@ function mergeAll(lists: ReadonlyArray<readonly FoundKey[]>, reverse: boolean, c
   return mergeTwo(mergeAll(one, reverse, countMax), mergeAll(other, reverse, countMax), reverse, countMax)
 }
 
-/**
- * Merges two sorted lists. Several times as fast as `sort`, which calls a function for each comparison, and sorts short
- * lists anew.
- */
+/** Merges two sorted lists. This is several times faster than concatenating them and calling `sort`. */
 function mergeTwo(
   one: readonly FoundKey[],
   other: readonly FoundKey[],

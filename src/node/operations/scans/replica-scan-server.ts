@@ -17,15 +17,15 @@ import { PageMerge } from './page-merge.js'
 import type { RunRead } from './page-merge.js'
 
 /**
- * Concurrency limits for scans. Each running scan holds up to one page. More than twice the jobs of the `RangeReader`
- * would only wait there.
+ * Concurrency limits for scans. Each running scan holds up to one page. `runningMax` is twice the `RangeReader`'s
+ * concurrent disk jobs; further scans would only queue there.
  */
 const CONCURRENCY = { runningMax: 8, waitingMax: 4096 }
 /**
- * After this many ms, or a quarter of its time if that is less, a scan responds with what it has. So a long run of
+ * A scan returns a partial page after this many ms, or a quarter of its timeout if that is less. So a long run of
  * expired keys neither keeps other scans waiting nor makes the requesting node believe that its request was lost. The
- * ms count from when every bucket has been read once. With large values that takes many rounds, after which only one
- * key is certain, and the next query would have to read them all again.
+ * timer starts only once every bucket has been read. With large values that is slow, and stopping right then would
+ * return just one key and waste the other reads.
  */
 const BUSY_MS_MAX = 200
 /**
@@ -71,7 +71,7 @@ export class ReplicaScanServer {
     this.#listings = listings
   }
 
-  /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
+  /** Runs a scan, or queues it, and settles `task.work`. The replica must already be fresh enough for the query. */
   respond(task: ScanTask): void {
     const { sliceVersion } = task.queue.machine
     if (this.#permits.waitingCount >= CONCURRENCY.waitingMax)
@@ -125,7 +125,7 @@ class ReplicaScan {
   readonly #page: PageMerge<Bucket> | BucketWalk
   #pauseAtMs: number
   #hasResult = false
-  /** The `recordText` of the records that have turned out to be lost. */
+  /** The ids (`recordText`) of the records that this scan has found to be lost. */
   readonly #lost = new Set<string>()
   #roundCount = 0
 
@@ -164,7 +164,9 @@ class ReplicaScan {
     this.#pauseAtMs = node.turn.nowMs + (work.deadlineMs - node.turn.nowMs) / 4
   }
 
-  /** Whether the replica still has the buckets, and a state that continues the one for which the query was admitted. */
+  /**
+   * Whether the scan may continue: since it began, the replica has neither lost the buckets nor had its state replaced.
+   */
   get #isValid(): boolean {
     const {
       queue,
@@ -212,9 +214,9 @@ class ReplicaScan {
   }
 
   /**
-   * Serves a read from the cache, and returns whether that was possible. A cached page frees its permit at once, so it
-   * is limited by the turn's byte budget. Once that is used up, scans wait for a disk job, which may have nothing to
-   * read.
+   * Serves a read from the cache, and returns whether it could. Cache hits finish at once, so the concurrency limit
+   * does not restrain them; the turn's read budget does. Once that is spent, scans queue for a disk job even if their
+   * keys are cached.
    */
   #tookFromMemory(read: RunRead<Bucket>): boolean {
     const part = this.#task.queue.hasReadBudget ? this.#reader.fromMemory(read, this.#timeMs) : undefined

@@ -1,8 +1,8 @@
 /**
  * Cursors that are integers below 2^53, as Redis clients in JavaScript need them: bucket(10 bits) ‖ member(13) ‖
- * place(30). A key does not fit into such a number. So the node that makes the cursor keeps the key under the number
- * `place`, and other nodes query it. If the node is gone or has forgotten the key, the bucket begins again: keys may
- * come twice, but none is left out. The place 0 is the beginning of a bucket.
+ * place(30). The key at which the scan resumes does not fit into such a number. So the node that makes the cursor keeps
+ * the key under the number `place`, and other nodes query it. If the node is gone or has forgotten the key, the scan
+ * restarts that bucket: keys may come twice, but none is left out. The place 0 is the beginning of a bucket.
  */
 import { FairQueue, Prng, toBucket } from '../../../base/index.js'
 import type { Bucket } from '../../../base/index.js'
@@ -18,17 +18,21 @@ import type { ScanPosition, ScanParameters } from './scan-cursor.js'
 
 const PLACES = 2 ** 30
 const MEMBERS = 2 ** 13
-/** Each start of a node advances the cursor numbers by this much, so that an old cursor does not name a new key. */
+/**
+ * Each start of a node advances the cursor numbers by this much, so that numbers from before the restart are not
+ * reused.
+ */
 const PLACES_PER_GENERATION = 2 ** 24
 /**
- * The keys of this many newest cursors are kept, plus a separate number of used cursors in case a page is retried: at
- * most 11 MiB. With a shared limit, one fast scan would make all slow scans restart their buckets repeatedly.
+ * How many unused scan cursors are remembered. Used ones, kept in case a page is retried, have their own limit;
+ * together they take at most 11 MiB. With a shared limit, one fast scan would make all slow scans restart their buckets
+ * repeatedly.
  */
 const KEPT_COUNT_MAX = 10_000
 const USED_COUNT_MAX = 1000
 /**
- * Another node is queried at these intervals, in ms, and counts as gone after `LOOKUP_MS_MAX`, or after half of the page's
- * time if that is less.
+ * The retry interval of a cursor lookup on another node, in ms. The lookup ends after `LOOKUP_MS_MAX`, or after half of
+ * the page's timeout if that is less.
  */
 const LOOKUP_RETRY_MS = 250
 const LOOKUP_MS_MAX = 1000
@@ -117,7 +121,7 @@ export class ScanCursorTable {
     return String((bucket * MEMBERS + ((this.#node.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
   }
 
-  /** The key of a cursor that this node has made, if it still has it. */
+  /** The key after which one of this node's cursors resumes, or undefined if it is no longer cached. */
   keyOf({ bucket, subject, place }: PlaceQuery): Uint8Array | undefined {
     const kept = this.#kept.get(place) ?? this.#used.get(place)
     if (kept?.bucket !== bucket || kept.subject !== subject) return undefined
@@ -126,8 +130,8 @@ export class ScanCursorTable {
   }
 
   /**
-   * Finds the key after which a scan continues. `done` may be called before this returns, and gets undefined if the
-   * bucket has to begin again.
+   * Finds the key after which a scan continues. `done` may be called before this returns, and gets undefined if the key
+   * is unknown, so that the scan must restart its bucket.
    */
   find(
     subject: ScanParameters,

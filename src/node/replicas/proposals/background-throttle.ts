@@ -1,6 +1,6 @@
 /** The clients' rate of requests is averaged over about this many ms. */
 const AVERAGE_MS = 500
-/** At this many requests a second, clients count as using all the time. A write that comes alone takes about 4 ms. */
+/** The client request rate, per second, that counts as full load. An unbatched write takes about 4 ms. */
 const FULL_PER_SECOND = 250
 /** Below this many requests a second, the node is idle. The average falls to it some 2.5 s after a single request. */
 const IDLE_PER_SECOND = 0.01
@@ -43,7 +43,7 @@ export class BackgroundThrottle {
     return this.#perSecond >= IDLE_PER_SECOND
   }
 
-  /** How many keys all steps in progress may have together. */
+  /** The maximum total number of keys in all background steps in progress. It falls as client load rises. */
   get keyCountMax(): number {
     const count = Math.floor((BUSY_KEY_COUNT * FULL_PER_SECOND) / this.#perSecond)
     return Math.min(QUIET_KEY_COUNT, Math.max(BUSY_KEY_COUNT, count))

@@ -43,8 +43,8 @@ interface WaitQueue {
 
 interface Waiter {
   /**
-   * The waiting query. Undefined while the command is away: it has found nothing, and will resend the query or
-   * withdraw.
+   * The command's pending wait query. Undefined after it was woken and found no element, until it resends the query or
+   * withdraws.
    */
   readonly work: PendingRead | undefined
   readonly bucket: Bucket
@@ -69,8 +69,8 @@ interface Offer {
    */
   readonly isSent: boolean
   /**
-   * For an offer that was renewed after a late claim: whether the log entry that carries it is still uncommitted. The
-   * offer does not expire before the commit.
+   * Set if the element is offered again because the command came too late for the first offer. Tells whether the log
+   * entry with the new offer is still uncommitted; the offer does not expire until then.
    */
   readonly isUncommitted?: () => boolean
   untilMs: number
@@ -98,8 +98,8 @@ function writtenNames({ operation }: PendingWrite): string[] {
 }
 
 /**
- * Orders waiters by arrival. The clocks of different nodes need not agree, but the arrival times here are only exact to
- * a message's delay.
+ * Orders blocked commands: by ticket if they come from the same node, otherwise by arrival time here. That needs no
+ * synchronized clocks, but is only accurate to within the network delay.
  */
 const isBefore = (left: Waiter, right: Waiter): boolean =>
   left.query.peer === right.query.peer ? left.query.ticket < right.query.ticket : left.arrivedMs <= right.arrivedMs
@@ -151,7 +151,7 @@ export class BlockedCommandTable {
     return this.#waiters.size + this.#offers.size
   }
 
-  /** Ends the earlier wait of the same command, and the offer that it has got. */
+  /** Ends a blocked command's previous wait, and any offer of an element that it has not claimed yet. */
   withdraw({ peer, ticket }: WaitQuery): void {
     const name = ticketOf(peer, ticket)
     const waiter = this.#waiters.get(name)
@@ -217,8 +217,8 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Opens a new offer for a blocked command that claimed an element too late. The command learns of it from the output
-   * of that claim.
+   * Offers an element again to a blocked command whose pop (`claim`) arrived after its offer had ended. The command
+   * learns of the new offer from that pop's output.
    */
   renewOffer(claim: PendingWrite, ticket: number, isUncommitted: () => boolean, nowMs: number): void {
     this.#openOffer(ticketOf(claim.peer, ticket), {
@@ -251,7 +251,10 @@ export class BlockedCommandTable {
     return false
   }
 
-  /** Ends the offers outside these buckets. @returns their claims, in the order of the offers */
+  /**
+   * Closes the offers of elements to blocked commands, except in the `held` buckets.
+   * @returns the programs that have arrived to take those elements, in the order of the offers
+   */
   takeClaims(held: ReadonlySet<Bucket>): PendingWrite[] {
     const claims: PendingWrite[] = []
     for (const [name, { bucket, claim }] of this.#offers) {
@@ -295,7 +298,7 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Wakes the commands whose keys have something for them, except those in buckets that `isSkipped`.
+   * Wakes the blocked commands whose keys now have elements, except in buckets for which `isSkipped` is true.
    * @param keyspaceOf the state after all programs so far. If it cannot be read, the commands get the error when they
    * run
    */
@@ -322,7 +325,10 @@ export class BlockedCommandTable {
     if (supplies.size > 0) this.#serve(supplies, nowMs)
   }
 
-  /** Serves all queues together, because a command takes from the first of its keys that has something. */
+  /**
+   * Offers available elements to blocked commands. All keys' wait queues are handled together, because a command that
+   * waits on several keys pops from the first non-empty one.
+   */
   #serve(supplies: ReadonlyMap<WaitQueue, KeySupply>, nowMs: number): void {
     // The buckets whose next blocked command has yet to resend its wait query. Later commands must wait, or they would
     // overtake it.

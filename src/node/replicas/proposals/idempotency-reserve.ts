@@ -17,14 +17,14 @@ const RESULT_BYTES = 24
 export const clientNumberOf = ({ name, isAdmin }: Holder): number => 2 * crc32(Buffer.from(name)) + (isAdmin ? 1 : 0)
 
 /**
- * Keeps the last part of a partition's budget for idempotency keys for clients that hold little of it, like a `ResourceBudget`.
- * Records do not say which client they belong to, so the master counts what it has let each client put into that part.
- * A new master begins at 0.
+ * Reserves the last part of a partition's space for idempotency records for clients that use little of it, like a
+ * `ResourceBudget`. Records do not name their client, so the master counts each client's use of the reserve itself. A
+ * new master starts counting at 0.
  */
 export class IdempotencyReserve {
   /**
-   * Reserve bytes used by each client, in the current period of `IDEMPOTENCY_MS` and in the one before. No older record
-   * is left.
+   * Reserve bytes used by each client, in the current period of `IDEMPOTENCY_MS` and in the one before. Older
+   * idempotency records have expired.
    */
   #taken = new Map<number, number>()
   #takenBefore = new Map<number, number>()

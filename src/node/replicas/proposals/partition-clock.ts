@@ -30,14 +30,14 @@ export class PartitionClock {
     this.#estimate = estimate
   }
 
-  /** Whether the time went at half speed when it was last read. */
+  /** Whether the clock, when last read, was running at half speed to let the node's time catch up with the log's. */
   get isSlow(): boolean {
     return this.#anchor !== undefined
   }
 
   /**
-   * Stops the half-speed clock, which only a master may run. Otherwise it would be ahead of the next master's clock,
-   * which starts later, and would expire keys early.
+   * Ends the half-speed mode that a master uses while the logged time is ahead of its own. Otherwise this clock would
+   * be ahead of the next master's clock, which starts later, and would expire keys early.
    */
   mastershipLost(): void {
     this.#anchor = undefined
@@ -62,13 +62,13 @@ export class PartitionClock {
       this.#anchor = undefined
       return estimateMs
     }
-    // The anchor moves only if the log has overtaken this clock. Otherwise each commit would lose the time that it
-    // took.
+    // Restart the half-speed clock from the logged time only if that is ahead of it. Restarting on every commit would
+    // set the clock back by the commit's latency.
     if (this.#anchor === undefined || loggedMs > slowMs(this.#anchor, nowMs)) this.#anchor = { loggedMs, atMs: nowMs }
     return Math.min(TIME_MS_MAX, slowMs(this.#anchor, nowMs))
   }
 
-  /** `timeMs`, for a log entry. */
+  /** The timestamp fields for a new log entry, or undefined if the time is unknown (see `timeMs`). */
   stamp(loggedMs: number, nowMs: number): Stamp | undefined {
     const timeMs = this.timeMs(loggedMs, nowMs)
     if (timeMs === undefined) return undefined

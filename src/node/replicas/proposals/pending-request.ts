@@ -72,10 +72,7 @@ export interface PendingRead {
   /** The key of a plain get. Not used if there is a `query`. */
   readonly key: Uint8Array
   readonly query?: Query | undefined
-  /**
-   * If there is this method, it is called instead of `settle` once the read index is reached, and reads what it needs
-   * itself.
-   */
+  /** If defined, called instead of `settle` once the read index is applied, to read directly from the replica. */
   readKeys?(replica: ReadableReplica): void
   /** Whether the master has logged its time for this read (`ExpiryReadBarrier`). */
   isTimeLogged?: boolean
@@ -130,7 +127,7 @@ export function awaitRepair(
   })
 }
 
-/** The client's key of a record that a request has named. */
+/** Describes a record key for an error message: the client's key, or what the internal record belongs to. */
 function readableRecordKey(record: Uint8Array): string {
   const parsed = parseRecordKey(record)
   if (parsed.kind === 'tree') return 'a part of a collection that this request names'
@@ -156,7 +153,8 @@ export interface QueueServices {
   /** The epoch of the last revocation in this node's map, or 0. */
   readonly revokedEpoch: number
   /**
-   * Makes a master log its time. `done` gets undefined once the entry is committed, or else the reason why it was not.
+   * Makes the bucket's master append a log entry with its current time. `done` gets undefined once the entry is
+   * committed, or else the reason why it was not.
    */
   logTime(bucket: Bucket, deadlineMs: number, done: (error: string | undefined) => void): void
   /** See `QueryExecutor.respond`. */

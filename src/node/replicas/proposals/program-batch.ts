@@ -56,10 +56,7 @@ export class ProgramBatch {
   readonly work = new WorkMeter()
   /** The blocking commands that have found nothing. */
   readonly unserved = new Set<PendingWrite>()
-  /**
-   * The blocking commands that have found an element, but may not take it because they had no open offer from the
-   * master.
-   */
+  /** Blocking commands that found an element but may not take it, because it is not currently offered to them. */
   readonly lateClaims = new Set<PendingWrite>()
   readonly #waiters: BlockedCommandTable
   readonly #machine: KvMachine
@@ -107,7 +104,10 @@ export class ProgramBatch {
     return this.#executed.map(({ work }) => work)
   }
 
-  /** Whether the request has to wait until this program batch is applied: it is a retry, or from another process. */
+  /**
+   * Whether the request has to wait until this program batch is applied: it is a retry of a request in the batch, or
+   * the batch has requests from another process generation of the same node.
+   */
   collidesWith({ peer, generation, sequence, bucket, operation }: PendingWrite): boolean {
     const block = operation.op === 'program' ? operation.program.block : undefined
     if (block !== undefined && this.#slots.has(slotText(bucket, block.slot))) return true
@@ -166,8 +166,8 @@ export class ProgramBatch {
       this.#waiters.deferred.add(work)
       return 'deferred'
     }
-    // Decide what may run when the state must shrink. A block that writes nothing may: it could be a retry, which must
-    // get its first result.
+    // While the state must shrink, only removals, cleanups and import blocks that write nothing may run. Such a block
+    // could be a retry, which must get its original result.
     const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
     if (outcome === 'disk-full' || (mustShrink && !isExempt)) {
       keys.undoProgram()
@@ -216,7 +216,8 @@ export class ProgramBatch {
   }
 
   /**
-   * The commands of the entry, in the order in which the programs ran. So an origin may occur several times.
+   * The log entry's commands in execution order. Consecutive commands from one origin (sending node) are grouped, so an
+   * origin may occur several times.
    * @param offered the buckets in which blocked commands are about to run
    */
   origins(offered: ReadonlySet<Bucket>): OriginCommands[] {

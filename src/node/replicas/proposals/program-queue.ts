@@ -29,8 +29,8 @@ const GATHER_MS = 300
  */
 const CHAIN_LENGTH_MAX = 8
 /**
- * Once the disks' reserve is used up, job queue workers may continue while the partition is less than this many bytes
- * above its minimum size since then. A job frees its space only after its lock has been written.
+ * Once the disks' reserve of free space is used up, job queue workers may still grow a partition by this many bytes
+ * above its smallest size since then. A worker must write a job's lock before it can free the job's space.
  */
 const LAST_GROWTH_BYTES_MAX = 1024 * 1024
 
@@ -61,7 +61,10 @@ export class ProgramQueue {
   #programs: PendingWrite[] = []
   /** How often each program has waited for a chain of blocked commands (`CHAIN_LENGTH_MAX`). */
   readonly #chainLengths = new WeakMap<PendingWrite, number>()
-  /** The term and slice version under which the waiters were accepted, and the time until which more are expected. */
+  /**
+   * The term and `sliceVersion` under which the blocked commands were accepted. None is woken before `gathersUntilMs`,
+   * since more may still arrive from the previous master.
+   */
   #mastership = { term: -1, sliceVersion: -1, gathersUntilMs: 0 }
   /** The partition's least size since the disks' reserve was used up. */
   #leastSizeBytes = Infinity
@@ -128,8 +131,8 @@ export class ProgramQueue {
 
   /**
    * Whether a blocking command can run at once: a key has the wrong type (an error), or has data for a read-only
-   * command. A command that pops always needs an offer: if it lost a race, later commands would be served while it is
-   * out of the queue.
+   * command. A command that pops must always queue until it is offered an element: if it ran at once and lost a race,
+   * later commands would be served while it is out of the queue.
    */
   #needsNoWait(bucket: Bucket, { database, keys, typeTag, after }: WaitQuery): boolean {
     try {

@@ -1,4 +1,4 @@
-/** In one turn, masters begin no further program after this much work, which takes about as many µs. */
+/** The work budget per turn for programs, in units of about 1 µs. Once it is spent, no further program starts. */
 const TURN_WORK_MAX = 30_000
 /** A turn whose programs do more work than this (in units of about 1 µs) is followed by a pause of the same length. */
 const LONG_WORK = 60_000

@@ -67,7 +67,7 @@ export interface RequestQueueOwner {
   readonly backgroundThrottle: BackgroundThrottle
   readonly programThrottle: ProgramThrottle
   readonly services: QueueServices
-  /** Set by a queue that has taken a read after this turn's reads were submitted. */
+  /** Requests another turn. Set by a queue that receives a read after this turn's reads were submitted. */
   wantsTurn: boolean
   /**
    * Reports that `queue` has waiting requests. The owner must then handle it in every turn of the main loop until
@@ -159,8 +159,8 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Ends the waits of blocked commands that have timed out. They become reads, because only a confirmed master can say
-   * that there was nothing for them.
+   * Turns timed-out blocking commands into linearizable reads, because only a confirmed master may reply that no
+   * element arrived.
    */
   tickPrograms(nowMs: number): void {
     this.#writes.programs.tick(nowMs, (work) => this.#reads.push(work))
@@ -414,16 +414,17 @@ export class RequestQueue implements ReplicaListener {
     return true
   }
 
-  /** Whether a key that has not expired by the log may have expired by the clock. */
+  /** Whether a key may have expired by the current time, although the log's latest timestamp is before its expiry. */
   mayHaveExpired(expiresAtMs: number | undefined): boolean {
     if (expiresAtMs === undefined || expiresAtMs <= this.machine.counts.timeMs) return false
     return !this.#owner.services.time.isKnown || expiresAtMs <= this.timeMs
   }
 
   /**
-   * `waitsForTime` for a page of a linearizable scan. A page has keys that are long overdue if the partition had no
-   * master for a while.
-   * @param firstExpiryMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was read
+   * Delays a page of a linearizable scan until the master has logged its time, if the page may contain long-expired
+   * keys, as after a period without a master. Returns whether the page is delayed.
+   * @param firstExpiryMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was
+   * read
    */
   pageWaitsForTime(work: PendingRead, firstExpiryMs: number): boolean {
     if (firstExpiryMs === Infinity || work.isTimeLogged === true) return false

@@ -45,7 +45,7 @@ export type Admission =
   | { readonly kind: 'unreadable'; readonly error: Error }
   /** The write is rejected, and has changed nothing. */
   | { readonly kind: 'reject'; readonly code: KvFailureCode; readonly reason: string }
-  /** The write began so long ago that it may have been applied in a session that is forgotten. */
+  /** The write is too old to deduplicate: the session that would show whether it was applied may be gone. */
   | { readonly kind: 'forgotten'; readonly forgottenMs: number }
   /** The write has entered the log before. Without a `result`, that entry is not applied yet. */
   | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
@@ -220,7 +220,7 @@ export class WriteAdmission {
     return undefined
   }
 
-  /** The entry is in the log, at this index. */
+  /** Called once the entry is appended at `index`: records how many bytes of stored values unapplied entries touch. */
   logged({ readBytes, readBytesBefore }: EntryDraft, index: number): void {
     if (readBytes > readBytesBefore) this.#reading = { index, bytes: readBytes }
   }
@@ -231,10 +231,10 @@ export class WriteAdmission {
   }
 
   /**
-   * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway.
-   * Small and missing values are then in the cache when the entry is applied. Values that unapplied entries write are
-   * not seen. So until a new master has applied its predecessors' entries, any key may have expired. Plain writes never
-   * need the time.
+   * Reads the stored values that a transaction touches, to learn their size and whether any may have expired. Stops at
+   * the size at which later writes must wait anyway. This also caches small and missing values for when the entry is
+   * applied. Unapplied writes are not seen, so until a new master has applied its predecessors' entries, any key counts
+   * as possibly expired. Plain writes never need a timestamp.
    */
   #touchedBy({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
     const { machine, replica } = this.#queue
@@ -349,9 +349,10 @@ export class WriteAdmission {
   }
 
   /**
-   * Reads what a write needs before it is proposed: an entry that needs lost bytes would stop every replica. A plain
-   * write needs only a head, which even a lost record has. So it is read only if a repair may be in progress, or if the
-   * only voter's disk may fail. The same holds for the keys of a block, but its idempotency slot is always read.
+   * Checks that the records a write needs are readable before it is proposed: an entry that needs lost bytes would stop
+   * every replica. Plain writes and the keys of blocks need only record headers, which even lost records have. So they
+   * are checked only if a repair may be in progress, or if the only voter's disk may fail. A block's idempotency slot
+   * is always read.
    */
   #checkReadable({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
     try {

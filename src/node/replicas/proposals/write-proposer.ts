@@ -188,8 +188,8 @@ export class WriteProposer implements ProgramProposer {
       const proposal = replica.propose(
         'commands',
         this.#encode([...origins.values()], entry.stamp, nowMs),
-        // `mayLag`: slaves may get the entry late, unless it is watched or has blocks. A lagging slave would apply many
-        // blocks at once.
+        // `mayLag`: replication to some slaves may be delayed, unless the partition is watched or the entry has
+        // bulk-import blocks, which a lagging slave would apply all at once.
         !this.#queue.machine.isWatched && !taken.some(({ operation }) => operation.op === 'block')
       )
       if (proposal.kind === 'rejected') {

@@ -11,8 +11,8 @@ import type { ScheduledReplica } from './replica-schedule.js'
  */
 const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
 /**
- * Even at the node's limit, a slave continues until it has written this much itself. So one partition's backlog does
- * not hold up the others.
+ * A slave is not paused until it has rewritten this many bytes itself, even if the node has reached
+ * `REWRITTEN_BYTES_MAX`. So one partition's backlog does not hold up the others.
  */
 const OWN_BYTES_MIN = 256 * 1024
 /**
@@ -43,7 +43,7 @@ export class ApplyThrottle {
   readonly #writeBuffer: WriteBuffer
   readonly #replicas: { schedule(replica: ScheduledReplica): void }
   readonly #waiting = new Set<ThrottledReplica>()
-  /** Bytes rewritten since the last pause: by all slaves, and by each. */
+  /** Bytes written beyond the applied entries' own size since the last pause: in total, and per slave. */
   #rewrittenBytes = 0
   #ownBytes = new WeakMap<ThrottledReplica, number>()
 

@@ -51,14 +51,17 @@ export class LogBudget {
   }
 
   /**
-   * The most bytes of applied entries that one replica's stored state may lack. A busy partition may use what idle ones
-   * leave of `allUnstoredBytesMax`.
+   * One replica's limit on applied log bytes whose changes are not stored yet. A busy partition may use the part of
+   * `allUnstoredBytesMax` that idle ones do not need.
    */
   get unstoredBytesMax(): number {
     return Math.min(this.#tuning.logBytesMax, this.allUnstoredBytesMax / 2)
   }
 
-  /** `unstoredBytesMax` for all replicas together: the half of the space that `spareBytes` leaves. */
+  /**
+   * The limit on applied log bytes whose changes are not stored yet, for all replicas together: half of the shared log
+   * space. The other half is for `spareBytes`.
+   */
   get allUnstoredBytesMax(): number {
     return Math.max(this.#tuning.logBytesMin, this.#sharedBytes / 2)
   }

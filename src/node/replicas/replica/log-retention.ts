@@ -100,8 +100,9 @@ export class LogRetention {
       const isResponsive = group.isNeededByResponsiveFollower(upTo)
       const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
       const bytesMax = Math.max(this.#records.bytes + this.#budget.remainingBytes, keptBytes)
-      // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a
-      // responsive slave gets one more share, or as much as the overdraft of all logs allows.
+      // Check whether the entries that slaves need fit the limit. All logs share the free space, so the limit can fall
+      // suddenly. A responsive slave therefore gets an extra `shareBytes`, or the budget's overdraft, while clients are
+      // throttled.
       const fits =
         this.#records.bytesAfter(neededIndex) <
         (isResponsive ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
@@ -114,8 +115,8 @@ export class LogRetention {
   }
 
   /**
-   * The index up to which entries can leave memory. Of those that slaves still need, the newest stay, so that a slave
-   * that is a moment behind causes no reads.
+   * The index up to which entries can leave memory. The newest entries that slaves still need are kept, so that a
+   * slightly lagging slave causes no disk reads.
    * @param applied the last entry that the state on the disk contains
    */
   releasable(applied: LogIndex, { neededIndex }: Pick<ReplicationGroup, 'neededIndex'>): LogIndex {

@@ -106,8 +106,8 @@ export class LogThrottle {
     }
     if (progress !== this.#progress) {
       // The start of a lag counts as progress, so that writes wait for the slave at first. But it updates the slave's
-      // shared time only if that time is at least `TURN_MS_MAX` old. Otherwise a slave whose disk hangs would delay
-      // writes anew in every partition in which it starts to lag.
+      // last-progress time, which all partitions share, only if that time is at least `TURN_MS_MAX` old. Otherwise a
+      // slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
       for (const [member, atMs] of this.#slaveProgressMs)
         if (nowMs - atMs >= TURN_MS_MAX) this.#slaveProgressMs.delete(member)
       if (this.#progress !== undefined || !this.#slaveProgressMs.has(slave)) this.#slaveProgressMs.set(slave, nowMs)

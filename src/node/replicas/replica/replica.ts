@@ -53,8 +53,8 @@ export interface ReplicaOwner {
 }
 
 /**
- * What a replica has in its buckets. 'remains' are records without a usable state: other members can still repair
- * theirs from them.
+ * What a replica's buckets hold on disk: a usable state, leftover records without one ('remains'), or nothing. Leftover
+ * records can still be used to repair other members' records.
  */
 export type StoredKeys = 'state' | 'remains' | 'none'
 
@@ -159,8 +159,8 @@ export class Replica {
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
-    // Keys but no log: they came from a local replica that missed a split (`SplitMergeHandler.keepSplitOff`). Setting
-    // `#heldIndex` keeps them readable.
+    // A replica with keys but no log inherited them from a local replica that missed a split
+    // (`SplitMergeHandler.keepSplitOff`). Setting `#heldIndex` keeps them readable.
     if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex
     this.#isBlank = boot.installing && boot.hasRemains !== true && machine.keyCount === 0
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
@@ -627,7 +627,7 @@ export class Replica {
     return commit.freeSpace === 'ample' && node.memory?.isShort !== true && this.#unstored.postpone(this.#nowMs)
   }
 
-  /** Like `store`, but many changes are only frozen now, and go into a batch some turns later. */
+  /** Like `store`, but incremental: freezes the unstored changes now, and encodes them over several turns. */
   beginWriteBack(): void {
     const { machine } = this
     if (machine.freeze === undefined || machine.isStoreUrgent()) return this.store()
@@ -704,7 +704,7 @@ export class Replica {
     return { ...applied, log: { lastIndex, configuration: this.#group.configurationAt(applied.index) } }
   }
 
-  /** The next disk batch has the state at this index. */
+  /** Records that the next disk batch stores the state at `index`. Once that is durable, compacts the log. */
   #noteStored(index: LogIndex, storedBytes: number): void {
     this.#stateBatch = this.#parts.commit.gathering
     const hasShrunk = this.#unstored.hasShrunk(storedBytes)
@@ -717,8 +717,8 @@ export class Replica {
   }
 
   /**
-   * The disk fails, or more than single records are damaged. This replica waits for a snapshot if another replica can
-   * be the master. Otherwise the requests that meet the damage fail.
+   * Handles a disk failure, or damage beyond single records. This replica waits for a snapshot if another replica can
+   * be the master. Otherwise the requests that read damaged data fail.
    */
   readFailed(reason: string): void {
     if (canResync(this.#group)) this.#failState(reason)
@@ -731,8 +731,8 @@ export class Replica {
   }
 
   /**
-   * The state cannot be read. Log and vote are kept, and the master sends a new state. While no master is heard, the
-   * old one is tried again.
+   * Discards an unreadable state and requests a snapshot from the master, keeping the log and vote. While no master is
+   * heard from, reading the old state is retried.
    */
   #failState(reason: string): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
@@ -819,7 +819,7 @@ export class Replica {
     this.store()
     this.#heldIndex = toLogIndex(index - 1)
     this.#touch().discardState(this.#nowMs)
-    // So that `ReplicaSet` stops sending requests to this node's stale replica of the other partition.
+    // Rerun `ReplicaSet.start`, so that requests stop going to the other partition's stale replica on this node.
     this.#parts.replicas.startAgain()
   }
 
@@ -843,8 +843,8 @@ export class Replica {
   }
 
   /**
-   * A record of the log is damaged on the disk. The log up to its end is dropped as soon as the stored state contains
-   * it. Until then, its entries are in memory.
+   * Handles a damaged log record on disk: compacts the log through that record as soon as the stored state covers it.
+   * Until then, its entries are in memory.
    */
   dropLogRecord(first: LogIndex): void {
     this.#droppedIndex = toLogIndex(Math.max(this.#droppedIndex, this.#records.lastOf(first) ?? 0))

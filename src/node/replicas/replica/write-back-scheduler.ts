@@ -8,7 +8,10 @@ import type { Machine } from '../state-machine/machine.js'
  * often. With a lower one, clients wait less for the batch that has the records.
  */
 const DIRTY_COUNT_MAX = 8192
-/** A node's dirty records fill at most this many disk batches. These are smaller on a small disk, as is its reserve. */
+/**
+ * The size limit of a node's dirty records, in disk batches. A small disk has smaller batches, to match its smaller
+ * reserve of free space.
+ */
 const DIRTY_BATCHES_MAX = 4
 /** Caps the elapsed time, in ms, from which a step's byte budget for encoding is computed. */
 const STEP_MS_MAX = 10
@@ -104,7 +107,7 @@ export class WriteBackScheduler {
   step(nowMs: number): void {
     while (this.#total.logBytes > this.#totalMax.logBytes) this.#beginLargest('logBytes')
     while (this.#total.dirtyBytes > this.#totalMax.dirtyBytes) this.#beginLargest('dirtyBytes')
-    // Encoding keeps up with the growth at any load, so frozen records cannot pile up.
+    // The budget includes the backlog's growth since the last step, so that encoding keeps up at any load.
     let bytesLeft = this.#growthBytes + Math.min(nowMs - this.#steppedMs, STEP_MS_MAX) * this.#bytesPerMs
     this.#growthBytes = 0
     this.#steppedMs = nowMs

@@ -2,8 +2,8 @@ import type { MemberId, PartitionId } from '../../../base/index.js'
 import type { AppliedPosition } from '../state-machine/machine.js'
 
 /**
- * A slave may have no free space for a snapshot. The master offers one again once its state shrinks below
- * this fraction of its peak size.
+ * A master re-offers its snapshot to slaves that lacked space for it once its state has shrunk below this fraction of
+ * its peak size.
  */
 const SHRUNK_SHARE = 3 / 4
 /** The fractional parts of the first n multiples of this number are spread evenly between 0 and 1, for any n. */
@@ -24,7 +24,7 @@ const BUSY_PERIODS_MAX = 5
  */
 export class WriteBackTimer {
   readonly #delayMs: number
-  /** The moment within each period of `delayMs` at which changes are stored. */
+  /** The offset within each period of `delayMs` at which changes are stored, in ms. */
   readonly #momentMs: number
   /** The log position of the last unstored change, or undefined if there is none. */
   #upTo: AppliedPosition | undefined

@@ -21,7 +21,7 @@ export class KeyJournal implements Journal, WriteBufferObserver {
   #start = 0
   #sizeBytes = 0
 
-  /** @param id differs for each process, so that the marks of others are recognized */
+  /** @param id unique per process, so that marks (saved journal positions) from other processes are recognized */
   constructor(id: string) {
     this.#id = id
   }

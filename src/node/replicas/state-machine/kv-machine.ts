@@ -551,8 +551,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Tells watches that the half of a merge with the lower revision has no changes up to the higher one, from which the
-   * merged partition continues.
+   * A merged partition continues from the higher revision of its two halves. This tells the watches of the other half
+   * that the skipped revisions contain no changes.
    */
   #skipRevisions(right: KvMachine): void {
     const [behind, ahead] = this.revision < right.revision ? [this, right] : [right, this]
@@ -602,7 +602,7 @@ export class KvMachine implements Machine {
     this.#skippedBuckets.clear()
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(states, last)) this.#changedSessions.add(peer)
-    // As in the constructor: an earlier replica on this node may have had the added buckets.
+    // Clear the cache: it may hold stale values from an earlier local replica that had the added buckets.
     this.#parts.writeBuffer.forget()
     this.#onSliceChanged()
   }

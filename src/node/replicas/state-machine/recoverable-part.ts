@@ -47,8 +47,8 @@ export function recoverablePart(
 }
 
 /**
- * Removes only the patches of lost records from a program's effects, because later programs depend on the rest. These
- * records stay lost, as if they had been damaged after the program.
+ * Returns a program's effects without its patches to lost records. The rest is kept, because later programs depend on
+ * it. The records stay lost, as if they had been damaged after the program ran.
  */
 function applicable(effects: Effects, machine: RecoveringMachine): Effects {
   const { bucket, database } = effects

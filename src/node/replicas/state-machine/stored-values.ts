@@ -62,7 +62,7 @@ export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): Sto
   }
 }
 
-/** Like `readStored`, but a damaged record with a head fails only if its bytes are used. */
+/** Like `readStored`, but a damaged record with an intact header throws only when its value is accessed. */
 export function readOrPeekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
   try {
     return readStored(source, bucket, key)

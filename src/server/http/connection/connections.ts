@@ -21,7 +21,10 @@ interface NewestRequest {
 /** The state of a client's connection. */
 export interface Connection {
   readonly socket: Socket
-  /** Stands between the socket and node:http, once that has the connection (`throttled-socket-stream.ts`). */
+  /**
+   * The throttling stream between the socket and node:http (`throttled-socket-stream.ts`). Undefined until node:http
+   * takes over.
+   */
   stream: (Duplex & { onResponseSent(): void; destroySoon(): void }) | undefined
   readonly caller: Caller
   readonly permit: ConnectionPermit
@@ -33,7 +36,7 @@ export interface Connection {
   newestRequest: NewestRequest | undefined
   /** Called each time node:http has sent a response. */
   afterResponse: (() => void) | undefined
-  /** Whether `keepOpen` was called. */
+  /** Whether `keepOpen` has set the socket options for a long-lived connection. */
   isKept: boolean
   /** The last response is being sent, and further input is discarded (RFC 9112 section 9.6). */
   closing: boolean
@@ -58,8 +61,8 @@ export interface Connection {
   /** The time at which the connection last received a request or sent a response, by `performance.now()`. */
   activeAtMs: number
   /**
-   * Bytes of responses that the client had not read at the last check, all bytes written by then, and when either last
-   * changed. A slow reader of a stream with equal pages has the same number of unread bytes at each check.
+   * Tracks whether the client is reading: its unread bytes at the last check, the total bytes written by then, and when
+   * either last changed. Unread bytes alone could stay constant for a slow reader of a stream.
    */
   unreadResponses: { readonly sizeBytes: number; readonly writtenBytes: number; readonly sinceMs: number } | undefined
   /** A timer for each large response being sent, kept until the whole response has been passed to the kernel. */
@@ -242,7 +245,7 @@ export class ConnectionRegistry {
     const { bytesRead } = socket
     this.#ending.add(connection)
     setImmediate(() => {
-      // by then the event loop has read all input that had arrived
+      // By the time this runs, the event loop has read any request that had already arrived.
       this.#ending.delete(connection)
       if (connection.isIdle() && socket.bytesRead === bytesRead) socket.destroy()
     })

@@ -14,8 +14,9 @@ const CHUNK_BYTES = { admitted: 4096, anonymous: 256 }
 type Done = (error?: Error | null) => void
 
 /**
- * The stream that node:http gets instead of a socket, which it would read without pause. Input is passed on only while
- * the connection may have more requests and clients have time. Until then it waits in the socket, never in this stream.
+ * Wraps a socket for node:http, which would otherwise read it without pause. Input is passed on only while the
+ * connection is below its request limit and the clients' time slice is not used up. Other input stays buffered in the
+ * socket.
  */
 export class ThrottledSocketStream extends Duplex {
   readonly socket: Socket

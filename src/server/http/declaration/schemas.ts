@@ -37,7 +37,7 @@ export const string = describable(expecting(v.string(), 'a string'))
 export const number = describable(expecting(v.number(), 'a number'))
 export const integer = describable(expecting(v.pipe(v.number(), v.integer(), v.minValue(0)), 'an integer'))
 export const boolean = describable(expecting(v.boolean(), 'true, false, 1 or 0'))
-/** A field of a query or a form that need not be UTF-8. The document calls it a string. */
+/** A field of a query or a form that need not be UTF-8. The OpenAPI document lists it as a string. */
 export const bytes = describable(expecting(v.custom<Buffer>(Buffer.isBuffer), 'a string'))
 /** A body that is not text. Without a schema, generated clients give the whole response the type "unknown". */
 export const binary = describable(v.pipe(v.string(), v.metadata({ contentMediaType: 'application/octet-stream' })))

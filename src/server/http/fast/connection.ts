@@ -176,7 +176,9 @@ export class FastPathConnection {
     slice.spend(this.#sinceMs)
   }
 
-  /** Counts the time of the requests so far. @returns whether those that follow have to wait for another slice */
+  /**
+   * Charges the elapsed time to the clients' time slice. @returns whether further requests must wait for the next slice
+   */
   #isOutOfTime(): boolean {
     const { slice } = this.#front.shared.gate.limits
     this.#sinceMs = slice.spend(this.#sinceMs)
@@ -209,7 +211,8 @@ export class FastPathConnection {
   }
 
   /**
-   * Waits, once, for the rest of a request, or leaves it to node:http.
+   * Buffers an incomplete request until the rest arrives. Hands it to node:http instead if it cannot be buffered, or
+   * was already waited for once.
    * @param sizeBytes the size of the whole request. Not positive unless its head is complete and supported
    */
   #awaitRest(begun: Buffer, isSmall: boolean, sizeBytes: number): void {
@@ -231,8 +234,8 @@ export class FastPathConnection {
   }
 
   /**
-   * Looks at the connection's first bytes. If it returns false, they are kept until more come, or the other protocol
-   * has taken the connection.
+   * Detects from the first bytes whether the connection speaks HTTP. If false, either more bytes are needed, or the
+   * other protocol has taken over the connection.
    */
   #isHttp(other: OtherProtocol, bytes: Buffer): boolean {
     if (bytes.length === 0) return false

@@ -122,7 +122,7 @@ function parseConnectionOption(connection: string): ConnectionOption | undefined
 /** The name of a header that handlers can look up, whether the request was parsed here or by node:http. */
 export type HeaderName = keyof typeof meanings
 
-/** The headers that a plain get or set cannot honour. */
+/** The headers that rule out the plain get or set path: conditions, `Idempotency-Key` and `X-Timing`. */
 export const TERM_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'term')
 /** The headers that indicate a proxied request. */
 export const PROXY_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'proxy')
@@ -164,17 +164,17 @@ const usualValues = ['application/x-www-form-urlencoded', 'application/json', '*
 export class HeadReader {
   readonly #sizeBytesMax: number
   route = ROUTES[0] as FastRoute
-  /** Whether the request has one of `TERM_HEADERS`. */
+  /** Whether the request has a conditional, `Idempotency-Key` or `X-Timing` header (`TERM_HEADERS`). */
   hasTerms = false
   /** Whether the request has one of `PROXY_HEADERS`. */
   isForwarded = false
-  /** The key in the path, still escaped. Empty if there is none. */
+  /** The offsets of the still-escaped key in the request's path. The range is empty if there is no key. */
   keyStart = 0
   keyEnd = 0
-  /** The query without its `?`. */
+  /** The offsets of the query string in the input, without its `?`. */
   queryStart = 0
   queryEnd = 0
-  /** The body. The next request begins at its end. */
+  /** The offsets of the body in the input. The next request begins at `bodyEnd`. */
   bodyStart = 0
   bodyEnd = 0
   /** Whether the client wants the connection closed after this response. */

@@ -25,7 +25,8 @@ export class LargeRequestBuffer {
     this.#budget = budget
     budget.take(sizeBytes)
     this.#bytes = Buffer.allocUnsafeSlow(sizeBytes)
-    // The sockets are read once more, so that a client does not seem slow because this process was busy.
+    // `setImmediate` lets pending input be read before `onSlow`, so that a busy process does not make the client look
+    // slow.
     this.#timer = setTimeout(() => {
       this.#immediate = setImmediate(onSlow)
     }, ARRIVAL_MS_MAX)

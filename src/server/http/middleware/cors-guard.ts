@@ -125,8 +125,8 @@ function isFromBrowser(request: ArrivingRequest): boolean {
 }
 
 /**
- * Whether a link has led to the node's web UI. That is the same file for everyone, and the linking site can neither
- * read nor frame it.
+ * Whether the request comes from following a link to the web UI. That is safe to allow: the page is the same for
+ * everyone, and the linking site can neither read nor frame it.
  */
 const isLinkToUi = (request: ArrivingRequest, origin: string | undefined): boolean =>
   origin === undefined &&

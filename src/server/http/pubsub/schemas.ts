@@ -3,7 +3,10 @@ import { TOPIC_NAME_BYTES_MAX } from '../../../../protocols/pubsub/index.js'
 import { s } from '../declaration/index.js'
 import { base64, valueInJson } from '../store/schemas.js'
 
-/** A channel or a pattern in a query or a form. An empty one is rejected, because an unset variable would give it. */
+/**
+ * A channel or a pattern in a query or a form. An empty one is rejected, because it usually comes from an unset
+ * variable in the caller's script.
+ */
 export const topicName = s.expecting(
   v.custom<Buffer>((given) => Buffer.isBuffer(given) && given.length > 0 && given.length <= TOPIC_NAME_BYTES_MAX),
   `a name of 1 to ${TOPIC_NAME_BYTES_MAX} bytes`

@@ -97,7 +97,9 @@ function begin(exchange: Exchange, { channel: channels = [], pattern: patterns =
 /** A publication is encoded once, however many subscribers it has. */
 const chunks = new WeakMap<Publication, SharedChunk>()
 
-/** Encodes the event from its field `channel` on. What precedes that depends on the subscription. */
+/**
+ * Encodes the tail of a message's event, from the `channel` field on. It is cached, because all subscribers share it.
+ */
 function encodePublication(publication: Publication): SharedChunk {
   const known = chunks.get(publication)
   if (known !== undefined) return known
@@ -127,7 +129,10 @@ class SubscriptionStream implements Subscriber, StreamOwner {
   /** The messages that came before the confirmation, or while the stream was full. They count as unread responses. */
   readonly #waiting = new Set<WaitingMessage>()
   #waitingBytes = 0
-  /** Whether a `gap` waits for capacity. It overtakes waiting messages, so that a backlog cannot delay it. */
+  /**
+   * Whether a `gap` event (messages were missed) is waiting to be sent. It goes ahead of queued messages, so a backlog
+   * cannot delay it.
+   */
   #hasGap: boolean
 
   constructor(exchange: Exchange) {

@@ -43,9 +43,10 @@ interface BodyOwner {
  */
 export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body: Buffer) => void): void {
   const { request } = exchange
-  // A body above the limit for all bodies could never be taken, so it gets 413 rather than 429.
+  // Caps the route's limit at the total body budget. A larger body could never be accepted, so it gets 413 rather than
+  // 429.
   const sizeBytesMax = Math.min(routeBytesMax, exchange.shared.bodies.max)
-  // Without a length this is NaN, which is not greater than anything.
+  // Without a `Content-Length`, the number is NaN, so the comparison is false.
   if (Number(request.headers['content-length']) > sizeBytesMax) {
     exchange.rejectBody(sizeBytesMax)
     return

@@ -2,7 +2,9 @@ import { type Consistency, DATABASE_MAX, type Expiry, TIME_MS_MAX } from '../../
 import { TIMEOUT_MS_MAX, validateKey, validateValue } from '../../../ports/index.js'
 import { RequestError, badRequest, quote } from './request-error.js'
 
-/** The checks of the routes that parse their requests themselves, and the wording that the schemas share with them. */
+/**
+ * Field validators for the routes that parse requests without a schema, and the error wording shared with the schemas.
+ */
 
 export const DECIMAL_NUMBER = /^(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)$/
 export const EXPECTED_TIMEOUT = `an integer number of milliseconds, 1 to ${TIMEOUT_MS_MAX}`
@@ -48,7 +50,7 @@ function textOf(given: unknown): string {
   return typeof given !== 'object' || given === null ? String(given) : Array.isArray(given) ? '[…]' : '{…}'
 }
 
-/** The reason to reject a field, with its value. */
+/** Builds the error text for an invalid field: what it must be, and the value found. */
 export function mustBe(expected: string, given: unknown): string {
   if (given === undefined) return `is absent; it must be ${expected}`
   const text = quote(textOf(given))

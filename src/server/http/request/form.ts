@@ -81,7 +81,10 @@ export function parseForm(
   return values
 }
 
-/** A position up to which there is no `&`, `%` or `+`. For most short fields, that is their end. */
+/**
+ * Skips bytes that need no decoding, and stops at or before the first `&`, `%` or `+`. Usually reaches the end of a
+ * short field.
+ */
 function endOfPlain(form: Buffer, start: number): number {
   const end = Math.min(form.length, start + PLAIN_BYTES_MAX)
   let at = start

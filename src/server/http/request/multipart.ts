@@ -36,9 +36,8 @@ export function readMultipart(
     return readParts(contentType, body, known, (bytes) => bytes)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw error
-    // The library reads the headers of a part only as UTF-8, but clients send file names in other charsets too (RFC
-    // 7578 section 4.2). Any bytes are valid Latin-1, so it gets the body converted from that, and the values are
-    // converted back.
+    // Transcodes the body from Latin-1 to UTF-8 for the parser, and each value back. The multipart library accepts only
+    // UTF-8 part headers, but clients send file names in other charsets too (RFC 7578 section 4.2).
     return readParts(contentType, Buffer.from(body.toString('latin1')), known, (bytes) =>
       Buffer.from(bytes.toString(), 'latin1')
     )

@@ -34,8 +34,8 @@ const LITERAL_BYTES_MAX = 16
 const specialsOf = (word: number): number => ((word ^ 0x02020202) - 0x21212121) | ((word ^ 0x5c5c5c5c) - 0x01010101)
 
 /**
- * Whether the `size` bytes at `start`, at least eight, are all printable ASCII without quotes and backslashes. The last
- * words may overlap.
+ * Whether `size` bytes (at least 8) at `start` are ASCII that needs no JSON escape. Checks 8 bytes at a time; the last
+ * 8 may overlap.
  */
 function isPlain(view: DataView, start: number, size: number): boolean {
   const last = start + size - 8
@@ -46,8 +46,8 @@ function isPlain(view: DataView, start: number, size: number): boolean {
 }
 
 /**
- * ASCII text of up to 16 characters that `JsonWriter.literal` writes as four words. That is several times quicker than
- * a loop over the characters.
+ * ASCII text of up to 16 characters that `JsonWriter.literal` writes as four 32-bit words. That is several times
+ * quicker than a loop over the characters.
  */
 export class JsonLiteral {
   readonly length: number

@@ -23,7 +23,10 @@ export class SharedChunk {
     this.content = bytes.length < LARGE_RESPONSE_BYTES_MIN ? bytes.toString('latin1') : bytes
   }
 
-  /** Counts the chunk until each `hold` has had its `release`. @returns false if there is no capacity for it */
+  /**
+   * Charges the chunk to the response budget, once, until all holders have called `release`. @returns false if it does
+   * not fit
+   */
   hold(responses: ResourceBudget, client: ClientUsage): boolean {
     if (this.#holderCount === 0) {
       if (!responses.takeOrAll(client, this.content.length)) return false
@@ -153,8 +156,8 @@ export class ResponseStream {
   }
 
   /**
-   * Ends the response. If it is not `complete`, the connection is closed in mid-response, so that even a client that
-   * reads no error notices.
+   * Ends the response. If it is not `complete`, the connection is closed in mid-response, so that the client notices
+   * the failure even if it ignores errors in the body.
    */
   end(how: 'complete' | 'broken'): void {
     this.flush()
@@ -164,8 +167,8 @@ export class ResponseStream {
       shared
     } = this.#exchange
     this.#exchange.abandon(200)
-    // node:http treats a connection as idle once its response has ended, and might close it before the kernel has
-    // everything.
+    // Ends the response only once the kernel has all of it. Otherwise node:http would see an idle connection, and might
+    // close it early.
     response.write('', () => {
       if (how === 'complete')
         response.end(() => {

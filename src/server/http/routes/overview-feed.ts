@@ -13,8 +13,8 @@ import type { ClusterState, NodeApi } from '../../../ports/index.js'
 import { toJson } from '../response/to-json.js'
 
 /**
- * The node's state is read this often, in ms. The poll, evaluation and survey intervals grow with the size of the
- * cluster, so that their cost does not.
+ * The base interval at which the node's state is read, in ms. The intervals in this file grow with the cluster's size,
+ * to keep the load constant.
  */
 const POLL_MS = 100
 const POLL_MS_PER_PARTITION = 0.1
@@ -241,8 +241,8 @@ class ClusterObserver {
   }
 
   /**
-   * Responses arrive within a turn of the node's main loop, where the state may be half changed, so the evaluation
-   * waits for a timer.
+   * Handles a peer's response. Defers the evaluation to a timer, because the node's state may be half updated during
+   * this call.
    */
   #onResponse(done: () => void): void {
     done()
@@ -252,7 +252,8 @@ class ClusterObserver {
 
   #evaluate(known: ClusterState | undefined, nowMs: number): void {
     if (known !== this.#state) this.#factsJson = ''
-    // Reports about partitions that the earlier state lacked were dropped, so they must be applied again.
+    // On a new map epoch, forces the peers' reports to be reapplied: those about partitions unknown to the old map were
+    // dropped.
     if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
     this.#state = known
     const state = known && this.#heard.complete(known)
@@ -260,7 +261,8 @@ class ClusterObserver {
     if (status === undefined) return this.#publish(undefined, true)
     const { overdue, isInProgress } = this.#elections.update(state, nowMs)
     this.#isElecting = isInProgress
-    // The splits of a plan cause elections too, but may last minutes and do not justify fast polling.
+    // Only elections with a member down count as a failover. Partition splits cause elections too, but may last minutes
+    // and do not justify fast polling.
     this.#isFailover = isInProgress && state?.members.some(({ running }) => !running) === true
     this.#informants = state === undefined ? [] : selectMembersToQuery(state)
     const { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones = [] } = status

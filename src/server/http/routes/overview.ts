@@ -18,8 +18,8 @@ const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starti
  */
 const SETTLE_MS_MAX = ELECTION_MS_MAX + 500
 /**
- * The first event waits at most this many ms for a settled evaluation, so that a stream rarely begins with one that
- * lacks the members' responses.
+ * The longest that the first event waits for the other members' responses, in ms, so that a stream rarely starts with
+ * an incomplete overview.
  */
 const FIRST_EVENT_MS_MAX = 100
 const KEEP_ALIVE_EVERY_MS = 1000

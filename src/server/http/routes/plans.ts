@@ -94,8 +94,8 @@ export const planRoutes = [
 ]
 
 /**
- * Responds with a report from the coordinator. The RPC counts against its client's budget, so only that client's
- * requests share it. The coordinator computes once for all.
+ * Responds with a report from the coordinator. Concurrent requests share one RPC only if they come from the same
+ * client, whose budget it is charged to. The coordinator still computes the report only once for all clients.
  */
 export function queryCoordinator(
   exchange: Exchange,

@@ -52,7 +52,7 @@ const newToken = {
   write: s.optional(permissions.write),
   admin: s.optional(permissions.admin),
   scripts: s.optional(permissions.scripts),
-  // A list that a program has computed may be empty by mistake, and must not give the token all databases.
+  // An empty list is rejected: a caller may have computed it by mistake, and it must not grant access to all databases.
   db: s.optional(v.pipe(permissions.db, v.nonEmpty('is empty; leave it out for all databases'))),
   ttl: s.optional(s.seconds(TTL_MS_MAX, 'Seconds until the token expires. By default it never does.'))
 }

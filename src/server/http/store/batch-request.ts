@@ -38,8 +38,8 @@ import { revisionCheck } from './conditions.js'
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 2 * TRANSACTION_OPERATION_COUNT_MAX * 256
 /**
- * The limit for the body. The largest batch fits as base64, and as text in which all that is not ASCII is escaped, as
- * Python does it.
+ * The body size limit. It fits the largest batch as base64, or with all non-ASCII characters escaped (Python's
+ * default).
  */
 export const BATCH_BODY_BYTES_MAX = 3 * TRANSACTION_SIZE_BYTES_MAX + 2 * OUTSIDE_STRINGS_BYTES_MAX
 

@@ -66,7 +66,7 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
     const isAtomic = parsed.onFailure === 'abort'
     if (!isAtomic && idempotencyKey !== undefined)
       return exchange.fail(badRequest('Idempotency-Key', 'needs an atomic batch').detail)
-    // A non-atomic batch is authorized up front. Otherwise its permitted operations would be executed.
+    // A non-atomic batch is authorized as a whole first. Otherwise a partly forbidden batch would be partly executed.
     const forbidden = isAtomic ? undefined : authorizeTransaction(exchange.principal, parsed)
     if (forbidden !== undefined) return exchange.fail(forbidden)
     exchange.runInOrder(onlyKey(parsed), () => {

@@ -9,7 +9,10 @@ import { checkObject, encodedBytes, isMostlyStrings } from '../request/json-body
 import { RequestError, badRequest, quote } from '../request/request-error.js'
 import { fieldOf, parseChecks, parseExactly } from './batch-request.js'
 
-/** Enough for 10,000 arguments with indentation. `JSON.parse` needs seconds for megabytes of brackets. */
+/**
+ * The maximum bytes of JSON outside strings: enough for 10,000 indented arguments. Limited because `JSON.parse` takes
+ * seconds for megabytes of brackets.
+ */
 const OUTSIDE_STRINGS_BYTES_MAX = 256 * 1024
 
 export interface Commands {

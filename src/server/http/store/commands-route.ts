@@ -20,8 +20,8 @@ import { conflict, revision } from './schemas.js'
 /** A control character takes this many bytes in JSON. */
 const JSON_GROWTH_MAX = 6
 /**
- * The reply size limits for a write's successive attempts. A final attempt has no such limit. The first is too small to
- * count against the response budget.
+ * The reply bytes reserved for a write's first and second attempt. A write whose reply is larger is retried, the third
+ * time without this limit. The first size is too small to count against the response budget.
  */
 const REPLY_BYTES_STEPS = [2 * 1024, 64 * 1024]
 

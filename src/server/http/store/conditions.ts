@@ -19,9 +19,9 @@ export type Revisions = '*' | readonly number[]
 const TAG = /[ \t]*(?:(?:W\/)?"([!#-~\x80-\xff]*)"|([0-9]{1,16}))[ \t]*(?:,|$)/y
 
 /**
- * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag may be no revision,
- * such as a proxy's `"2-gzip"`. `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` rejects it,
- * because a client would retry after a 412 for ever.
+ * Parses a conditional header. Returns undefined if the request does not have it. A valid ETag need not be a revision,
+ * such as a proxy's `"2-gzip"`. `If-None-Match` ignores such a tag, so that a cache gets the value. `If-Match` rejects
+ * it, because a client would retry after a 412 for ever.
  */
 export function parseRevisions(
   exchange: BaseExchange,

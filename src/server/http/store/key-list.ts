@@ -1,6 +1,6 @@
 /**
- * The keys of a scan as JSON. A page has up to 10,000, so writing them is most of what a listing costs once its keys
- * are in memory.
+ * Serializes a scan's keys as JSON. With up to 10,000 keys per page, this is the main cost of listing keys that are in
+ * memory.
  */
 import { SCANNED_KEY_OVERHEAD_BYTES } from '../../../ports/index.js'
 import type { ScannedKey } from '../../../ports/index.js'
@@ -21,7 +21,7 @@ const EXPIRY_BYTES = 26
 const KEPT_KEY_COUNT_MIN = 100
 const KEPT_PAGE_COUNT_MAX = 16
 /**
- * After a change, a key is searched for among this many keys of the cached page. After a larger gap, keys are
+ * How many keys of the cached page are searched to find the next unchanged key after a change. Keys not found are
  * serialized again.
  */
 const GAP_KEY_COUNT_MAX = 128
@@ -60,15 +60,18 @@ const memoryOf = ({ keys, bytes }: WrittenPage): number =>
   SCANNED_KEY_OVERHEAD_BYTES * keys.length + 2 * bytes.buffer.byteLength
 
 /**
- * Writes the pages of `GET /v1/kv`. For a listing that it keeps in memory, the node returns the same object for a key
- * until that key changes. So the JSON of such a page is kept, and the next time only the changed keys are written. The
- * others are copied.
+ * Serializes the pages of `GET /v1/kv`, and caches their JSON, so that a repeated listing re-serializes only the
+ * changed keys. They are detected by identity: for a listing held in memory, the node returns the same object for a key
+ * until that key changes.
  */
 export class ScanPageWriter {
   readonly #bytesMax: number
   /** The cached pages, the most recently used first. */
   #kept: WrittenPage[] = []
-  /** One key of each page. A page is cached only when that key is seen again, so a long scan displaces nothing. */
+  /**
+   * One sample key from each page seen. A page is cached only when it is seen a second time, so a long scan evicts
+   * nothing.
+   */
   readonly #seen = new WeakSet<ScannedKey>()
 
   /** @param bytesMax the most memory for kept pages */
@@ -119,7 +122,8 @@ function writePage(
     const shift = json.size - from
     for (oldAt = first; at < keys.length && keys[at] === before.keys[oldAt];)
       starts[at++] = (before.starts[oldAt++] as number) + shift
-    // The final separator is not copied but rewritten, because after the old page's last key it is a bracket.
+    // Copies the cached JSON without its last byte, and appends a comma, because that byte may be the old page's
+    // closing bracket.
     json.copy(before.bytes.subarray(from, (before.starts[oldAt] as number) - 1)).ascii(',')
   }
   starts[keys.length] = json.size

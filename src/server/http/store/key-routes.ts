@@ -50,7 +50,7 @@ export const serveKey: Serve = (exchange) => {
   keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(exchange.query))
 }
 
-/** Lets a route for many keys leave `/v1/kv?key=…` to the routes here, because that is the same as `/v1/kv/{key}`. */
+/** Wraps a multi-key route so that `/v1/kv?key=…` is served by the single-key handler, like `/v1/kv/{key}`. */
 export function unlessOneKey(manyKeys: Route): Route {
   const oneKey = manyKeys.endpoint.startsWith('DELETE') ? withoutBody(serveKey) : serveKey
   return {

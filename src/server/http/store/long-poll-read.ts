@@ -27,9 +27,7 @@ export interface Wait {
   readonly known: Revisions
 }
 
-/**
- * Whether what a local read has found differs from what the client knows, but may only do so because the replica lags.
- */
+/** Whether a local read may have returned an older state than the client already knows, because the replica lags. */
 function mayBeOlder(found: KvResponse, known: Revisions): boolean {
   if (found.kind === 'missing') return !matches(known, 0)
   return (

@@ -34,11 +34,11 @@ const COLLECT_MS = 50
 const COLLECT_BYTES = 64 * 1024
 /** A line of up to this size is sent even if the server holds too many bytes of responses. */
 const SMALL_LINE_BYTES = 1024
-/** This many transactions are begun in one turn of the client. */
+/** The maximum number of transactions that are started before other clients get a turn. */
 const STEP_COUNT = 128
 /**
- * How many transactions that return values may run at once, since each may return 4 MiB. A small response allows one
- * more, and a large one halves the number.
+ * The initial and minimum concurrency of transactions that return values, each up to 4 MiB. The limit grows by one
+ * after a small response, and halves after a large one.
  */
 const WINDOW = { first: 64, min: 4 }
 
@@ -158,8 +158,8 @@ class TransactionBatchRunner implements StreamOwner {
       }),
       COLLECT_MS
     )
-    // The body has to count against the memory budget until the node is done with it, so a closed connection does not
-    // settle the exchange at once.
+    // Does not settle the exchange as soon as the connection closes, because its body must stay charged to the memory
+    // budget until the node is done with it.
     const closed = (): void => {
       this.#proceed()
     }
@@ -232,7 +232,8 @@ class TransactionBatchRunner implements StreamOwner {
     if (leftMs <= 0 || !requests.take(client, 1)) return this.#writeError(index, requestsOverloaded)
     this.#runningCount++
     if (isReading) this.#readingCount++
-    // The node keeps a list of deadlines for each timeout, so most transactions get the requested timeout unchanged.
+    // Keeps the original timeout if little of it has elapsed, because the node needs a separate deadline list for each
+    // distinct timeout.
     const options =
       this.#options.timeoutMs - leftMs < COLLECT_MS ? this.#options : { ...this.#options, timeoutMs: leftMs }
     exchange.api.store.transact(

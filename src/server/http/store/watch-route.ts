@@ -26,7 +26,7 @@ import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision }
  * escaped, and 64 KiB for the longest position and the other fields.
  */
 const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024
-/** The position that requests `reset` and the present state. */
+/** The special `since` value that makes a watch begin with a `reset` event and the keys' current state. */
 const START = 'start'
 /**
  * A keep-alive SSE comment, which clients ignore. It is sent between the `reset` and `current` events, when no progress
@@ -151,8 +151,8 @@ function parseWatchRequest(input: Input<typeof watchFields>, lastEventId: string
 }
 
 /**
- * Each key and prefix is watched in each database. Without any, the whole databases are. The keys are views of the
- * form.
+ * Builds a watch target for each key and prefix in each database. With no key or prefix, whole databases are watched.
+ * The keys share the form's buffer.
  */
 function parseTargets({
   key: keys = [],

@@ -9,8 +9,8 @@ import { integer, word } from './arguments.js'
 import type { Args, Context, ExclusiveContext } from './command.js'
 
 /**
- * Each node counts its connections from 1. Those of other nodes are shown with a multiple of this number added. With
- * 512 members that is still a safe integer.
+ * `CLIENT LIST` adds a multiple of this to the connection ids of other nodes, since every node counts from 1. With 512
+ * members, ids are still safe integers.
  */
 const IDS_PER_NODE = 1e12
 
@@ -38,8 +38,8 @@ export const fieldsOf = ({ id, address, name, details, user }: NamedClient): str
   `id=${id} addr=${address} name=${name} ${details} user=${user.startsWith('(') ? 'default' : user}`
 
 /**
- * What a client may see of a connection. Libraries begin a name with the prefix of their keys, so a name counts as a
- * key in the connection's database. Only administrators learn where other tokens are used.
+ * Filters a `CLIENT LIST` entry for `principal`. Administrators and the same user see all of it. Others see it, without
+ * address and user, only if they may read its name as a key: libraries start connection names with their key prefix.
  */
 function redactFor(principal: Principal, client: NamedClient): NamedClient | undefined {
   if (principal.isAdmin || client.user === principal.name) return client

@@ -69,8 +69,8 @@ export type Command = Description &
         action(args: Args, context: Context): Action
       }
     /**
-     * A local command needs nothing from the store. One that changes the meaning of later commands cannot be part of a
-     * transaction, and nor can one whose reply is costly: `EXEC` makes all its replies at once.
+     * A command that needs no store access. It is not allowed in a transaction if it changes the connection's state
+     * (`changesConnection`), or if its reply is expensive (`isCostly`), because `EXEC` builds all replies at once.
      */
     | {
         readonly kind: 'local'

@@ -156,8 +156,8 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     return status('RESET')
   }),
   {
-    // This command needs no token, because a rejection would close the connection. ioredis 6 then connects again and
-    // again, and never shows why its `HELLO` failed.
+    // `SELECT` needs no token, because a failed `SELECT` closes the connection. ioredis 6 would then reconnect
+    // endlessly, and never show why its `HELLO` failed.
     ...local(
       'SELECT index',
       2,

@@ -49,8 +49,8 @@ function page(
 
 /**
  * Removes expired keys from a page. The store's scans show a key for up to two seconds after its expiry. Redis' do not,
- * and keyv's iterator throws if a listed key has no value. So the keys that have expired by this node's time are read,
- * one by one: the master decides, and a wrong clock here hides nothing.
+ * and keyv's iterator throws if a listed key has no value. So each key that looks expired by this node's clock is
+ * re-read. The master then decides, so a wrong local clock cannot hide a live key.
  */
 function filterExpired(
   command: ExclusiveContext,
@@ -76,8 +76,8 @@ function filterExpired(
 }
 
 /**
- * Finds the keys that match, as copies that keep no page alive. One long key can take milliseconds, so this pauses when
- * the slice is over.
+ * Filters keys by a glob, and copies the matches so that they do not retain the scan's page. Yields when the time slice
+ * ends, because matching one long key can take milliseconds.
  */
 function match(
   { server, session }: ExclusiveContext,
@@ -158,8 +158,8 @@ function allKeys(args: Args, command: ExclusiveContext): void {
 }
 
 /**
- * In a small database all keys are equally likely. In a larger one, the key is one of those that follow a random place
- * between the first and the last.
+ * Implements `RANDOMKEY`. The choice is uniform in a small database. In a larger one, it picks among the keys after a
+ * random position in the key range.
  */
 function randomKey(_args: Args, command: ExclusiveContext): void {
   const pick = (keys: readonly ScannedKey[]): void => {
@@ -188,7 +188,9 @@ function randomKey(_args: Args, command: ExclusiveContext): void {
   sample(undefined)
 }
 
-/** The bytes that both keys begin with, and a random byte between the first two in which they differ. */
+/**
+ * A random key roughly between two keys: their common prefix, plus a random byte between their first differing bytes.
+ */
 function randomKeyBetween(lowest: Uint8Array, highest: Uint8Array): Uint8Array {
   const at = highest.findIndex((byte, index) => byte !== lowest[index])
   if (at < 0) return lowest

@@ -25,7 +25,7 @@ const featureByName: ReadonlyMap<string, string> = new Map(
   Object.entries(NAMES).flatMap(([feature, names]) => names.split(' ').map((name) => [name, feature]))
 )
 
-/** The missing commands with which Redis 7.0 writes data. */
+/** The write commands of Redis 7.0 that GoKeyDB does not implement. */
 const MISSING_WRITES: ReadonlySet<string> = new Set(
   `xgroup xreadgroup xack xclaim xautoclaim fcall setbit bitop bitfield pfadd pfmerge geoadd geosearchstore georadius
   georadiusbymember restore migrate move swapdb`.split(/\s+/)

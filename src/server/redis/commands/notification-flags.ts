@@ -6,7 +6,10 @@ import { truncateArg, word } from './arguments.js'
 import type { Args, Context } from './command.js'
 
 export const NOTIFICATION_SETTING = 'notify-keyspace-events'
-/** The keyspace notification flags that `A` stands for, and then all flags, in the order in which Redis shows them. */
+/**
+ * The keyspace notification flags that `A` stands for. The next constant lists all flags. Both are in Redis' display
+ * order.
+ */
 const CLASSES = 'g$lshzxetd'.split('')
 const LETTERS = [...CLASSES, 'n', 'K', 'E', 'm']
 /** The keyspace notification flags that have an effect in GoKeyDB. */

@@ -7,7 +7,8 @@ import type { KvErrorDetail } from '../../../base/index.js'
 import type { Action } from '../execution/action.js'
 
 /**
- * `nothing`: not even a token. A function says why a known client may not use these arguments, or returns undefined.
+ * The permission that a command needs. `nothing` requires no authentication. A function returns why an authenticated
+ * client may not use these arguments, or undefined.
  */
 export type PermissionCheck =
   | 'nothing'

@@ -1,4 +1,7 @@
-/** This node's part in scripts: it keeps their texts. The master of their keys runs them. */
+/**
+ * The script commands on the client's node, which only caches the scripts' source. Scripts run on the master of their
+ * keys.
+ */
 import { bytesOf, errorReply, OK } from '../../../core/redis/index.js'
 import type { Command as Row } from '../../../core/redis/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'

@@ -10,7 +10,7 @@ import { control, exclusive, local } from './command.js'
 import type { Args, Command, ExclusiveContext } from './command.js'
 import { anyToken, authorizeKeys } from './permissions.js'
 
-/** How many keys `WATCH` reads at a time. Their values are of no use, but come with the revisions. */
+/** How many keys `WATCH` reads at a time. It needs only their revisions, but each read also fetches the value. */
 const READ_COUNT_MAX = 4
 /** What a watched key takes in memory besides two copies of its bytes. */
 const WATCHED_KEY_BYTES = 100

@@ -5,7 +5,10 @@ import type { ByteString, Operation, ProgramStep, ScriptPermissions, Words } fro
 import type { Reply } from '../resp/outgoing.js'
 import { latin1 } from '../resp/reply-writer.js'
 
-/** `GET`, `SET` without options, or `DEL` of one key. These need no program. */
+/**
+ * `GET`, `SET` without options, or `DEL` of one key. These go straight to the store, without the Redis command
+ * interpreter.
+ */
 export type Plain = Operation & { readonly op: 'get' | 'set' | 'delete' }
 
 export interface Action {
@@ -38,7 +41,7 @@ export const isPlain = (command: Action['command']): command is Plain => !Array.
 
 const WRITES_THAT_FETCH = /pop|move$|^(?:get|eval|sort)/
 
-/** Whether the action's reply may be large. `SET` may have the option `GET`. */
+/** Whether the command may return stored data, and so a large reply. That includes `SET` with the `GET` option. */
 export function fetches({ isWrite, command }: Action): boolean {
   if (!isWrite || isPlain(command)) return !isWrite
   const name = command[0] as string
@@ -55,7 +58,10 @@ export function wordsOf({ command }: Action): Words {
 export const actionBytes = ({ command }: Action): number =>
   isPlain(command) ? givenValueBytes(command) : wordsBytes(command)
 
-/** `ProgramStep.tag` for a step with this key. */
+/**
+ * The hash tag that all keys of a command must share: `key`'s `{tag}`, or else the whole key. Undefined outside
+ * database 0.
+ */
 export const stepTag = (database: number, key: Uint8Array | undefined): ProgramStep['tag'] =>
   database === 0 && key !== undefined ? latin1(tagOf(key) ?? key) : undefined
 

@@ -23,13 +23,13 @@ export interface Job {
   readonly store: RetryingStore
   readonly protocol: Protocol
   readonly actions: readonly Action[]
-  /** Only for an `EXEC`, whose reply has one element for each action: the checks of `WATCH`. */
+  /** The `WATCH` checks of an `EXEC`. Undefined for other jobs. An `EXEC` replies with one element per action. */
   readonly watched: readonly StepCheck[] | undefined
   /** The sequence number of the job's command within its connection. */
   readonly order: number
   /** When its command was read, by `performance.now()`. */
   readonly sinceMs: number
-  /** The first key that its script has touched, if it names none. */
+  /** If the job's script declares no keys: the first key that it accessed, which then determines the bucket. */
   foundKey?: Uint8Array | undefined
   /** The replies to the commands that this node has run for the job's scripts. */
   replies?: ProgramStep['originReplies'] | undefined

@@ -15,8 +15,8 @@ export interface CompositeJob extends Job {
 export const WINDOW_KEY_COUNT = 1024
 
 /**
- * Divides a command into one job for each key. `enter` gets the jobs of the first window at once, and those of the next
- * when these are done. After an error, no further window is begun.
+ * Divides a command into one job for each key. The jobs are passed to `enter` in groups of `WINDOW_KEY_COUNT`, each
+ * group after the previous one is done. An error stops further groups.
  */
 export function fanOutJobs(
   parent: CompositeJob,

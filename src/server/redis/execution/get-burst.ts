@@ -5,23 +5,25 @@ import { EncodedReply } from '../resp/outgoing.js'
 import type { Job } from './batch.js'
 import type { ReplyBudget } from './reply-budget.js'
 
-/** The most keys in a burst. */
+/** The maximum number of pipelined `GET`s that are executed as one batch (a burst). */
 export const BURST_COUNT_MAX = 256
 /**
- * A burst reads this many bytes of values, and one value more. The other keys are left to the lanes, which can wait for
- * capacity.
+ * A batch of `GET`s stops reading once its values exceed this many bytes. The remaining keys take the normal path,
+ * which can wait for memory.
  */
 export const BURST_BYTES_MAX = 128 * 1024
 /**
- * The connection's later commands wait for a burst. So after this many ms, the keys of a partition that does not
- * respond are left to the lanes.
+ * The time limit of a burst (batch of pipelined `GET`s), in ms, since it blocks the connection's later commands. Keys
+ * without a response by then fall back to the normal path.
  */
 const BURST_MS_MAX = 100
 
-/** The connection of a burst. */
+/** What a `GetBurst` needs from its client connection. */
 export interface BurstHost<Get> {
   readonly budget: ReplyBudget
-  /** Splits the command that represents `count` `GET`s into that many commands, of which it becomes the first. */
+  /**
+   * Splits `parent`, a placeholder for `count` `GET`s, into one command per `GET`. `parent` itself becomes the first.
+   */
   divide(parent: Get, count: number): readonly Get[]
   /** Executes one `GET` through the lanes. Called in command order. */
   fallBack(get: Get, key: Buffer, database: number): void
@@ -29,9 +31,9 @@ export interface BurstHost<Get> {
 }
 
 /**
- * The fast path for a run of `GET`s while nothing else of their connection is in flight: one call of
- * `NodeApi.getNearby`. If that reads all keys, the whole run is one command with one reply. Otherwise it is divided
- * into its `GET`s.
+ * The fast path for pipelined `GET`s on an otherwise idle connection: one `NodeApi.getNearby` call reads them all. If
+ * it finds a result for every key, they are handled as one command with a combined reply. Otherwise they are split into
+ * single `GET`s.
  */
 export class GetBurst<Get extends Job> {
   readonly #host: BurstHost<Get>

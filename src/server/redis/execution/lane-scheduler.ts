@@ -20,8 +20,8 @@ const laneId = (database: number, key: Uint8Array = NO_KEY): number =>
   database === 0 ? bucketOf(key) : BUCKET_COUNT + database
 
 /**
- * The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do
- * not wait for each other.
+ * Routes one connection's commands into ordered queues (lanes): one per bucket of database 0, and one for each other
+ * database. Lanes do not wait for each other.
  */
 export class LaneScheduler implements LaneHost {
   readonly jobHost: JobHost
@@ -29,7 +29,10 @@ export class LaneScheduler implements LaneHost {
   readonly #lanes = new Map<CommandLane['id'], CommandLane>()
   readonly #window = new ReadWindow()
   readonly #writes: WriteWindow
-  /** The lanes whose last batch has woken blocked commands, and whether the connection's last batch has. */
+  /**
+   * The lanes whose last batch woke blocked commands, such as `BLPOP`. `#hasJustOffered` says the same of the
+   * connection's latest batch.
+   */
   readonly #offered = new Set<CommandLane['id']>()
   #hasJustOffered = false
   #unstarted: CommandLane[] = []
@@ -84,7 +87,10 @@ export class LaneScheduler implements LaneHost {
     return this.#offered.size > 0 && this.#offered.delete(lane.id)
   }
 
-  /** Whether a burst may begin. */
+  /**
+   * Whether pipelined `GET`s or `SET`s may take the fast path: nothing is in flight, and no blocked command was just
+   * woken.
+   */
   get isIdle(): boolean {
     return this.#lanes.size === 0 && this.#burst === undefined && !this.#hasJustOffered
   }

@@ -18,9 +18,12 @@ const BATCH_BYTES_MAX = 256 * 1024
  * so that their replies stay out of the Raft log.
  */
 const MIXED_COUNT_MIN = 8
-/** Reads that bring no more bytes than this let the next batch be larger. */
+/** After a batch of reads whose replies total at most this many bytes, the next batch may hold more commands. */
 const SMALL_REPLIES_BYTES = 8 * 1024
-/** How many commands this node runs for a job's scripts at most. The scripts restart from the beginning for each. */
+/**
+ * The maximum number of cross-bucket commands, such as `SCAN`, that a job's scripts may call. Each one reruns the
+ * scripts from the start.
+ */
 const SCRIPT_COMMAND_COUNT_MAX = 64
 /**
  * The most times that a job's key listings (`KEYS`, `SCAN`) are redone because they became stale: after a failover, a
@@ -45,7 +48,7 @@ export interface JobHost {
   runScriptCommand(job: Job, database: number, stop: CommandStop, done: (reply: OriginReply) => void): void
 }
 
-/** A lane's connection. */
+/** What a `CommandLane` needs from its client connection. */
 export interface LaneHost {
   readonly jobHost: JobHost
   /** Whether these jobs have to wait. If so, the host calls `resume` later. */
@@ -57,25 +60,25 @@ export interface LaneHost {
    * keys are read again.
    */
   keeps(lane: CommandLane, order: number, replyBytes: number): boolean
-  /** An attempt has ended. */
+  /** Called when one attempt to execute a batch of the lane's commands has ended. */
   onAttemptEnded(lane: CommandLane, attempt: Attempt): void
   /** The lane has no jobs left, and is not used again. */
   onLaneEmpty(lane: CommandLane): void
 }
 
 /**
- * Jobs on keys of one bucket that take effect in their order. One batch is in flight at a time, and the jobs queued
- * meanwhile form the next.
+ * An ordered queue of one connection's commands (jobs) on one bucket. One batch is in flight at a time, and the jobs
+ * queued meanwhile form the next.
  */
 export class CommandLane {
   readonly database: number
-  /** The host's name for this lane. */
+  /** The id under which the `LaneHost` tracks this lane. */
   readonly id: number
   readonly #host: LaneHost
   #jobs: CompositeJob[]
   /**
-   * The most jobs in the next batch. It falls when a batch fails or stops, and doubles when a full one succeeds, or one
-   * that read little.
+   * The job limit of the next batch. It shrinks after a batch fails or stops early. It doubles after a successful batch
+   * that was full or read few bytes.
    */
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
 
@@ -97,8 +100,8 @@ export class CommandLane {
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
     if (this.#host.holdsBack(this, jobs)) return
-    // A batch with watched keys also runs after woken blocking commands: one that another connection has woken may be
-    // about to change such a key.
+    // A batch with `WATCH`ed keys must also wait for woken blocking commands, even other connections', because they may
+    // change a watched key.
     const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
     runBatch(this.database, jobs, isOrdered, (attempt) => {
       this.#onBatchEnded(jobs, attempt)
@@ -106,9 +109,8 @@ export class CommandLane {
   }
 
   /**
-   * Continues after a failure in this bucket. If the cluster is the cause, the jobs that are overdue fail too:
-   * otherwise each batch would wait for its own timeout in turn.
-   * @param count how many of the lane's jobs it is the reply to
+   * Fails the first `count` jobs with `failure`, and continues with the rest. After a transient cluster error, queued
+   * jobs past their timeout fail too; otherwise each batch would wait for a full timeout in turn.
    */
   resumeAfter(failure: ErrorReply, count: number): void {
     let doneCount = 0
@@ -126,8 +128,8 @@ export class CommandLane {
     if (jobs.length === 1) return 1
     const first = jobs[0] as Job
     const isFirstWrite = isWrite(first)
-    // Only a batch that begins with a write may mix in reads. A program with writes stops before a large read, which
-    // then begins the next batch and must stay out of the Raft log.
+    // Mixes reads and writes only if the batch starts with a write. A mixed batch stops before a large read. That read
+    // then starts the next batch, which must be read-only to keep its reply out of the Raft log.
     const mixes = isFirstWrite && Math.min(jobs.length, this.#countMax) >= MIXED_COUNT_MIN
     let [count, bytes] = [0, 0]
     for (const job of jobs) {
@@ -155,8 +157,8 @@ export class CommandLane {
   }
 
   /**
-   * Gives each job its reply. The reply budget is checked for each read separately: the first may fit only because it
-   * is sent next, while the others have to wait for other lanes.
+   * Gives each job its reply. Each read is checked against the reply budget separately, because the budget may admit a
+   * reply that can be sent at once, but not later ones that must be buffered.
    */
   #deliverReplies(jobs: readonly CompositeJob[], { replies, stop }: Outcome & { readonly kind: 'replies' }): void {
     const canBePutOff = !jobs.some(isWrite)
@@ -180,7 +182,10 @@ export class CommandLane {
     this.resume(jobs.length)
   }
 
-  /** Continues with the first job, at which a program has stopped. */
+  /**
+   * Handles a batch that stopped early at `job`, for example because its script accessed an undeclared key or needs a
+   * cross-bucket command.
+   */
   #onProgramStopped(job: CompositeJob, stop: ProgramStop): void {
     const { jobHost } = this.#host
     if (stop.kind === 'key') {
@@ -198,8 +203,8 @@ export class CommandLane {
     const listingCount = job.actions.filter(({ command }) => !isPlain(command) && isListing(command[0])).length
     if (replies.length === SCRIPT_COMMAND_COUNT_MAX + listingCount) return this.resumeAfter(TOO_MANY_SCRIPT_COMMANDS, 1)
     jobHost.runScriptCommand(job, this.database, stop, (result) => {
-      // A transient error fails the whole job instead of reaching the script. It says that nothing was changed, but if
-      // the script raised it, its earlier writes would stay.
+      // A transient error fails the whole job, and is not passed to the script. Such an error promises that nothing
+      // changed, which would be false if the script rethrew it after writing.
       const given = programReply(result.reply)
       if (isError(given) && isTransient(given)) return this.resumeAfter(given, 1)
       job.replies = [...replies, result]
@@ -207,7 +212,10 @@ export class CommandLane {
     })
   }
 
-  /** Divides an `MGET` whose values are too large for one reply of the store. Its keys fit into one window. */
+  /**
+   * Splits an `MGET` into one job per key, if its values are too large for one store reply. It has few enough keys to
+   * queue them all at once.
+   */
   #tryFanOut(at: number): boolean {
     const job = this.#jobs[at] as CompositeJob
     const action = job.watched === undefined ? job.actions[0] : undefined

@@ -2,7 +2,7 @@ import { Semaphore } from '../../../base/index.js'
 import type { Waiter } from '../../../base/index.js'
 import type { Attempt } from './batch.js'
 
-/** The reads of one connection that are in flight are expected to bring at most this many bytes. */
+/** The limit on the estimated total reply bytes of one connection's reads in flight. */
 const WINDOW_BYTES = 4 * 1024 * 1024
 /** The assumed size of a reply until the first read completes. It lets 16 reads begin at once. */
 const FIRST_GUESS_BYTES = WINDOW_BYTES / 16
@@ -10,7 +10,7 @@ const FIRST_GUESS_BYTES = WINDOW_BYTES / 16
 /**
  * Limits how many reads of one connection are in flight. If a pipeline requested hundreds of large values at once, they
  * would fill the connections between the nodes, and all would miss their deadline together. Sizes are guessed from the
- * last replies, and a few small ones open the window wide. Writes that return stored data, such as pops, count as
+ * last replies, so a few small ones raise the limit quickly. Writes that return stored data, such as pops, count as
  * reads.
  */
 export class ReadWindow {
@@ -26,8 +26,8 @@ export class ReadWindow {
   }
 
   /**
-   * Releases a reader's share of the window. Ignores a reader that has not entered. A failure opens the window: the
-   * others must not wait for their timeouts a few at a time.
+   * Releases a reader's share of the in-flight limit, if it has one. A failure starts all waiting reads at once, so
+   * that they time out together instead of in successive groups.
    */
   ended(reader: Waiter, { outcome, fetchedBytes }: Attempt): void {
     if (!this.#inFlight.delete(reader)) return

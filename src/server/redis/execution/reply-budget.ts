@@ -4,7 +4,9 @@ import type { ResourceBudget } from '../../../ports/index.js'
 
 /** Each connection may hold this many bytes of replies, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
-/** A reply of up to this size is always kept. Its command was already charged more than that. */
+/**
+ * A reply of up to this size bypasses the reply budget, because its command was already charged more memory than that.
+ */
 const SMALL_REPLY_BYTES = 256
 /**
  * While replies take less than this share of their budget, any read may proceed. Below `OLDEST_SHARE`, only each
@@ -20,17 +22,16 @@ export interface ReplyOrder {
   /** Whether nothing has to be sent before the reply to this command. */
   isNext(order: number): boolean
   /**
-   * Tells the connection that `hasWaiting` has become true. It may have to read ahead now, or its client would never
-   * get to reading.
+   * Tells the connection that a read now waits for reply budget. The connection may need to keep reading input, because
+   * a client that is blocked on sending never reads its replies.
    */
   changed(): void
 }
 
 /**
- * Bounds the memory of one connection's replies. The size of a reply is not known before the key is read, and replies
- * come in any order but leave in that of their commands. So a read whose reply does not fit is dropped, and done again
- * when that size fits. Part of the limit is reserved for the replies that can be sent at once, without
- * which nothing would ever be released.
+ * Bounds the memory of one connection's replies. A reply's size is unknown until the key is read, and replies complete
+ * in any order but are sent in command order. So a read whose reply does not fit is discarded, and retried when there
+ * is room. Part of the limit is reserved for replies that can be sent at once; otherwise the budget could deadlock.
  */
 export class ReplyBudget {
   /** The reply budget that all connections share. */
@@ -47,7 +48,7 @@ export class ReplyBudget {
   }> = []
   /** The sequence number of the last command that has waited for too long. */
   #overdueOrder = -1
-  /** The bytes that are set aside for reads that are being done again. */
+  /** The reply bytes reserved for each read that is being retried because its reply did not fit the budget. */
   readonly #reserved = new Map<Waiter, number>()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
@@ -78,8 +79,9 @@ export class ReplyBudget {
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
       return true
     if (this.#shared.hasReserve(this.#permit.client, bytes)) return true
-    // The read whose reply is next also proceeds if its connection holds more than a few small replies, because a
-    // multi-part reply must not wait for its own bytes. It continues until `canKeep` rejects a part.
+    // Admits the read whose reply is next in line. That also applies if its connection already holds more than
+    // `ALLOWANCE_BYTES`, or a multi-part reply would wait for its own earlier parts. `canKeep` still enforces the hard
+    // limit.
     return (
       this.#replies.isNext(order) &&
       (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)
@@ -97,8 +99,8 @@ export class ReplyBudget {
   }
 
   /**
-   * Whether a reply that `canKeep` has rejected at this size is itself the cause, so that a retry would fail too. Other
-   * connections nearly always hold something, so the threshold is below the limit.
+   * Whether a reply is too large ever to fit the budget, so that a retry is pointless. The threshold is below the
+   * limit, because other connections nearly always use part of the budget.
    */
   isTooLarge(heldBytes: number): boolean {
     return heldBytes >= OLDEST_SHARE * this.#shared.max
@@ -110,7 +112,10 @@ export class ReplyBudget {
     this.#permit.hold(this.#shared, bytes)
   }
 
-  /** Resumes `waiter` once `admits` holds. It must then call `onAttemptEnded` when its read has ended. */
+  /**
+   * Parks a read until the budget has room for its reply of `bytes`. Once resumed, `waiter` must call `onAttemptEnded`
+   * after its read.
+   */
   wait(order: number, bytes: number, waiter: Waiter): void {
     if (this.#waiting.push({ order, bytes, waiter, sinceMs: performance.now() }) === 1) this.#replies.changed()
     this.#recheckLater()
@@ -144,7 +149,7 @@ export class ReplyBudget {
     return this.#reserved.has(waiter)
   }
 
-  /** The client is gone. Its commands continue, and their replies are dropped at once. */
+  /** Call when the client has disconnected. Its commands still run, but their replies are dropped at once. */
   close(): void {
     this.#isClosed = true
     this.wake()

@@ -142,7 +142,8 @@ export class RetryingStore {
       const nowMs = performance.now()
       const waitedMs = nowMs - (rejectedAtMs ?? nowMs)
       if (waitedMs >= this.timeoutMs || this.presence.isAbandoned) return callback(given)
-      // Reduced in steps of one second, because the gateway keeps one list for each timeout in use.
+      // The remaining timeout, in whole-second steps, because the gateway keeps a deadline list for each distinct
+      // timeout.
       const timeoutMs = this.timeoutMs - 1000 * Math.floor(waitedMs / 1000)
       setTimeout(
         () => {

@@ -8,14 +8,14 @@ import { failureReply, isTransient } from '../errors.js'
 import type { Job } from './batch.js'
 import type { CommandLane } from './lane.js'
 
-/** The most `SET`s in a burst. */
+/** The maximum number of pipelined `SET`s that are started together (a burst). */
 export const SET_BURST_COUNT_MAX = 128
-/** Stands for the bucket of a `SET` that has its reply. */
+/** A sentinel that replaces a `SET`'s entry in `#buckets` once that `SET` has its reply. */
 const REPLIED = -1
 
 /**
- * The buckets of these keys of database 0, or undefined if they cannot be a burst: one is not text, or two have to keep
- * their order.
+ * The bucket of each key (in database 0), if the `SET`s can run concurrently. Undefined if a key is not text, two keys
+ * share a hash tag, or three share a bucket.
  */
 export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefined {
   const buckets: Bucket[] = []
@@ -33,15 +33,14 @@ export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefine
 const shareTag = (a: Buffer, b: Buffer): boolean => Buffer.compare(tagOf(a) ?? a, tagOf(b) ?? b) === 0
 
 /**
- * The fast path for a run of plain `SET`s while nothing else of their connection is in flight: each is one call of
- * `NodeApi.write`, without an action, a lane or a batch. A later command waits only for the `SET`s in its bucket, as it
- * would in their lane.
+ * The fast path for pipelined plain `SET`s on an otherwise idle connection: each goes straight to `NodeApi.write`,
+ * bypassing the per-bucket queues (lanes). As usual, a later command waits only for the `SET`s in its own bucket.
  */
 export class SetBurst {
   readonly #buckets: number[]
   readonly #ended: (failure: ErrorReply | undefined) => void
   #openCount: number
-  /** The lanes of later commands, by their ids, which are buckets. */
+  /** The queues (lanes) of later commands that wait for one of this burst's `SET`s, by bucket. */
   #waiting: Map<CommandLane['id'], CommandLane> | undefined
   #failure: ErrorReply | undefined
 
@@ -66,7 +65,9 @@ export class SetBurst {
     }
   }
 
-  /** Whether a new lane has to wait. If so, the burst resumes it. */
+  /**
+   * Whether a new lane must wait, because a `SET` of this burst is in flight in its bucket. If so, it is resumed later.
+   */
   holdsBack(lane: CommandLane): boolean {
     if (!this.#buckets.includes(lane.id)) return false
     this.#waiting ??= new Map()

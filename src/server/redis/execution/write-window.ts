@@ -12,7 +12,7 @@ import type { Job, Outcome } from './batch.js'
 
 /** The initial and minimum limit on the cost of writes in flight. */
 const COST_MIN = 128
-/** This many bytes of values cost as much as a key. */
+/** For the write limit, this many bytes of values count as one unit of cost, the same as one key. */
 const BYTES_PER_COST = 16 * 1024
 /**
  * The target latency of a write is `TIMEOUT_SHARE` of the timeout, but at most this many ms. After a second, the
@@ -43,8 +43,8 @@ export class WriteBudget {
   }
 
   /**
-   * Whether a connection may begin another write. It may always have one. While it has less than its fair share it may
-   * also exceed the limit, or another connection's deep pipeline would starve it.
+   * Whether a connection may begin another write. One write in flight is always allowed. A connection below its fair
+   * share may also exceed the node's limit; otherwise another connection's deep pipeline would starve it.
    * @param ownCost the cost of its writes in flight
    * @param plannedCost the part of that for which `begin` has not been called yet
    */
@@ -63,8 +63,8 @@ export class WriteBudget {
   }
 
   /**
-   * Completes a write, and adapts the limit. A slow write lowers the limit to what would have taken the target time. A
-   * quick one raises it towards that, to at most twice what was in flight.
+   * Completes a write, and adapts the in-flight limit to the load that would just meet the target latency. A slow write
+   * lowers the limit to that load. A fast one raises it, to at most twice the load that was in flight.
    */
   end({ cost, totalCost, beganMs }: Write, hasReply: boolean, nowMs: number): void {
     this.#cost -= cost
@@ -76,8 +76,8 @@ export class WriteBudget {
 }
 
 /**
- * One connection's share of the write budget. While writes wait, one is always in flight, and its completion wakes
- * them.
+ * Limits one connection's writes in flight to its share of the write budget. Writes only wait while another is in
+ * flight, whose completion wakes them.
  */
 export class WriteWindow {
   readonly #budget: WriteBudget
@@ -115,7 +115,7 @@ export class WriteWindow {
     this.close(write, outcome.kind === 'replies', outcome.kind === 'failed' ? outcome.reply : undefined)
   }
 
-  /** Counts a write until it is given to `close`. @param cost at least 1 */
+  /** Counts a write as in flight. Pass the result to `close` when it ends. @param cost at least 1 */
   open(cost: number): Write {
     if (this.#window.held === 0) this.#budget.writerCount++
     this.#window.take(cost)
@@ -123,8 +123,8 @@ export class WriteWindow {
   }
 
   /**
-   * Completes a write. A failure releases all waiting writes: without a quorum, they must not wait for their timeouts a
-   * few at a time.
+   * Completes a write. A failure starts all waiting writes at once, so that without a quorum they time out together
+   * instead of in successive groups.
    */
   close(write: Write, hasReply: boolean, failure: ErrorReply | undefined): void {
     if (this.#window.held === write.cost) this.#budget.writerCount--

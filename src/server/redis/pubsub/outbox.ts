@@ -7,7 +7,10 @@ import type { Part } from './encoding.js'
 const BATCH_BYTES_MAX = 128 * 1024
 /** The memory overhead of a queued socket write. */
 const WRITE_BYTES = 300
-/** A subscriber may be behind by more than this share of the limit only for a while: 8 MiB, as in Redis. */
+/**
+ * The soft limit of a subscriber's backlog, as a share of the hard limit (8 MiB, as in Redis). It may be exceeded only
+ * temporarily.
+ */
 const SOFT_SHARE = 1 / 4
 
 /** A write that the kernel has not taken. */
@@ -49,8 +52,8 @@ export class OutboxManager {
   }
 
   /**
-   * Concatenates the small parts. Subscribers of one topic follow each other with the same parts, and get the same
-   * chunks.
+   * Concatenates small message parts into chunks. Caches the last result, so that subscribers of one topic share the
+   * same chunks.
    */
   chunksOf(parts: readonly Part[]): readonly Uint8Array[] {
     const last = this.#lastParts
@@ -69,7 +72,10 @@ export class OutboxManager {
     return this.#lastChunks
   }
 
-  /** Increments or decrements a chunk's reference count, and accounts for the holder's own overhead. */
+  /**
+   * Adds (`sign` 1) or removes (-1) a subscriber's reference to a shared chunk. The chunk is charged once, and
+   * `ownBytes` per reference.
+   */
   count(chunk: Uint8Array, ownBytes: number, sign: 1 | -1): void {
     const before = this.#holderCounts.get(chunk) ?? 0
     const after = before + sign
@@ -162,7 +168,7 @@ export class SubscriberOutbox {
     for (const unsent of held) if (this.#socket.writable) this.#write(unsent)
   }
 
-  /** Disconnects the client if it has been far behind for `msMax`. */
+  /** Disconnects the subscriber if its unsent messages have exceeded the soft limit for `msMax`. */
   checkBacklog(nowMs: number, msMax: number): void {
     if (this.unsentBytes > SOFT_SHARE * this.#all.bytesMax) this.#behindSinceMs = Math.min(this.#behindSinceMs, nowMs)
     if (nowMs - this.#behindSinceMs >= msMax) this.#all.cut(this)
@@ -186,7 +192,7 @@ export class SubscriberOutbox {
     if (sign > 0) this.#unsent.add(unsent)
     else this.#unsent.delete(unsent)
     this.unsentBytes += sign * chunk.length
-    // With TLS, each socket makes an encrypted copy.
+    // With TLS, the chunk is charged again for each socket, which keeps its own encrypted copy.
     this.#all.count(chunk, WRITE_BYTES + ('encrypted' in this.#socket ? chunk.length : 0), sign)
     if (this.unsentBytes <= SOFT_SHARE * this.#all.bytesMax) this.#behindSinceMs = Infinity
     if (this.#unsent.size > 0) this.#all.behind.add(this)

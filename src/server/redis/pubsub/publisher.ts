@@ -19,7 +19,8 @@ export interface CommittedMessage {
 }
 
 /**
- * The messages of one committed script or transaction. They are published one at a time, so a full link throttles them.
+ * The messages of one committed script or transaction. They are published one at a time, so that backpressure from
+ * other nodes throttles them.
  */
 interface Committed extends Unpublished {
   readonly pending: PendingCommand
@@ -40,19 +41,19 @@ const heldBytes = ({ publication: { channel, payload } }: CommittedMessage): num
   MESSAGE_OVERHEAD_BYTES + channel.length + payload.length
 
 /**
- * Passes the messages of one connection to the node, in the order of their commands. Each waits until the other commands
- * before it have their replies, so that its subscribers find what those have written. It holds up no later command.
+ * Publishes one connection's messages in command order. Each waits until the earlier non-publishing commands have their
+ * replies, so that subscribers see those commands' writes. A waiting message does not delay later commands.
  */
 export class Publisher {
   readonly #server: ServerState
   readonly #session: Session
   readonly #replies: ReplyQueue
   readonly #waiting: Waiting[] = []
-  /** The commands up to this position wait for no earlier one. */
+  /** Commands up to this sequence number may publish: the earlier commands that they wait for have their replies. */
   #readyOrder = -1
   /** The `PUBLISH` commands in flight. */
   #begunCount = 0
-  /** Whether a committed message is in flight. */
+  /** Whether publishing is paused, because a message of a committed script or transaction is still in flight. */
   #isThrottled = false
 
   constructor(server: ServerState, session: Session, replies: ReplyQueue) {
@@ -68,8 +69,8 @@ export class Publisher {
   }
 
   /**
-   * Publishes the messages of a committed command, even if its client has left, and then calls `done`. Meanwhile they
-   * count as replies, which throttles the connection's further scripts.
+   * Publishes the messages of a committed command, even if its client has left, and then calls `done`. Until then they
+   * are charged to the reply budget, which throttles the connection's further scripts.
    */
   addCommitted(pending: PendingCommand, messages: readonly CommittedMessage[], done: () => void): void {
     if (messages.length === 0) return done()
@@ -110,14 +111,15 @@ export class Publisher {
     for (let next = this.#findReady(); next !== undefined; next = this.#findReady()) {
       if (slice.isOver) return this.#session.permit.awaitSlice(this.proceed, 'wait')
       const sinceMs = performance.now()
-      // Earlier commits of other connections go first, or a subscriber's last message could be an outdated one.
+      // Publishes the messages of scripts and transactions in commit order, across connections. Otherwise a subscriber
+      // could get an outdated message last.
       if (oldest === undefined || !('messages' in next)) this.#advance()
       else if (!oldest.advance()) oldest = commits.next().value
       slice.spend(sinceMs)
     }
   }
 
-  /** The first entry, unless it waits for an earlier command or for a full link. */
+  /** The first queued entry, or undefined if publishing is throttled or an earlier command still lacks its reply. */
   #findReady(): Waiting | undefined {
     const next = this.#isThrottled ? undefined : this.#waiting[0]
     if (next === undefined || next.pending.order <= this.#readyOrder) return next
@@ -132,8 +134,8 @@ export class Publisher {
     if ('messages' in next) this.#publishNext(next)
     else {
       this.#waiting.shift()
-      // An abandoned connection publishes nothing, because an earlier write may have been dropped. A stopping node has
-      // already replied to the command.
+      // Does not publish once the connection's writes are being dropped, because an earlier write may be missing. If
+      // the node is stopping, the command already has its reply.
       if (this.#session.presence.isAbandoned) next.pending.done(failureReply(CLIENT_LEFT))
       else this.#begin(next.pending, next.publication)
     }

@@ -15,7 +15,10 @@ interface Owner {
   readonly protocol: Protocol
 }
 
-/** A command that runs alone. */
+/**
+ * The reply interface of a subscribe or unsubscribe command, which runs with no other command of its connection in
+ * flight.
+ */
 interface ReplyingCommand {
   reserve(bytes: number): ErrorReply | undefined
   done(reply: Reply): void

@@ -19,11 +19,11 @@ const HEADER_BYTES_MAX = 21
 /** What each argument is assumed to take in memory besides its bytes. */
 const ARGUMENT_OVERHEAD_BYTES = 100
 /**
- * However small it is, a command may retain an input chunk of this size, which is one slab of `SocketReader`. It may
- * also retain a chunk of four times its own size.
+ * A command may keep its input chunk alive, instead of copying its arguments, if the chunk is at most this size (one
+ * `SocketReader` slab) or four times the command's size.
  */
 const SMALL_CHUNK_BYTES_MAX = 16 * 1024
-/** No command has a longer name. */
+/** The maximum length of a Redis command's name. */
 const NAME_BYTES_MAX = 28
 
 /** What the reader found. After `broken`, it must not be used any more. */
@@ -137,8 +137,8 @@ export class CommandReader {
   }
 
   /**
-   * Consumes the next commands if they are `GET`s, and no other command follows within `countMax`. Otherwise returns
-   * undefined, and consumes nothing. A run without keys means that more input is needed.
+   * Consumes up to `countMax` pipelined `GET`s. Returns undefined, consuming nothing, if another command is among them.
+   * A result without keys means that more input is needed.
    */
   nextGets(countMax: number): GetRun | undefined {
     if (this.#hasBegun) return undefined
@@ -178,7 +178,7 @@ export class CommandReader {
     this.#at = 0
   }
 
-  /** Copies the arguments of the present command if they would keep far more input alive than they are counted with. */
+  /** Copies the current command's arguments if they would otherwise keep a much larger input chunk in memory. */
   #releaseChunk(): void {
     if (this.#args.length === 0) return
     const [args, { buffer }] = [this.#args, this.#bytes]

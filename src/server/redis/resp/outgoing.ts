@@ -1,4 +1,7 @@
-/** The core's replies, with the forms in which the port holds bytes until `reply-writer.ts` sends them. */
+/**
+ * The reply types of the Redis server: those of `src/core/redis`, plus the text and pre-encoded forms that
+ * `reply-writer.ts` sends.
+ */
 import { errorReply, isList } from '../../../core/redis/index.js'
 import type { Reply as ReplyWith } from '../../../core/redis/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'

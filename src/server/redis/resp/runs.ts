@@ -11,17 +11,21 @@ const [LF, CR, DOLLAR, ZERO] = [0x0a, 0x0d, 0x24, 0x30]
 const NULL = { 2: Buffer.from('$-1\r\n'), 3: Buffer.from('_\r\n') }
 /** The RESP bytes that precede the key of a `GET` and of a `SET`. */
 const [GET_HEAD, SET_HEAD] = [Buffer.from('*2\r\n$3\r\nget\r\n'), Buffer.from('*3\r\n$3\r\nset\r\n')]
-/** The bits to set in a byte before it is compared with a head, so that letters match in either case. */
+/** A per-byte OR mask that lower-cases the command name, for comparing input with `GET_HEAD` or `SET_HEAD`. */
 const CASE_BITS = GET_HEAD.map((byte) => (byte >= 0x61 ? 0x20 : 0))
 /**
- * A `SET` with a longer value is no part of a run. Up to this size, a command never has to wait for capacity while it
- * is read.
+ * The largest value of a `SET` on the pipelined fast path. A command of this size never has to wait for memory while it
+ * is parsed.
  */
 const RUN_VALUE_BYTES_MAX = 4096
-/** What is returned instead of a position if the input has something else there, or ends too early to tell. */
+/**
+ * Scan results in place of an offset: `OTHER` if the input does not match, `INCOMPLETE` if it ends too early to tell.
+ */
 const [OTHER, INCOMPLETE] = [-1, -2]
 
-/** @returns where the head ends */
+/**
+ * Matches the fixed RESP prefix (`head`) of a `GET` or `SET`. @returns the offset after it, or `OTHER` or `INCOMPLETE`
+ */
 function scanHead(bytes: Buffer, from: number, head: Buffer): number {
   for (let place = 0; place < head.length; place++) {
     if (from + place === bytes.length) return INCOMPLETE
@@ -43,8 +47,9 @@ class BulkScanner {
   }
 
   /**
-   * Adds a bulk string of 1 to `sizeMax` bytes to `found`.
-   * @returns where it ends. If `from` is no position, that is returned
+   * Parses a bulk string of 1 to `sizeMax` bytes at `from`, and appends it to `found`.
+   * @returns the offset after it, or `OTHER` or `INCOMPLETE`. A negative `from` is passed through, so calls can be
+   * chained
    */
   scan(from: number, sizeMax: number, found: Buffer[]): number {
     const bytes = this.#bytes
@@ -69,9 +74,9 @@ class BulkScanner {
 }
 
 /**
- * Adds to `keys` those of the `GET`s that begin at `from`, up to `countMax`. An incomplete command at the end is left
- * for later.
- * @returns where the last of them ends, or -1 if anything else comes first, a key outside the limits included
+ * Parses consecutive `GET`s starting at offset `from`, and appends up to `countMax` keys to `keys`. An incomplete
+ * command at the end is left for later.
+ * @returns the offset after the last `GET`, or -1 on any other command or an invalid key
  */
 export function scanGets(bytes: Buffer, from: number, countMax: number, keys: Buffer[]): number {
   if (scanHead(bytes, from, GET_HEAD) === OTHER) return OTHER
@@ -86,8 +91,8 @@ export function scanGets(bytes: Buffer, from: number, countMax: number, keys: Bu
 }
 
 /**
- * The arguments of the input from `from` on, if all of it is 1 to `countMax` complete `SET`s of small values, without
- * options.
+ * Parses the input from offset `from` as 1 to `countMax` complete `SET`s with small values and no options. Undefined if
+ * it contains anything else.
  */
 export function scanSets(
   bytes: Buffer,
@@ -106,7 +111,7 @@ export function scanSets(
   return undefined
 }
 
-/** The bytes of the replies to `GET`s that have found these values. Infinity if one was left out. */
+/** The encoded size of the `GET` replies for these values. Infinity if any key was not read. */
 export function encodedSize(values: readonly NearbyValue[], protocol: Protocol): number {
   let size = 0
   for (const found of values) {

@@ -10,12 +10,13 @@ export const MOVE_CHECK_MS = 1000
  * pipeline.
  */
 const PIPELINE_MS = 500
-/** How often it is checked in that time whether the last replies are sent, in ms. */
+/** While connections are being redirected: how often to check whether their last replies have been sent, in ms. */
 const REPLIES_CHECK_MS = 10
 
 /**
  * Closes the connections of a node that no longer serves, if their clients can fail over to another node. Each command
- * that was read gets its reply first. A client that comes back knows no other node, and may stay.
+ * that was read gets its reply first. A client that reconnects here is assumed to know no other node, and is not
+ * disconnected again.
  */
 export class ClientRedirector {
   readonly #server: ServerState
@@ -29,7 +30,7 @@ export class ClientRedirector {
    * because one node is ready before the others when a quorum returns.
    */
   #elsewhereCount = 0
-  /** The connections up to `lastId` are being closed. */
+  /** Set while clients are being sent to other nodes, by closing the connections with ids up to `lastId`. */
   #move: { readonly lastId: number; readonly sinceMs: number } | undefined
 
   constructor(server: ServerState, connections: ReadonlySet<Connection>, log: Logger) {

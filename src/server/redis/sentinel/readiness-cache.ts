@@ -7,8 +7,8 @@ const FRESH_MS = 1000
 /** While a slow survey is in flight, the one before it is used up to this age, in ms. */
 const USABLE_MS = 5000
 /**
- * Clients wait for a survey for this many ms from its start. It takes a second if a member has just failed, which is
- * when they query, and they may give a sentinel no more than that.
+ * The longest that a Sentinel query waits for a survey of the members, in ms from the survey's start. Clients query
+ * just after a member fails, when a survey takes a second, which may exceed their timeout.
  */
 const SURVEY_WAIT_MS = 200
 
@@ -20,8 +20,9 @@ export interface ClusterReadiness {
   /** The members that do not respond to this node, but may be running. */
   readonly unseen: readonly MemberReport[]
   /**
-   * Where clients should connect. `here` also if no node can serve. `unseen` if this node is isolated from most
-   * members, or has no cluster.
+   * Where clients should connect. `here`: to this node, which is also the fallback if no node can serve. `ready`: to a
+   * ready member. `unseen`: to a member that this node cannot reach, if this node is isolated from most members or has
+   * no cluster.
    */
   readonly place: 'here' | 'ready' | 'unseen'
 }

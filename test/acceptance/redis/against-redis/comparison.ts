@@ -21,7 +21,7 @@ const childrenOf = (reply: Reply): readonly Reply[] | undefined =>
 /** Flattens a reply to its scalar values, each encoded as RESP. */
 const leavesOf = (reply: Reply): string[] => childrenOf(reply)?.flatMap(leavesOf) ?? [encodeReply(reply, 3)]
 
-/** The elements of a reply, of which each has `width` leaves. */
+/** Flattens a reply and groups its scalars into elements of `width` each, such as 2 for field-value pairs. */
 function elementsOf(reply: Reply, width: number): string[] {
   const leaves = leavesOf(reply)
   return Array.from({ length: leaves.length / width }, (_, at) => leaves.slice(at * width, (at + 1) * width).join(''))
@@ -54,7 +54,10 @@ function normalizeSample(reply: string, words: Words, listing: string): string {
   return `${reply.startsWith('$') ? '$' : headOf(reply)} ${repeats} ${found.every((element) => known.has(element))}`
 }
 
-/** @param listing the same server's reply to the command before */
+/**
+ * Normalizes the parts of a reply that may differ between servers.
+ * @param listing the same server's reply to the previous command
+ */
 function normalizeReply(given: string, words: Words, listing: string, keepsOrder: boolean): string {
   const name = words[0]?.toLowerCase() ?? ''
   // Substitute the correct error: Redis gives this one by mistake for `1-*` if no sequence number is left in that

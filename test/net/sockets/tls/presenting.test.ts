@@ -23,8 +23,7 @@ await db.put('a', 'one')
 console.log(await db.get('a'), await db.put('b', 'two').catch((error) => error.code))
 await db.close()`
 
-// Without the certificate, a client on this machine would be an administrator. So each rejection shows that the node
-// has seen it.
+// A local client without a certificate is an administrator, so each rejection proves that the certificate was used.
 suite('a client with a certificate', ({ test, before, after }) => {
   let node: RunningNode
   before(async () => {

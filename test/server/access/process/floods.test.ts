@@ -276,7 +276,7 @@ suite('floods on a real node', ({ test }) => {
     for (const token of [undefined, tokens.web]) {
       for (const [method = '', path = ''] of targets.map((each) => each.split(' '))) {
         for (const spelling of spellings(path)) {
-          // Below `/v1/kv/`, dots and slashes are part of the key, and that one belongs to the token.
+          // Skip paths under `/v1/kv/web:`. There, dots and slashes are just part of a key that the token may access.
           if (token !== undefined && spelling.startsWith('/v1/kv/web:')) continue
           const { status, body } = await sendRaw(port, head(`${method} ${spelling}`, token, 'Content-Length: 0'))
           expect.ok(

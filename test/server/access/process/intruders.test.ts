@@ -113,8 +113,8 @@ async function expectUnchanged({ urls, tokens }: Cluster): Promise<void> {
 }
 
 /**
- * Builds a batch request for `BEYOND_WEB`, the list of requests that would succeed for an administrator, and that the
- * token `web` may not make. Those with a star are allowed for `reader`.
+ * Builds a batch request for `BEYOND_WEB` below. That list has requests that an administrator may make but the token
+ * `web` may not; a leading `*` means that the token `reader` may.
  */
 const batchOf = (batch: object): string => `POST /v1/batch ${JSON.stringify(batch)}`
 const BEYOND_WEB = [
