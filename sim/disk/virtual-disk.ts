@@ -27,8 +27,8 @@ import { readRanges } from './range-reads.js'
 import { ReadFaultInjector } from './read-fault-injector.js'
 import { ALL_KEYS } from './record-class.js'
 import type { RecordClass } from './record-class.js'
-import { StepTimer } from './step-timer.js'
-import type { DeferStep } from './step-timer.js'
+import { DiskStepScheduler } from './disk-step-scheduler.js'
+import type { DeferStep } from './disk-step-scheduler.js'
 import { CrashLossModel } from './crash-loss-model.js'
 import type { CrashOutcome } from './crash-loss-model.js'
 import { VirtualReadView } from './virtual-read-view.js'
@@ -68,7 +68,7 @@ export type OpenDisk = Disk & Pick<VirtualDisk, 'entries'>
  */
 export class VirtualDisk implements Disk {
   readonly batchBytesMax = 256 * 1024
-  readonly #timer: StepTimer | undefined
+  readonly #timer: DiskStepScheduler | undefined
   readonly #defer: DeferStep | undefined
   readonly #medium: StorageMedium
   readonly #pending: PendingWriteQueue
@@ -84,7 +84,7 @@ export class VirtualDisk implements Disk {
   #session = 0
 
   constructor(options: VirtualDiskOptions = {}) {
-    this.#timer = options.defer === undefined ? undefined : new StepTimer(options.defer, this.#runStep)
+    this.#timer = options.defer === undefined ? undefined : new DiskStepScheduler(options.defer, this.#runStep)
     this.#defer = options.defer
     this.#medium = new StorageMedium(options)
     this.#pending = new PendingWriteQueue(options.clearKeysMax ?? 64, (range) =>

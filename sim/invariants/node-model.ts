@@ -1,6 +1,6 @@
 import type { PeerId } from '../../src/base/index.js'
 import type { MapAdmission, MapPartition, MapToken, ScalePlan } from '../../protocols/cluster/index.js'
-import { BucketTable } from './bucket-table.js'
+import { BucketDigestTable } from './bucket-digest-table.js'
 import { ReplicaModel } from './replica-model.js'
 import type { RunLengthTermLog } from './run-length-term-log.js'
 
@@ -39,7 +39,7 @@ export class NodeModel {
   /** The sequence number of the newest durable batch (atomic disk write). */
   batch = 0
   readonly replicas = new Map<number, ReplicaModel>()
-  readonly data = new BucketTable()
+  readonly data = new BucketDigestTable()
   /** Identifies the node's current process. A mastership ends when the process that won it ends. */
   process = 0
   /**

@@ -1,10 +1,10 @@
 import { ConfigurationHistory } from './configurations.js'
 import type { MemberNameTable, SeenConfiguration } from './configurations.js'
-import { EntryTable } from './entry-table.js'
+import { LogEntryRegistry } from './log-entry-registry.js'
 import type { MapView, NodeModel } from './node-model.js'
 import type { ViolationReporter } from './reporter.js'
 import type { ReplicaModel } from './replica-model.js'
-import { StateTable } from './state-table.js'
+import { AppliedStateRegistry } from './applied-state-registry.js'
 import { firstDifference, RunLengthTermLog } from './run-length-term-log.js'
 
 /** Maximum number of terms whose masters are remembered. */
@@ -30,8 +30,8 @@ const BIRTH = { index: 1, term: 1, firstTerm: 2 }
 /** The history of one partition in the whole cluster. */
 export class PartitionHistory {
   readonly partition: number
-  readonly entries = new EntryTable()
-  readonly states = new StateTable()
+  readonly entries = new LogEntryRegistry()
+  readonly states = new AppliedStateRegistry()
   readonly configurations = new ConfigurationHistory()
   /** The committed log, as far as any node has ever reported it. */
   readonly committed: RunLengthTermLog

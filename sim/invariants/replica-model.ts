@@ -29,7 +29,7 @@ export class ReplicaModel {
   recordHash = 0
   /**
    * The replica's buckets (hash slots), or undefined if it has none or the disk has no record of them. Only
-   * `BucketTable` changes `range`, `dataHash` and `dataCount`.
+   * `BucketDigestTable` changes `range`, `dataHash` and `dataCount`.
    */
   range: BucketRange | undefined
   dataHash = 0
@@ -70,7 +70,7 @@ export class ReplicaModel {
   checkedCommit = 0
   /** The candidates to which this replica has sent a vote, by term. */
   votes = new Map<number, string>()
-  // The newest values seen in the node's disk writes, messages and reports. `FactReporter` uses them to avoid
+  // The newest values seen in the node's disk writes, messages and reports. `NodeEventDetector` uses them to avoid
   // announcing an event twice:
   submittedTerm = 0
   submittedVote = 0

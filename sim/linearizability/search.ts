@@ -3,7 +3,7 @@ import { VisitedConfigurationSet } from './configurations.js'
 import { EventList } from './event-list.js'
 import { REJECTED } from './model.js'
 import type { CheckLimits, CheckResult, Interval, Model } from './model.js'
-import { StateTable } from './state-table.js'
+import { StateInterner } from './state-interner.js'
 
 /**
  * Whether one history of overlapping operations is linearizable. This is Wing and Gong's search
@@ -31,7 +31,7 @@ class LinearizationSearch<State extends string | number | undefined, Operation e
   readonly #isRead: Uint8Array
   readonly #events: EventList
   readonly #configurations: VisitedConfigurationSet
-  readonly #states = new StateTable<State>()
+  readonly #states = new StateInterner<State>()
   /** The placed operations, and the state before each. */
   readonly #placed: Int32Array
   readonly #stateBefore: Int32Array

@@ -10,7 +10,7 @@ import {
 } from '../../src/core/disk-format/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
 import { NodeModel } from '../invariants/node-model.js'
-import { ModelWriter } from './model-writer.js'
+import { DiskModelUpdater } from './disk-model-updater.js'
 import { bucketAt, holdsKey, isOnBack, placeOf, scanRecord } from './record-scan.js'
 import { hashBytes } from './record-hash.js'
 
@@ -26,7 +26,7 @@ export function loadDisk(
   before: NodeModel | undefined
 ): NodeModel {
   const node = new NodeModel(name)
-  const writer = new ModelWriter(node, true)
+  const writer = new DiskModelUpdater(node, true)
   const damaged = new Set<number>()
   const load = ({ key, value }: DiskEntry): void => {
     try {

@@ -11,8 +11,8 @@ import type { ReplicaDifference } from '../invariants/replicas-equal.js'
 import { ViolationReporter } from '../invariants/reporter.js'
 import type { SeenMessage } from '../invariants/seen-message.js'
 import type { Watcher } from '../world/watcher.js'
-import { BatchChecker } from './batch-checker.js'
-import { FactReporter } from './fact-reporter.js'
+import { DiskBatchChecker } from './disk-batch-checker.js'
+import { NodeEventDetector } from './node-event-detector.js'
 import type { Fact, Violation } from './facts.js'
 import { FrameScanner } from './frame-scanner.js'
 import { loadDisk } from './load-disk.js'
@@ -54,9 +54,9 @@ export class ClusterObserver implements Watcher {
   asWritten = (_key: Uint8Array, value: Uint8Array): Uint8Array => value
   readonly #reporter: ViolationReporter
   readonly #checks: ClusterChecker
-  readonly #facts: FactReporter
+  readonly #facts: NodeEventDetector
   readonly #frames = new FrameScanner()
-  readonly #batch: BatchChecker
+  readonly #batch: DiskBatchChecker
   /** Functions that read the nodes' disks. */
   readonly #disks = new Map<string, ReadDisk>()
   /** Batches that are not durable yet, by node, with their log records. */
@@ -71,8 +71,8 @@ export class ClusterObserver implements Watcher {
     this.#reporter = new ViolationReporter(onViolation, invariants)
     this.#checks = new ClusterChecker(this.#reporter)
     this.access = new AccessChecker(this.#reporter)
-    this.#facts = new FactReporter(onFact)
-    this.#batch = new BatchChecker(this.#node, this.#checks, this.#facts)
+    this.#facts = new NodeEventDetector(onFact)
+    this.#batch = new DiskBatchChecker(this.#node, this.#checks, this.#facts)
   }
 
   /** Begins to check an event. @returns the model of the node on which it happened */

@@ -8,7 +8,7 @@ import type { Action, DiskFault } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
 import { namedOrigin } from '../world/identities.js'
 import type { VirtualNode, World } from '../world/world.js'
-import { AccessOperator } from './access-operator.js'
+import { InviteRevokeSimulator } from './invite-revoke-simulator.js'
 import { sendBatch } from './batch-step.js'
 import { checkTimeoutUs, evaluateCheck } from './checks.js'
 import type { ClientWorkload } from './client-workload.js'
@@ -75,7 +75,7 @@ export class StepExecutor {
    * allows them to be missing.
    */
   readonly lost: Set<string>
-  readonly access: AccessOperator
+  readonly access: InviteRevokeSimulator
   readonly damage: DamageInjector
   readonly deploys: RollingDeployRunner
   readonly withoutReplicas: NoReplicaMemberRunner
@@ -93,7 +93,7 @@ export class StepExecutor {
   constructor(context: ActionContext) {
     this.#context = context
     this.lost = new Set(context.scenario.expect.lost)
-    this.access = new AccessOperator(context, this.lost)
+    this.access = new InviteRevokeSimulator(context, this.lost)
     this.damage = new DamageInjector(context)
     this.deploys = new RollingDeployRunner(context, this.lost)
     this.#activeFaults = new ActiveFaultSet(context.world)

@@ -20,7 +20,7 @@ import type {
  * given number of them. This allows a crash to happen between any two effects of one turn. The remaining effects of the
  * turn then never take place.
  */
-export class EffectBudget {
+export class CrashCountdown {
   #left = Infinity
   #spent = false
   readonly #crash: () => void
@@ -50,13 +50,13 @@ export class EffectBudget {
   }
 }
 
-/** The disk as a process sees it. Writes have no effect once the process has used up its `EffectBudget`. */
+/** The disk as a process sees it. Writes have no effect once the process has used up its `CrashCountdown`. */
 export class ProcessDisk implements Disk {
   readonly #disk: Disk
-  readonly #budget: EffectBudget
+  readonly #budget: CrashCountdown
   readonly #submitted: (operations: readonly DiskOperation[]) => void
 
-  constructor(disk: Disk, budget: EffectBudget, submitted: (operations: readonly DiskOperation[]) => void) {
+  constructor(disk: Disk, budget: CrashCountdown, submitted: (operations: readonly DiskOperation[]) => void) {
     this.#disk = disk
     this.#budget = budget
     this.#submitted = submitted
@@ -105,13 +105,13 @@ export class ProcessDisk implements Disk {
   }
 }
 
-/** The transport as a process sees it. Sending has no effect once the process has used up its `EffectBudget`. */
+/** The transport as a process sees it. Sending has no effect once the process has used up its `CrashCountdown`. */
 export class ProcessTransport implements Transport {
   readonly self: PeerId
   readonly #transport: Transport
-  readonly #budget: EffectBudget
+  readonly #budget: CrashCountdown
 
-  constructor(transport: Transport, budget: EffectBudget) {
+  constructor(transport: Transport, budget: CrashCountdown) {
     this.self = transport.self
     this.#transport = transport
     this.#budget = budget

@@ -14,7 +14,7 @@ import { LeakError } from '../kernel/guards.js'
 import { VirtualTransport } from '../network/virtual-network.js'
 import type { VirtualNetwork } from '../network/virtual-network.js'
 import type { CrashLoss } from '../scenario/actions.js'
-import { EffectBudget, ProcessDisk, ProcessTransport } from './effects.js'
+import { CrashCountdown, ProcessDisk, ProcessTransport } from './effects.js'
 import { peerOf } from './identities.js'
 import type { NodeClock } from './node-clock.js'
 import { simulatedSignatures } from './signatures.js'
@@ -35,7 +35,7 @@ export interface NodeEnvironment {
   watcher: Watcher | undefined
   /**
    * Called when a process must be terminated immediately, because it has reported a fatal error or has used up its
-   * `EffectBudget`.
+   * `CrashCountdown`.
    */
   ended(node: VirtualNode): void
   /** Called when a node has left its cluster and holds no data any more. */
@@ -47,7 +47,7 @@ interface Process {
   readonly driver: NodeDriver
   readonly transport: VirtualTransport
   readonly timing: VirtualScheduler
-  readonly budget: EffectBudget
+  readonly budget: CrashCountdown
 }
 
 /**
@@ -216,7 +216,7 @@ export class VirtualNode implements Machine {
     const processNumber = this.processNumber
     let running: Process | undefined
     const isOver = (): boolean => this.processNumber !== processNumber || running === undefined
-    const budget = new EffectBudget(() => {
+    const budget = new CrashCountdown(() => {
       events.after(0, () => {
         if (this.processNumber === processNumber) this.#environment.ended(this)
       })
@@ -402,7 +402,7 @@ export class VirtualNode implements Machine {
 
   /**
    * The running process's store API for clients, or undefined if the node is not open. Each response and each event
-   * counts against the `EffectBudget`.
+   * counts against the `CrashCountdown`.
    */
   get clientStore(): StoreApi | undefined {
     const running = this.#process

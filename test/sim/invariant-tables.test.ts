@@ -1,6 +1,6 @@
 import { DurableLog } from '../../sim/invariants/durable-log.js'
-import { EntryTable } from '../../sim/invariants/entry-table.js'
-import { StateTable } from '../../sim/invariants/state-table.js'
+import { LogEntryRegistry } from '../../sim/invariants/log-entry-registry.js'
+import { AppliedStateRegistry } from '../../sim/invariants/applied-state-registry.js'
 import { firstDifference, RunLengthTermLog } from '../../sim/invariants/run-length-term-log.js'
 import { Prng } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
@@ -82,7 +82,7 @@ suite('the tables behind the invariants', ({ test }) => {
   })
 
   test('entries and states that all replicas have passed are forgotten', () => {
-    const entries = new EntryTable()
+    const entries = new LogEntryRegistry()
     for (let index = 1; index <= 3000; index++)
       expect.is(entries.record(index, 1, index === 1 ? 0 : 1, index), undefined)
     expect.ok(entries.isPruneDue)
@@ -90,7 +90,7 @@ suite('the tables behind the invariants', ({ test }) => {
     expect.is(entries.size, 500)
     expect.ok(!entries.isPruneDue)
     expect.is(typeof entries.record(2600, 1, 1, 7), 'string')
-    const states = new StateTable()
+    const states = new AppliedStateRegistry()
     const digest = (hash: number) => ({
       node: 'node1',
       appliedTerm: 1,

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { unreachable } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import { CheckWorkload, SETTLE_MS } from './check-workload.js'
+import { ConsistencyCheckWorkload, SETTLE_MS } from './consistency-check-workload.js'
 import type { Clock, Timer } from './clock.js'
 import type { ClusterClient } from './cluster-client.js'
 import { isLabMessage } from './messages.js'
@@ -79,7 +79,7 @@ export class FaultLab {
   readonly #startMs: number
   readonly #activeFaults = new Map<string, ActiveFault>()
   #faults: Entry[] = []
-  #check: CheckWorkload | undefined
+  #check: ConsistencyCheckWorkload | undefined
   #unwatched: Timer | undefined
   #isStopping = false
 
@@ -272,7 +272,7 @@ export class FaultLab {
         this.#notePause(sinceMs)
       }
     }
-    this.#check = new CheckWorkload(world, `gokeydb-lab:${randomBytes(4).toString('hex')}:`)
+    this.#check = new ConsistencyCheckWorkload(world, `gokeydb-lab:${randomBytes(4).toString('hex')}:`)
     return undefined
   }
 

@@ -5,7 +5,7 @@ import { entryBytes } from './log.js'
 import type { LogPosition } from './log.js'
 import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
-import type { RoundCounter } from './round-counter.js'
+import type { HeartbeatRoundCounter } from './heartbeat-round-counter.js'
 import type { SendWindow } from './send-windows.js'
 
 const noEntries: readonly LogEntry[] = []
@@ -30,7 +30,7 @@ const READ_PAUSE_MS = 1
 /** Sends a leader's log to its followers, as far as each follower's flow control allows. */
 export class AppendSender {
   readonly #state: ReplicaState
-  readonly #rounds: RoundCounter
+  readonly #rounds: HeartbeatRoundCounter
   /**
    * Whether appends offer quiescence (no more heartbeats in this group) to the followers, because no work is pending.
    */
@@ -51,7 +51,7 @@ export class AppendSender {
    */
   retryAtMs = Infinity
 
-  constructor(state: ReplicaState, rounds: RoundCounter) {
+  constructor(state: ReplicaState, rounds: HeartbeatRoundCounter) {
     this.#state = state
     this.#rounds = rounds
   }
@@ -77,7 +77,7 @@ export class AppendSender {
       const isReleased = progress.nextIndex <= log.releasedIndex
       const entries = isReleased ? noEntries : this.#batch(progress)
       const isLarge = isReleased || bytesOf(entries) > PROBE_BYTES_MAX
-      // If the entries are too large, the probe is sent empty. It then needs a new round number (see `RoundCounter`), or the
+      // If the entries are too large, the probe is sent empty. It then needs a new round number (see `HeartbeatRoundCounter`), or the
       // follower would not reply to it.
       if (isLarge) this.#rounds.begin()
       this.#append(progress, toLogIndex(progress.nextIndex - 1), isLarge ? noEntries : entries)

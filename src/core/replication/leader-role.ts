@@ -14,7 +14,7 @@ import { CheckQuorum } from './check-quorum.js'
 import { Progress } from './progress.js'
 import { VoterSet } from './quorum.js'
 import type { ReplicaState } from './replica-state.js'
-import { RoundCounter } from './round-counter.js'
+import { HeartbeatRoundCounter } from './heartbeat-round-counter.js'
 import { ThriftyQuorum } from './thrifty-quorum.js'
 
 type AppendReply = Extract<ReplicationMessage, { kind: 'append-reply' }>
@@ -36,7 +36,7 @@ const NOTICES_PER_BEAT = 2
 
 /**
  * Leads one term: replicates, commits, confirms reads, and checks that a quorum still follows. For the last two, the
- * leader numbers its rounds of appends (`RoundCounter`), and followers echo the number in their replies.
+ * leader numbers its rounds of appends (`HeartbeatRoundCounter`), and followers echo the number in their replies.
  */
 export class LeaderRole {
   readonly role = 'leader'
@@ -45,7 +45,7 @@ export class LeaderRole {
   readonly #state: ReplicaState
   readonly #progress = new Map<MemberId, Progress>()
   readonly #sender: AppendSender
-  readonly #rounds: RoundCounter
+  readonly #rounds: HeartbeatRoundCounter
   readonly #throttle: HeartbeatThrottle
   readonly #thriftyQuorum: ThriftyQuorum
   readonly #followersSpace: QuorumSpaceTracker
@@ -90,7 +90,7 @@ export class LeaderRole {
     const { options, log, nowMs } = state
     this.#state = state
     this.reads = new ReadIndexQueue(state)
-    this.#rounds = new RoundCounter(2 * options.electionTimeoutMsMax)
+    this.#rounds = new HeartbeatRoundCounter(2 * options.electionTimeoutMsMax)
     this.#sender = new AppendSender(state, this.#rounds)
     this.#throttle = new HeartbeatThrottle(state)
     this.#thriftyQuorum = new ThriftyQuorum(state, this.#throttle)

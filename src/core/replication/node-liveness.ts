@@ -1,7 +1,7 @@
 import type { MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
 import type { GroupTuning } from './options.js'
-import { RoundCounter } from './round-counter.js'
+import { HeartbeatRoundCounter } from './heartbeat-round-counter.js'
 
 /**
  * A quiescent (idle) Raft group that must wake up on this node, because `member` has woken its own replica or has
@@ -66,7 +66,7 @@ class HeartbeatLink {
    * woken. Later heartbeats list the group too, until the peer echoes a heartbeat that lists it.
    */
   readonly woken = new Map<PartitionId, { readonly term: Term; readonly round: number }>()
-  readonly rounds: RoundCounter
+  readonly rounds: HeartbeatRoundCounter
   heardRound = 0
   /**
    * Whether the peer is waiting for an echo. It has woken groups, and keeps listing them until this node echoes one of
@@ -79,7 +79,7 @@ class HeartbeatLink {
   /** The time at which the next heartbeat is due. */
   dueMs: number
 
-  constructor(session: number, rounds: RoundCounter, nowMs: number, dueMs: number) {
+  constructor(session: number, rounds: HeartbeatRoundCounter, nowMs: number, dueMs: number) {
     this.session = session
     this.rounds = rounds
     this.heardMs = nowMs
@@ -133,7 +133,7 @@ export class NodeLiveness {
     if (link === undefined) {
       link = new HeartbeatLink(
         1 + this.#random.uint32(),
-        new RoundCounter(this.#silenceMsMax + this.#intervalMs),
+        new HeartbeatRoundCounter(this.#silenceMsMax + this.#intervalMs),
         nowMs,
         this.#nextBeatMs(nowMs)
       )

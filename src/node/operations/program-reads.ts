@@ -6,7 +6,7 @@ import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
 import { failed } from '../replicas/proposals/pending-request.js'
 import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-request.js'
-import { ProgramSource } from '../replicas/proposals/program-source.js'
+import { ProgramStateReader } from '../replicas/proposals/program-state-reader.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 
 /** In a turn's budget for reads, a unit of work counts as this many bytes. */
@@ -29,7 +29,7 @@ export function readProgram(
     if (expiresAtMs > passedMs) firstExpiryMs = Math.min(expiresAtMs, firstExpiryMs ?? Infinity)
     return expiresAtMs <= passedMs
   }
-  const source = new ProgramSource(machine, program.bucket, program.database)
+  const source = new ProgramStateReader(machine, program.bucket, program.database)
   const keys = new Keyspace(source, { hasPassed, timeMs: () => timeMs, aheadMs: 0 }, new WorkMeter())
   keys.beginProgram(machine.revision)
   const output = encodeProgramOutput(

@@ -30,7 +30,7 @@ import { DeadlineQueue } from './deadline-queue.js'
 import { ForwardedRequestTracker } from './forwarded-request-tracker.js'
 import type { ReplicaLocations } from './forwarded-request-tracker.js'
 import { RequestBatchPolicy } from './request-batch-policy.js'
-import { SequenceWindow } from './sequence-window.js'
+import { OpenRequestRingBuffer } from './open-request-ring-buffer.js'
 import { UnroutedRequestQueue } from './unrouted-request-queue.js'
 import { NO_KEY } from '../replicas/proposals/pending-request.js'
 import type { RequestResult } from '../replicas/proposals/pending-request.js'
@@ -79,7 +79,7 @@ export class Gateway implements RequestOwner {
   readonly #locations: ReplicaLocations
   readonly #options: GatewayOptions
   readonly #deadlines = new DeadlineQueue<ClientRequest>()
-  readonly #writes = new SequenceWindow<ClientRequest>()
+  readonly #writes = new OpenRequestRingBuffer<ClientRequest>()
   readonly #forwarded: ForwardedRequestTracker
   /** Each client's quota of waiting requests. One call of a client may make many: a batch, a scan or a count. */
   readonly #shares: ResourceBudget

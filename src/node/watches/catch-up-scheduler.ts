@@ -7,7 +7,7 @@ import type { LiveFeed } from './live-feed.js'
 import { encodePosition, Position } from './position.js'
 import type { Timeline } from './position.js'
 import type { CurrentStateReader } from './current-state-reader.js'
-import type { HistoryPull, HistoryClient } from './history-client.js'
+import type { ChangeHistoryPull, ChangeHistoryClient } from './change-history-client.js'
 import { rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch, WatchOwner } from './watch.js'
@@ -37,14 +37,14 @@ interface CatchUp {
    * written during that read are skipped, and arrive as changes up to this position.
    */
   currentAt: Position | undefined
-  pull: HistoryPull | undefined
+  pull: ChangeHistoryPull | undefined
   /** A bucket whose earlier changes have to come before the span that was last pulled. */
   laggingBucket: Bucket | undefined
 }
 
 export interface CatchUpSchedulerParts {
   readonly feed: LiveFeed
-  readonly pulls: HistoryClient
+  readonly pulls: ChangeHistoryClient
   readonly heads: HeadRevisionReader
   readonly owner: WatchOwner & { readonly timeline: Timeline }
   /** Queues `work` to run inside a turn of the main loop. */

@@ -2,7 +2,7 @@ import { bucketOf } from '../../core/placement/index.js'
 import { foundCollection, foundKey } from '../../../protocols/kv/index.js'
 import type { Failed, KeyChange, ScannedKey, StoreApi, StoreOptions } from '../../ports/index.js'
 import type { Position } from './position.js'
-import { PULL_TIMEOUT_MS } from './history-client.js'
+import { PULL_TIMEOUT_MS } from './change-history-client.js'
 import type { Target } from './targets.js'
 import type { Watch } from './watch.js'
 

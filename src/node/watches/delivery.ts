@@ -4,7 +4,7 @@ import { collectionTypeOf } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import type { KeyChange } from '../../ports/index.js'
 import { encodeShortPosition, UNKNOWN } from './position.js'
-import type { Position, BucketScope, Timeline } from './position.js'
+import type { Position, BucketSet, Timeline } from './position.js'
 import { hasBucket } from './ranges.js'
 import { SharedEvent } from './reader-queue.js'
 import type { TargetIndex } from './targets.js'
@@ -98,7 +98,7 @@ class SharedEventFactory {
   readonly #event: readonly Change[]
   readonly #position: Position
   readonly #timeline: Timeline
-  readonly #byScope = new Map<BucketScope, Shared>()
+  readonly #byScope = new Map<BucketSet, Shared>()
   readonly #plain = new Map<Change, KeyChange>()
   readonly #withPrevious = new Map<Change, KeyChange>()
 

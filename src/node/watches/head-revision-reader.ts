@@ -4,7 +4,7 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { QueryResult } from '../../../protocols/kv/index.js'
 import type { Failed } from '../../ports/index.js'
 import { Position, UNKNOWN } from './position.js'
-import type { BucketScope } from './position.js'
+import type { BucketSet } from './position.js'
 
 /** The buckets of a partition, and its newest revision. */
 export type HeadResponse = Extract<QueryResult, { readonly kind: 'head' }> | Failed
@@ -27,8 +27,8 @@ interface Round {
 export class HeadRevisionReader {
   readonly #read: (bucket: Bucket, done: (response: HeadResponse) => void) => void
   /** At most one round is in progress for a scope. Watches that arrive meanwhile wait for the next one. */
-  readonly #rounds = new Map<BucketScope, Round>()
-  readonly #waiting = new Map<BucketScope, HeadCallback[]>()
+  readonly #rounds = new Map<BucketSet, Round>()
+  readonly #waiting = new Map<BucketSet, HeadCallback[]>()
   #isDue = false
 
   /** @param read reads the head of a bucket's partition, and calls back in a later turn */
@@ -36,7 +36,7 @@ export class HeadRevisionReader {
     this.#read = read
   }
 
-  request(scope: BucketScope, done: HeadCallback): void {
+  request(scope: BucketSet, done: HeadCallback): void {
     const waiting = this.#waiting.get(scope)
     if (waiting === undefined) this.#waiting.set(scope, [done])
     else waiting.push(done)

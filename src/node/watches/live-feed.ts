@@ -4,8 +4,8 @@ import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan } from '../../../protocols/kv/index.js'
 import { EVERY_BUCKET, Position, UNKNOWN } from './position.js'
-import type { BucketScope } from './position.js'
-import type { HistoryPull, PullResult, HistoryClient } from './history-client.js'
+import type { BucketSet } from './position.js'
+import type { ChangeHistoryPull, PullResult, ChangeHistoryClient } from './change-history-client.js'
 import { contains, rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch } from './watch.js'
@@ -13,7 +13,7 @@ import type { Watch } from './watch.js'
 /** Buckets that are believed to be one partition, and the pull that waits for their next changes. */
 interface Lane {
   readonly range: BucketRange
-  pull: HistoryPull | undefined
+  pull: ChangeHistoryPull | undefined
 }
 
 /** Receives the live feed's events. `WatchManager` implements this interface. */
@@ -38,21 +38,21 @@ export class LiveFeed {
   readonly position = new Position(EVERY_BUCKET)
   /** The live watches (those that have caught up with the feed), indexed by their keys and prefixes. */
   readonly index = new TargetIndex<Watch>()
-  readonly #pulls: HistoryClient
+  readonly #pulls: ChangeHistoryClient
   readonly #owner: LiveFeedOwner
-  readonly #watchCounts = new Map<BucketScope, number>()
+  readonly #watchCounts = new Map<BucketSet, number>()
   readonly #scopeCounts = new Uint32Array(BUCKET_COUNT)
   /** The lanes, whose bucket ranges are disjoint. */
   readonly #lanes = new Set<Lane>()
   #isPlanned = true
 
-  constructor(pulls: HistoryClient, owner: LiveFeedOwner) {
+  constructor(pulls: ChangeHistoryClient, owner: LiveFeedOwner) {
     this.#pulls = pulls
     this.#owner = owner
   }
 
   /** Follows the buckets of one more watch. Those that are not followed yet begin at `head`. */
-  follow(scope: BucketScope, head: Position): void {
+  follow(scope: BucketSet, head: Position): void {
     const count = this.#watchCounts.get(scope) ?? 0
     this.#watchCounts.set(scope, count + 1)
     if (count > 0) return
@@ -60,7 +60,7 @@ export class LiveFeed {
     this.#isPlanned = false
   }
 
-  unfollow(scope: BucketScope): void {
+  unfollow(scope: BucketSet): void {
     const count = (this.#watchCounts.get(scope) ?? 1) - 1
     if (count > 0) {
       this.#watchCounts.set(scope, count)

@@ -13,7 +13,7 @@ const SHOWN_LENGTH_MAX = 60
 export const UNKNOWN = -1
 
 /** A set of buckets. Watches with the same buckets share one, and so the texts of their positions. */
-export class BucketScope {
+export class BucketSet {
   /** In ascending order. */
   readonly buckets: readonly Bucket[]
   /** 0 if the buckets are contiguous, otherwise a hash of the bucket list. */
@@ -43,14 +43,14 @@ export class BucketScope {
   }
 }
 
-export const EVERY_BUCKET = new BucketScope(Array.from({ length: BUCKET_COUNT }, (_, bucket) => toBucket(bucket)))
+export const EVERY_BUCKET = new BucketSet(Array.from({ length: BUCKET_COUNT }, (_, bucket) => toBucket(bucket)))
 
 /** A revision, or `UNKNOWN`, for each bucket of a scope. */
 export class Position {
-  readonly scope: BucketScope
+  readonly scope: BucketSet
   readonly #revisions: number[]
 
-  constructor(scope: BucketScope, revisionOf: (bucket: Bucket) => number = () => UNKNOWN) {
+  constructor(scope: BucketSet, revisionOf: (bucket: Bucket) => number = () => UNKNOWN) {
     this.scope = scope
     this.#revisions = scope.buckets.map((bucket) => revisionOf(bucket))
   }
@@ -111,11 +111,11 @@ const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
  * of the scope. A checksum detects a typo or truncation. The count of recoveries comes first because it is small, so
  * that the text begins with a letter, and not with a `-` as flags do.
  */
-export const encodePosition = (position: Position, scope: BucketScope, timeline: Timeline): string =>
+export const encodePosition = (position: Position, scope: BucketSet, timeline: Timeline): string =>
   toText(writePosition(position, scope, timeline, Infinity))
 
 /** Like `encodePosition`, but undefined if the text is too long to come with every event. */
-export function encodeShortPosition(position: Position, scope: BucketScope, timeline: Timeline): string | undefined {
+export function encodeShortPosition(position: Position, scope: BucketSet, timeline: Timeline): string | undefined {
   const bytesMax = (SHORT_LENGTH_MAX * 3) / 4 - 2
   const writer = writePosition(position, scope, timeline, bytesMax)
   return writer.length > bytesMax ? undefined : toText(writer)
@@ -124,7 +124,7 @@ export function encodeShortPosition(position: Position, scope: BucketScope, time
 /** Encodes a position. Stops as soon as it has written more than `bytesMax`. */
 function writePosition(
   position: Position,
-  scope: BucketScope,
+  scope: BucketSet,
   { clusterId, recoveryCount }: Timeline,
   bytesMax: number
 ): Writer {
@@ -157,11 +157,7 @@ function toText(writer: Writer): string {
  * Reads `WatchRequest.since`.
  * @returns `void` if a recovery has happened since, so that the position means nothing any more
  */
-export function decodePosition(
-  text: string,
-  scope: BucketScope,
-  timeline: Timeline
-): Position | 'void' | KvErrorDetail {
+export function decodePosition(text: string, scope: BucketSet, timeline: Timeline): Position | 'void' | KvErrorDetail {
   const reject = (reason: string): KvErrorDetail => ({
     code: 'bad_request',
     field: 'since',
@@ -198,7 +194,7 @@ function checkedReader(text: string): Reader {
   return new Reader(bytes, 0, bytes.length - 2)
 }
 
-function readRanges(reader: Reader, scope: BucketScope): Position {
+function readRanges(reader: Reader, scope: BucketSet): Position {
   const position = new Position(scope)
   for (let next = 0; reader.remaining > 0;) {
     const first = next + reader.varint()

@@ -66,7 +66,7 @@ export function distinctTargets(given: readonly WatchTarget[]): Target[] {
   return targets
 }
 
-class DatabaseIndex<Item> {
+class KeyPrefixIndex<Item> {
   readonly key = new Map<string, Set<Item>>()
   readonly prefix = new Map<string, Set<Item>>()
   /** How many of the prefixes have each length. */
@@ -76,11 +76,11 @@ class DatabaseIndex<Item> {
 
 /** Finds the items whose targets match a key, with one lookup for the key and one for each length that a prefix has. */
 export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
-  readonly #databases = new Map<number, DatabaseIndex<Item>>()
+  readonly #databases = new Map<number, KeyPrefixIndex<Item>>()
 
   add(item: Item): void {
     for (const { database, kind, text } of item.targets) {
-      const index = this.#databases.get(database) ?? new DatabaseIndex()
+      const index = this.#databases.get(database) ?? new KeyPrefixIndex()
       this.#databases.set(database, index)
       index.items.add(item)
       const items = index[kind].get(text)

@@ -1,7 +1,7 @@
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
 import { ResourceBudget, limitWithin, ownHolder, RESOURCES } from '../../ports/index.js'
 import type { WatchReader, WatchRequest } from '../../ports/index.js'
-import { EVERY_BUCKET, BucketScope } from './position.js'
+import { EVERY_BUCKET, BucketSet } from './position.js'
 import { ReaderQueue } from './reader-queue.js'
 import type { QueuedBytes } from './reader-queue.js'
 import { distinctTargets, validateTargets } from './targets.js'
@@ -14,7 +14,7 @@ const TARGET_BYTES = 512
 
 /** The watches that cover the same buckets. They get their periodic `mark` (progress) events together. */
 export interface WatchGroup {
-  readonly scope: BucketScope
+  readonly scope: BucketSet
   readonly watches: Set<Watch>
   markAtMs: number
 }
@@ -50,7 +50,7 @@ export class WatchList {
   }
 
   /** The oldest watch with these buckets. */
-  oldestWith(scope: BucketScope): Watch | undefined {
+  oldestWith(scope: BucketSet): Watch | undefined {
     const [oldest] = this.#groups.get(nameOf(scope))?.watches ?? []
     return oldest
   }
@@ -89,14 +89,14 @@ export class WatchList {
 
 const bytesOf = (targets: readonly Target[]): number =>
   targets.reduce((bytes, { text }) => bytes + TARGET_BYTES + text.length, WATCH_BYTES)
-const nameOf = ({ buckets }: BucketScope): string =>
+const nameOf = ({ buckets }: BucketSet): string =>
   buckets.length === EVERY_BUCKET.buckets.length ? 'all' : buckets.join()
 
-function scopeOf(targets: readonly Target[]): BucketScope {
+function scopeOf(targets: readonly Target[]): BucketSet {
   const buckets = new Set<Bucket>()
   for (const { bucket } of targets) {
     if (bucket === undefined) return EVERY_BUCKET
     buckets.add(bucket)
   }
-  return new BucketScope([...buckets].toSorted((one, other) => one - other))
+  return new BucketSet([...buckets].toSorted((one, other) => one - other))
 }

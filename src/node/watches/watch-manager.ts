@@ -10,9 +10,9 @@ import type { HeadResponse } from './head-revision-reader.js'
 import { LiveFeed } from './live-feed.js'
 import type { LiveFeedOwner } from './live-feed.js'
 import { decodePosition, encodePosition, Position } from './position.js'
-import type { BucketScope, Timeline } from './position.js'
+import type { BucketSet, Timeline } from './position.js'
 import { CurrentStateReader } from './current-state-reader.js'
-import type { HistoryClient } from './history-client.js'
+import type { ChangeHistoryClient } from './change-history-client.js'
 import { SharedEvent } from './reader-queue.js'
 import type { Target } from './targets.js'
 import { Watch } from './watch.js'
@@ -33,7 +33,7 @@ const CHECK_EVERY_MS = 1000
 const QUEUE_BYTES_MAX = 4 * MIB
 
 export interface WatchManagerParts {
-  readonly pulls: HistoryClient
+  readonly pulls: ChangeHistoryClient
   readonly store: Pick<StoreApi, 'scan' | 'transact'>
   /** Reads the newest revision of a bucket's partition, and calls back within a later turn. */
   readHead(bucket: Bucket, done: (response: HeadResponse) => void): void
@@ -165,7 +165,7 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
    * would get one change but miss a later one of the same log. Revisions do not identify partitions, since two may have
    * merged after `head` was read.
    */
-  #beginning(scope: BucketScope, head: Position): Position {
+  #beginning(scope: BucketSet, head: Position): Position {
     const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'
     return isEven ? new Position(scope, (bucket) => Math.max(head.at(bucket), this.#feed.position.at(bucket))) : head
   }

@@ -11,8 +11,8 @@ import type { Gateway } from '../requests/gateway.js'
 import type { ChangeListener } from '../replicas/state-machine/change-listener.js'
 import type { HeadResponse } from './head-revision-reader.js'
 import { ChangeHistory } from './change-history.js'
-import { HistoryServer } from './history-server.js'
-import { PULL_TIMEOUT_MS, HistoryClient } from './history-client.js'
+import { ChangeHistoryServer } from './change-history-server.js'
+import { PULL_TIMEOUT_MS, ChangeHistoryClient } from './change-history-client.js'
 import { WatchedBuckets } from './watched-buckets.js'
 import { WatchManager } from './watch-manager.js'
 
@@ -28,8 +28,8 @@ export class WatchService implements ChangeListener, OwnWatches {
   readonly #gateway: Gateway
   readonly #watched: WatchedBuckets
   readonly #history: ChangeHistory
-  readonly #server: HistoryServer
-  readonly #pulls: HistoryClient
+  readonly #server: ChangeHistoryServer
+  readonly #pulls: ChangeHistoryClient
   readonly #watches: WatchManager
   /**
    * Queued calls and responses. They are handled at the end of a turn, because readers may take long, and other nodes
@@ -54,8 +54,8 @@ export class WatchService implements ChangeListener, OwnWatches {
     this.#watched = new WatchedBuckets(node, boot.watched, turn.nowMs)
     this.#history = new ChangeHistory(node, boot)
     this.#history.keepOnly(({ range }) => this.#watched.has(range))
-    this.#server = new HistoryServer(node, this.#history, this.#watched, send)
-    this.#pulls = new HistoryClient(node, locations, gateway, send)
+    this.#server = new ChangeHistoryServer(node, this.#history, this.#watched, send)
+    this.#pulls = new ChangeHistoryClient(node, locations, gateway, send)
     this.#watches = new WatchManager(
       {
         pulls: this.#pulls,

@@ -1,6 +1,6 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import type { Requester, WatchEvent, WatchRequest } from '../../ports/index.js'
-import type { BucketScope } from './position.js'
+import type { BucketSet } from './position.js'
 import { SharedEvent } from './reader-queue.js'
 import type { ReaderQueue } from './reader-queue.js'
 import type { Target } from './targets.js'
@@ -8,7 +8,7 @@ import type { Target } from './targets.js'
 /** One call of `StoreApi.watch`. */
 export class Watch {
   readonly targets: readonly Target[]
-  readonly scope: BucketScope
+  readonly scope: BucketSet
   readonly withPrevious: boolean
   readonly latestOnly: boolean
   readonly requester: Requester | undefined
@@ -31,7 +31,7 @@ export class Watch {
   constructor(
     { withPrevious, latestOnly, requester }: WatchRequest,
     targets: readonly Target[],
-    scope: BucketScope,
+    scope: BucketSet,
     queue: ReaderQueue
   ) {
     this.targets = targets

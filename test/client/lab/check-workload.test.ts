@@ -1,4 +1,9 @@
-import { CheckWorkload, FINISH_MS_MAX, SETTLE_MS, TTL_MS } from '../../../src/client/lab/check-workload.js'
+import {
+  ConsistencyCheckWorkload,
+  FINISH_MS_MAX,
+  SETTLE_MS,
+  TTL_MS
+} from '../../../src/client/lab/consistency-check-workload.js'
 import type { LabNodeState } from '../../../src/client/lab/index.js'
 import { HistoryVerifier } from '../../../src/client/lab/history-verifier.js'
 import { expect, suite } from '../../harness.js'
@@ -39,7 +44,7 @@ class CheckFixture {
   readonly cluster = new FakeCluster()
   readonly states: Record<string, LabNodeState> = { a: 'running', b: 'running', c: 'running' }
   longestMs = 0
-  readonly check = new CheckWorkload(
+  readonly check = new ConsistencyCheckWorkload(
     {
       ...this.clock,
       client: this.cluster,
@@ -51,7 +56,7 @@ class CheckFixture {
     'lab:'
   )
 
-  async finish(): Promise<ReturnType<CheckWorkload['report']>> {
+  async finish(): Promise<ReturnType<ConsistencyCheckWorkload['report']>> {
     this.check.finish()
     await this.clock.advance(FINISH_MS_MAX + 1000)
     expect.equal([this.check.report().state, this.clock.timers.size, this.cluster.isClosed], ['stopped', 0, true])

@@ -2,7 +2,7 @@ import { Prng, toLogIndex, toTerm } from '../../../src/base/index.js'
 import { InflightWindow } from '../../../src/core/replication/inflight.js'
 import { entryBytes, RetainedLog } from '../../../src/core/replication/log.js'
 import { VoterSet } from '../../../src/core/replication/quorum.js'
-import { RoundCounter } from '../../../src/core/replication/round-counter.js'
+import { HeartbeatRoundCounter } from '../../../src/core/replication/heartbeat-round-counter.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import { expect, suite } from '../../harness.js'
 import { entriesOf, member } from './replica-harness.js'
@@ -205,7 +205,7 @@ suite('replication data structures', ({ test }) => {
   })
 
   test('the recorded beginning of a round is never later than the real one', () => {
-    const rounds = new RoundCounter(1000)
+    const rounds = new HeartbeatRoundCounter(1000)
     const first = rounds.beginTimed(100)
     const second = rounds.begin()
     const third = rounds.beginTimed(200)

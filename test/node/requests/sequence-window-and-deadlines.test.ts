@@ -1,12 +1,12 @@
 import { Prng } from '../../../src/base/index.js'
-import { DeadlineQueue, SequenceWindow } from '../../../src/node/index.js'
+import { DeadlineQueue, OpenRequestRingBuffer } from '../../../src/node/index.js'
 import { expect, suite } from '../../harness.js'
 
 suite('sequence window', ({ test }) => {
   test('the floor is the lowest open number, in whatever order numbers are closed', () => {
     const seed = 'sequence window'
     const random = new Prng(seed)
-    const window = new SequenceWindow<{ sequence: number }>()
+    const window = new OpenRequestRingBuffer<{ sequence: number }>()
     const open = new Set<number>()
     for (let step = 0; step < 20_000; step++) {
       if (open.size === 0 || (open.size < 3000 && random.chance(6, 10))) {
@@ -28,7 +28,7 @@ suite('sequence window', ({ test }) => {
   })
 
   test('items that stay open while very many others come and go are found, and keep the floor', () => {
-    const window = new SequenceWindow<{ sequence: number }>()
+    const window = new OpenRequestRingBuffer<{ sequence: number }>()
     const staying = [1, 7, 60_000, 199_999]
     for (let sequence = 1; sequence <= 200_000; sequence++) {
       window.open({ sequence })
@@ -46,7 +46,7 @@ suite('sequence window', ({ test }) => {
   })
 
   test('closing a number that is not open is a bug', () => {
-    const window = new SequenceWindow<{ sequence: number }>()
+    const window = new OpenRequestRingBuffer<{ sequence: number }>()
     window.open({ sequence: 1 })
     window.close(1)
     expect.throws(() => {

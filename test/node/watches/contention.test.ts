@@ -2,7 +2,7 @@ import { MIB, toBucket, toGeneration, toRevision } from '../../../src/base/index
 import type { Change } from '../../../protocols/kv/index.js'
 import { ScanCursorTable, parseNumericCursor } from '../../../src/node/operations/scans/scan-cursor-table.js'
 import { ALL_BUCKETS } from '../../../src/core/disk-format/index.js'
-import { HistoryServer } from '../../../src/node/watches/history-server.js'
+import { ChangeHistoryServer } from '../../../src/node/watches/change-history-server.js'
 import { mapTuning, MEMORY_BYTES_MIN, computeMemoryBudgets, buildNodeTuning } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
@@ -145,7 +145,7 @@ suite('contention between watches', ({ test }) => {
       previous: undefined
     }
     let responseCount = 0
-    const server = new HistoryServer(
+    const server = new ChangeHistoryServer(
       fakeContext({
         cluster: { map: mapOn(world, 'a') },
         replicas: { queueAt: () => undefined },

@@ -9,10 +9,10 @@ import {
   encodeShortPosition,
   EVERY_BUCKET,
   Position,
-  BucketScope
+  BucketSet
 } from '../../../src/node/watches/position.js'
-import { HistoryPull } from '../../../src/node/watches/history-client.js'
-import type { PullTarget } from '../../../src/node/watches/history-client.js'
+import { ChangeHistoryPull } from '../../../src/node/watches/change-history-client.js'
+import type { PullTarget } from '../../../src/node/watches/change-history-client.js'
 import { rangeOf } from '../../../src/node/watches/ranges.js'
 import { SharedEvent, ReaderQueue } from '../../../src/node/watches/reader-queue.js'
 import { distinctTargets, TargetIndex } from '../../../src/node/watches/targets.js'
@@ -28,8 +28,8 @@ import { oneKey, prefix, text as textOf } from '../watch-client.js'
 import { runWatchScenario } from '../watch-life.js'
 
 const timeline = { clusterId: toClusterId('00112233445566778899aabbccddeeff'), recoveryCount: 2 }
-const scopeOf = (buckets: readonly number[]): BucketScope =>
-  new BucketScope(buckets.toSorted((one, other) => one - other).map((bucket) => toBucket(bucket)))
+const scopeOf = (buckets: readonly number[]): BucketSet =>
+  new BucketSet(buckets.toSorted((one, other) => one - other).map((bucket) => toBucket(bucket)))
 const word = fc.string({ unit: fc.constantFrom('a', 'b', '{', '}'), maxLength: 6 })
 
 suite('the positions of watches', ({ test }) => {
@@ -225,12 +225,12 @@ const HIGH = LETTERS.find((key) => bucketOf(Buffer.from(key)) >= 512) ?? ''
  */
 async function revisionsOfNewWatch(other: string, lowHead: number): Promise<number[]> {
   const map = mapOn(await startGrownCluster('uneven-feed', 'a', 2), 'a')
-  const pulls = new Set<HistoryPull>()
+  const pulls = new Set<ChangeHistoryPull>()
   const reads: Array<() => void> = []
   const watches = new WatchManager(
     {
       pulls: fake({
-        start: (wanted, done) => [...pulls.add(new HistoryPull(wanted, done))].at(-1) as HistoryPull,
+        start: (wanted, done) => [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1) as ChangeHistoryPull,
         cancel: (pull) => pulls.delete(pull)
       }),
       readHead: (bucket, done) => {
@@ -302,10 +302,10 @@ suite('the live feed', ({ test }) => {
 
   test('after a merge, what the other half has left comes first, and then one pull serves both', async () => {
     const map = mapOn(await startGrownCluster('live-feed', 'a', 2), 'a')
-    const pulls = new Set<HistoryPull>()
+    const pulls = new Set<ChangeHistoryPull>()
     const arrived: string[] = []
-    const start = (wanted: PullTarget, done: HistoryPull['done']): HistoryPull =>
-      [...pulls.add(new HistoryPull(wanted, done))].at(-1) as HistoryPull
+    const start = (wanted: PullTarget, done: ChangeHistoryPull['done']): ChangeHistoryPull =>
+      [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1) as ChangeHistoryPull
     const feed: LiveFeed = new LiveFeed(fake({ start, cancel: (pull) => pulls.delete(pull) }), {
       markWatched: () => {},
       onInterrupted: () => {},
@@ -317,7 +317,7 @@ suite('the live feed', ({ test }) => {
     const wanted = (): string[] =>
       [...pulls].map(({ wanted: { range, after } }) => `${range.first}-${range.last} after ${after}`)
     const serveNewest = (first: number, last: number, upTo: number): void => {
-      const pull = [...pulls].at(-1) as HistoryPull
+      const pull = [...pulls].at(-1) as ChangeHistoryPull
       pulls.delete(pull)
       pull.done({
         kind: 'span',
@@ -342,12 +342,12 @@ suite('a watch after a reset', ({ test }) => {
     const map = mapOn(await startGrownCluster('late-current', 'a', 1), 'a')
     const key = Buffer.from('a')
     const [range, revision] = [rangeOf(0, 1023), toRevision(1)]
-    const pulls = new Set<HistoryPull>()
+    const pulls = new Set<ChangeHistoryPull>()
     const reads: Array<(response: HeadResponse) => void> = []
     const watches = new WatchManager(
       {
         pulls: fake({
-          start: (wanted, done) => [...pulls.add(new HistoryPull(wanted, done))].at(-1) as HistoryPull,
+          start: (wanted, done) => [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1) as ChangeHistoryPull,
           cancel: (pull) => pulls.delete(pull)
         }),
         store: {

@@ -6,7 +6,7 @@ import { compileGlob } from '../../../src/server/redis/commands/glob.js'
 import { beginsRedis } from '../../../src/server/redis/first-bytes.js'
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
 import type { CommandBudget } from '../../../src/server/redis/resp/command-reader.js'
-import { mapReply, TextReply, utf8 } from '../../../src/server/redis/resp/outgoing.js'
+import { mapReply, VerbatimReply, utf8 } from '../../../src/server/redis/resp/outgoing.js'
 import type { Reply } from '../../../src/server/redis/resp/outgoing.js'
 import { ReplyWriter } from '../../../src/server/redis/resp/reply-writer.js'
 import { expect, suite } from '../../harness.js'
@@ -166,7 +166,7 @@ suite('the writer of replies', ({ test }) => {
     [[], '*0\r\n'],
     [[1, [null]], '*2\r\n:1\r\n*1\r\n$-1\r\n', '*2\r\n:1\r\n*1\r\n_\r\n'],
     [mapReply({ a: [1] }), '*2\r\n$1\r\na\r\n*1\r\n:1\r\n', '%1\r\n$1\r\na\r\n*1\r\n:1\r\n'],
-    [new TextReply('hi'), '$2\r\nhi\r\n', '=6\r\ntxt:hi\r\n'],
+    [new VerbatimReply('hi'), '$2\r\nhi\r\n', '=6\r\ntxt:hi\r\n'],
     [[1, bytes(large), bytes(large), 2], `*4\r\n:1\r\n$20000\r\n${large}\r\n$20000\r\n${large}\r\n:2\r\n`]
   ]
   for (const protocol of [2, 3] as const) {

@@ -15,7 +15,7 @@ export type TreeRecord = Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'>
 
 /**
  * The applied state of one database in one bucket, which does not change while programs run. Whatever its functions
- * throw ends the program, which then has changed nothing. `ProgramSource` of src/node implements it.
+ * throw ends the program, which then has changed nothing. `ProgramStateReader` of src/node implements it.
  */
 export interface Source {
   readonly database: number

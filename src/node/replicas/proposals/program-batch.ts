@@ -15,7 +15,7 @@ import { runBlock } from './collection-blocks.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
 import type { Stamp } from './partition-clock.js'
 import type { PendingWrite, QueueServices } from './pending-request.js'
-import { ProgramSource } from './program-source.js'
+import { ProgramStateReader } from './program-state-reader.js'
 import type { BlockedCommandTable } from './blocked-command-table.js'
 
 /** No further program runs once a program batch has this many programs, or logs this many bytes. */
@@ -120,7 +120,7 @@ export class ProgramBatch {
     const id = database * BUCKET_COUNT + bucket
     let keys = this.#keyspaces.get(id)
     if (keys === undefined) {
-      const source = new ProgramSource(this.#machine, bucket, database)
+      const source = new ProgramStateReader(this.#machine, bucket, database)
       keys = new Keyspace(source, this.#moment, this.work, this.#mayOverwrite)
       this.#keyspaces.set(id, keys)
     }

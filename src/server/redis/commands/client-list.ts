@@ -3,7 +3,7 @@ import type { Principal } from '../../access/index.js'
 import { errorReply, NO_ARRAY } from '../../../core/redis/index.js'
 import type { NamedClient } from '../../../../protocols/cluster/index.js'
 import { CommandError, failureReply, wrongArity } from '../errors.js'
-import { TextReply } from '../resp/outgoing.js'
+import { VerbatimReply } from '../resp/outgoing.js'
 import type { Session } from '../session.js'
 import { integer, word } from './arguments.js'
 import type { Args, Context, ExclusiveContext } from './command.js'
@@ -65,7 +65,7 @@ export function listClients(args: Args, command: ExclusiveContext): void {
           if (shown !== undefined) text += `${fieldsOf(shown)} node=${name}\n`
         }
       }
-      command.done(new TextReply(text))
+      command.done(new VerbatimReply(text))
     })
   })
 }

@@ -3,7 +3,7 @@ import { ANONYMOUS, isOwnSecret, Principal } from '../../access/index.js'
 import { OK, status } from '../../../core/redis/index.js'
 import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.js'
 import { copyBuffers } from '../resp/copy-buffers.js'
-import { mapReply, TextReply, utf8 } from '../resp/outgoing.js'
+import { mapReply, VerbatimReply, utf8 } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { REDIS_VERSION } from '../server-state.js'
 import { parseInteger } from '../../../../protocols/kv/index.js'
@@ -123,7 +123,7 @@ const client = subcommands(
       }
     ],
     unblock: [1, 2, unblockClient],
-    info: [0, 0, (_args, { session }) => new TextReply(`${fieldsOf(clientOf(session))}\n`)]
+    info: [0, 0, (_args, { session }) => new VerbatimReply(`${fieldsOf(clientOf(session))}\n`)]
   },
   ['list']
 )

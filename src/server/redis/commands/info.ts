@@ -1,7 +1,7 @@
 /** `INFO`: Redis' own sections, as far as they have a meaning here, and on request the metrics of `/metrics`. */
 import { INFO_SECTIONS } from '../../metrics/index.js'
 import type { InfoSection, Readings } from '../../metrics/index.js'
-import { TextReply } from '../resp/outgoing.js'
+import { VerbatimReply } from '../resp/outgoing.js'
 import { REDIS_VERSION } from '../server-state.js'
 import type { ServerState } from '../server-state.js'
 import { word } from './arguments.js'
@@ -108,7 +108,7 @@ export function info(args: Args, command: ExclusiveContext): void {
   }
   const write = (readings: Readings, keyspace: InfoSection): void => {
     command.done(
-      new TextReply(
+      new VerbatimReply(
         [
           ...Object.entries(defaultSections(server, readings, keyspace))
             .filter(([name]) => isWanted(name))

@@ -7,7 +7,7 @@ import type { Reply as ReplyWith } from '../../../core/redis/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 
 /** Text for people: a verbatim string in RESP3, and a bulk string in RESP2. */
-export class TextReply {
+export class VerbatimReply {
   readonly text: string
 
   constructor(text: string) {
@@ -25,7 +25,7 @@ export class EncodedReply {
 }
 
 /** A reply of the Redis port. A `Uint8Array` is sent as a bulk string. */
-export type Reply = ReplyWith<Uint8Array | TextReply | EncodedReply>
+export type Reply = ReplyWith<Uint8Array | VerbatimReply | EncodedReply>
 
 export const mapReply = (entries: Readonly<Record<string, Reply>>): Reply => ({
   kind: 'map',

@@ -1,7 +1,7 @@
 import { keyText } from '../../../base/index.js'
 import { encodeReply, isList, OK } from '../../../core/redis/index.js'
 import type { Protocol } from '../../../core/redis/index.js'
-import { EncodedReply, TextReply } from './outgoing.js'
+import { EncodedReply, VerbatimReply } from './outgoing.js'
 import type { Reply } from './outgoing.js'
 
 /** Values of this size or more are passed on as they are. Smaller ones are copied into the text around them. */
@@ -19,7 +19,7 @@ export class ReplyWriter {
     if (reply === OK) this.#text += '+OK\r\n'
     else if (reply instanceof Uint8Array) this.#bulk('$', reply)
     else if (reply instanceof EncodedReply) this.#pass(reply.bytes)
-    else if (reply instanceof TextReply) this.#verbatim(reply, protocol)
+    else if (reply instanceof VerbatimReply) this.#verbatim(reply, protocol)
     else if (isList(reply)) this.#list(`*${reply.length}`, reply, protocol)
     else if (typeof reply !== 'object' || reply === null || 'text' in reply) this.#text += encodeReply(reply, protocol)
     // This is a map: the port's own commands never reply with sets or pairs.
@@ -35,7 +35,7 @@ export class ReplyWriter {
     return parts
   }
 
-  #verbatim({ text }: TextReply, protocol: Protocol): void {
+  #verbatim({ text }: VerbatimReply, protocol: Protocol): void {
     if (protocol === 3) this.#bulk('=', Buffer.from(`txt:${text}`))
     else this.#bulk('$', Buffer.from(text))
   }

@@ -14,7 +14,7 @@ import type { ReplicaModel } from './replica-model.js'
  * On disk, a bucket has two key ranges, called its front and back sides (`BucketDoubleBuffer` in src/node). Only one side
  * holds the current data. The other can receive a snapshot.
  */
-export class BucketTable {
+export class BucketDigestTable {
   /** Maps the hash of each record's key to the hash that the record adds to its bucket's sum. */
   readonly #records = new Map<number, number>()
   /**

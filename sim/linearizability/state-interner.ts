@@ -2,7 +2,7 @@
 const ENTRY_BYTES = 64
 
 /** Assigns a small number to each distinct state. */
-export class StateTable<State extends string | number | undefined> {
+export class StateInterner<State extends string | number | undefined> {
   readonly #states: State[] = []
   readonly #numbers = new Map<State, number>()
   #sizeBytes = 0

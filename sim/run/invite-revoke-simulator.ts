@@ -39,7 +39,7 @@ export interface AccessContext extends TokenWorkloadContext {
  * they also invite every node that reports that it needs an invite, such as a replacement, or the loser of a race for
  * one invite.
  */
-export class AccessOperator {
+export class InviteRevokeSimulator {
   readonly holders: TokenWorkload
   readonly #context: AccessContext
   readonly #lost: Set<string>

@@ -38,7 +38,7 @@ interface WaitingPull {
 }
 
 /** Records what this node's replicas apply, and serves the pulls of all nodes, this one included. */
-export class HistoryServer {
+export class ChangeHistoryServer {
   readonly #node: ClusterContext
   readonly #history: ChangeHistory
   readonly #watched: WatchedBuckets

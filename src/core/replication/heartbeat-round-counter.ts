@@ -1,5 +1,5 @@
 /**
- * The time at which a round (see `RoundCounter`) began. Kept only for rounds begun with `beginTimed`, and only for
+ * The time at which a round (see `HeartbeatRoundCounter`) began. Kept only for rounds begun with `beginTimed`, and only for
  * `rememberMs`.
  */
 interface Checkpoint {
@@ -13,7 +13,7 @@ interface Checkpoint {
  * indexes and check-quorum need this proof. The arrival time of a reply proves nothing, because the reply may have been
  * delayed (thesis sections 6.2, 6.4).
  */
-export class RoundCounter {
+export class HeartbeatRoundCounter {
   #newest = 0
   readonly #checkpoints: Checkpoint[] = []
   readonly #rememberMs: number

@@ -8,7 +8,7 @@ import type { ReplicaModel } from '../invariants/replica-model.js'
 import type { RecordVisitor, ScannedState } from './record-scan.js'
 
 /** Writes the content of a disk's records to the node's model, and collects the replicas that changed. */
-export class ModelWriter implements RecordVisitor {
+export class DiskModelUpdater implements RecordVisitor {
   node: NodeModel
   /** Replicas with changes that have not been checked yet. */
   readonly touched: ReplicaModel[] = []

@@ -24,7 +24,7 @@ export interface ReplicaStateDigest {
  * For each applied index, the first state that any replica has stored. The states of all other replicas at this index
  * must be equal to it.
  */
-export class StateTable {
+export class AppliedStateRegistry {
   readonly #byApplied = new Map<number, ReplicaStateDigest>()
   #sincePrune = 0
 

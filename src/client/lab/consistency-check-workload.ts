@@ -43,7 +43,7 @@ interface Entry extends Write {
  * A workload through all nodes, also the frozen and the isolated ones, whose responses `HistoryVerifier` verifies (`DESIGN.md`,
  * "The check").
  */
-export class CheckWorkload {
+export class ConsistencyCheckWorkload {
   readonly #world: CheckWorld
   readonly #prefix: string
   readonly #verifier = new HistoryVerifier()

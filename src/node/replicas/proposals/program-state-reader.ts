@@ -10,7 +10,7 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
 
 /** Lets programs read one database in one bucket of a replica. Reads throw a `DiskError` or a `DecodeError`. */
-export class ProgramSource implements Source {
+export class ProgramStateReader implements Source {
   readonly database: number
   readonly treeBytes: number
   readonly garbageCount: number

@@ -13,7 +13,7 @@ export type StepKind = 'flush' | 'notify' | 'read'
 export type DeferStep = (step: () => void, kind: StepKind, factor: number) => void
 
 /** Runs the steps of a disk one at a time, at the times that the simulation determines. */
-export class StepTimer {
+export class DiskStepScheduler {
   readonly #defer: DeferStep
   readonly #run: () => void
   #isScheduled = false

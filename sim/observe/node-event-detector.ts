@@ -7,7 +7,7 @@ import type { ScannedState } from './record-scan.js'
  * Derives facts (events on nodes, such as a won election) from what the observer sees. Each fact is reported once, as
  * soon as it is known.
  */
-export class FactReporter {
+export class NodeEventDetector {
   readonly #report: ((fact: Fact) => void) | undefined
 
   /** @param report receives the facts. If it is undefined, no facts are created. */

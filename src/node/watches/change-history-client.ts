@@ -4,7 +4,7 @@ import type { ChangeSpan, PullResponse, PullRejection, PullRequest } from '../..
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ReplicaLocations } from '../requests/forwarded-request-tracker.js'
 import type { Gateway } from '../requests/gateway.js'
-import { MASTERLESS_MS, PULL_WAIT_MS } from './history-server.js'
+import { MASTERLESS_MS, PULL_WAIT_MS } from './change-history-server.js'
 import { hasBucket } from './ranges.js'
 
 /** A pull fails if no replica with a live master was found for this many ms. */
@@ -51,7 +51,7 @@ export interface PullTarget {
 }
 
 /** One search for the next changes of a bucket. It queries one node after the other. */
-export class HistoryPull {
+export class ChangeHistoryPull {
   readonly wanted: PullTarget
   readonly done: (result: PullResult) => void
   /** The id of the request in flight, or 0 between two rounds. */
@@ -83,15 +83,15 @@ export class HistoryPull {
  * Fetches the changes after a revision for watches. Tries the node that served the previous changes, then this node,
  * then the replicas, then any other node.
  */
-export class HistoryClient {
+export class ChangeHistoryClient {
   readonly #node: ClusterContext
   readonly #locations: ReplicaLocations
   readonly #gateway: Gateway
   /** Sends a request to a node, which may be this one. */
   readonly #send: (to: PeerId, request: PullRequest) => void
   readonly #self: PeerId
-  readonly #all = new Set<HistoryPull>()
-  readonly #byId = new Map<number, HistoryPull>()
+  readonly #all = new Set<ChangeHistoryPull>()
+  readonly #byId = new Map<number, ChangeHistoryPull>()
   /** By bucket: the other node that last responded for it. */
   readonly #sources = new Map<Bucket, PeerId>()
   #checkAtMs = Infinity
@@ -121,20 +121,20 @@ export class HistoryClient {
   }
 
   /** Calls `done` once, in a later call of `onResponse` or `tick`, unless the pull is cancelled. */
-  start(wanted: PullTarget, done: (result: PullResult) => void): HistoryPull {
-    const pull = new HistoryPull(wanted, done)
+  start(wanted: PullTarget, done: (result: PullResult) => void): ChangeHistoryPull {
+    const pull = new ChangeHistoryPull(wanted, done)
     this.#all.add(pull)
     this.#checkAtMs = Math.min(this.#checkAtMs, this.#nowMs + CHECK_EVERY_MS)
     this.#sendRequest(pull, this.#sources.get(wanted.bucket) ?? this.#self)
     return pull
   }
 
-  cancel(pull: HistoryPull): void {
+  cancel(pull: ChangeHistoryPull): void {
     this.#all.delete(pull)
     this.#byId.delete(pull.id)
   }
 
-  #sendRequest(pull: HistoryPull, peer: PeerId): void {
+  #sendRequest(pull: ChangeHistoryPull, peer: PeerId): void {
     const { transport } = this.#node
     const { bucket, after, range } = pull.wanted
     const mayWait = pull.unavailableSinceMs === Infinity
@@ -175,7 +175,7 @@ export class HistoryClient {
       if (pull.peer === peer && this.#all.has(pull)) this.#skipPeer(pull, 'silent')
   }
 
-  #skipPeer(pull: HistoryPull, reason: PullRejection | 'silent'): void {
+  #skipPeer(pull: ChangeHistoryPull, reason: PullRejection | 'silent'): void {
     const nowMs = this.#nowMs
     this.#byId.delete(pull.id)
     pull.id = 0
@@ -203,7 +203,7 @@ export class HistoryClient {
   }
 
   /** The next node to query in this round, or undefined if the round is over. */
-  #next({ wanted, queried, isForgotten }: HistoryPull): PeerId | undefined {
+  #next({ wanted, queried, isForgotten }: ChangeHistoryPull): PeerId | undefined {
     const { cluster, transport } = this.#node
     if (!queried.includes(this.#self)) return this.#self
     const replicas =
@@ -214,7 +214,7 @@ export class HistoryClient {
     return cluster.acceptedPeers.find((peer) => !queried.includes(peer))
   }
 
-  #finish(pull: HistoryPull, result: PullResult): void {
+  #finish(pull: ChangeHistoryPull, result: PullResult): void {
     this.cancel(pull)
     pull.done(result)
   }
@@ -227,7 +227,7 @@ export class HistoryClient {
     for (const pull of [...this.#all]) if (this.#all.has(pull)) this.#check(pull, nowMs)
   }
 
-  #check(pull: HistoryPull, nowMs: number): void {
+  #check(pull: ChangeHistoryPull, nowMs: number): void {
     const { transport } = this.#node
     if (pull.unavailableSinceMs !== Infinity) this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + RETRY_MS)
     if (nowMs < pull.dueMs) return
@@ -244,7 +244,7 @@ export class HistoryClient {
     } else this.#skipPeer(pull, 'silent')
   }
 
-  #fail(pull: HistoryPull): void {
+  #fail(pull: ChangeHistoryPull): void {
     const {
       cluster: { map }
     } = this.#node

@@ -19,7 +19,7 @@ interface Entry {
  * All entries of one partition that were ever on a disk or in a message: entries with the same index and term must have
  * the same bytes.
  */
-export class EntryTable {
+export class LogEntryRegistry {
   readonly #byIndex = new Map<number, Entry>()
   #lowest = 1
   #highest = 0

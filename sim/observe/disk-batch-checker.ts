@@ -3,8 +3,8 @@ import type { DiskOperation } from '../../src/ports/index.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'
 import type { ClusterChecker } from '../invariants/cluster-checker.js'
 import type { LogRecord } from '../invariants/durable-log.js'
-import type { FactReporter } from './fact-reporter.js'
-import { ModelWriter } from './model-writer.js'
+import type { NodeEventDetector } from './node-event-detector.js'
+import { DiskModelUpdater } from './disk-model-updater.js'
 import { isRetiredKey, numberAt } from './record-scan.js'
 import type { RecordVisitor } from './record-scan.js'
 import type { MapView, NodeModel } from '../invariants/node-model.js'
@@ -13,21 +13,21 @@ import type { MapView, NodeModel } from '../invariants/node-model.js'
  * Checks the records of a batch (one atomic disk write) that has become durable. Then applies them to the node's model:
  * the simulator's own account of what that node has on disk.
  */
-export class BatchChecker extends ModelWriter implements RecordVisitor {
+export class DiskBatchChecker extends DiskModelUpdater implements RecordVisitor {
   atUs = 0
   /** How many of the batch's records contain its sequence number. There must be exactly one. */
   numbered = 0
   /** Whether the disk batch writes nothing but its own sequence number. */
   #isBare = false
   readonly #checks: ClusterChecker
-  readonly #facts: FactReporter
+  readonly #facts: NodeEventDetector
   /**
    * Partitions whose replicas the batch retires. The Raft group has removed such a replica, and only its term and vote
    * are kept.
    */
   readonly #retiring = new Set<number>()
 
-  constructor(node: NodeModel, checks: ClusterChecker, facts: FactReporter) {
+  constructor(node: NodeModel, checks: ClusterChecker, facts: NodeEventDetector) {
     super(node)
     this.#checks = checks
     this.#facts = facts
@@ -60,7 +60,7 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
     term: number,
     vote: number,
     commitIndex: number
-  ): ReturnType<ModelWriter['hardState']> {
+  ): ReturnType<DiskModelUpdater['hardState']> {
     const replica = this.node.replica(partition)
     // A retired replica keeps only its term and vote, so its commit index may decrease.
     this.#checks.hardState(

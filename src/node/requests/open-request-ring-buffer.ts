@@ -15,7 +15,7 @@ const SIZE_MAX = 65_536
  * Gives items the sequence numbers 1, 2, 3 …, and keeps track of the oldest item that is still open. A ring buffer
  * holds that item and all later ones, so that opening, finding and closing an item take a few operations each.
  */
-export class SequenceWindow<Item extends { readonly sequence: number }> {
+export class OpenRequestRingBuffer<Item extends { readonly sequence: number }> {
   #ring: Array<Item | undefined> = new Array<Item | undefined>(INITIAL_SIZE)
   /** The open items that are too old for the ring, oldest first. */
   readonly #overtaken = new Map<number, Item>()
