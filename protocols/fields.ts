@@ -82,7 +82,7 @@ export function writeTruncatedString(writer: Writer, field: number, text: string
   }
   const bytes = Buffer.from(text.slice(0, sizeBytesMax + 1))
   let end = sizeBytesMax
-  while (((bytes[end] as number) & 0xc0) === 0x80) end--
+  while ((bytes[end]! & 0xc0) === 0x80) end--
   writer.bytes(field, bytes.subarray(0, end))
 }
 

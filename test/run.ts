@@ -110,7 +110,7 @@ async function runBatch(files: string[]): Promise<void> {
   const args = [...(files.length > 1 ? [join(COMPILED_DIRECTORY, 'batch.js')] : []), ...files.map(compiledOf)]
   const child = spawn(process.execPath, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'], env })
   const { pid } = child
-  if (pid === undefined) return reportResult(files.shift() as string, 0, '', ['could not be started'])
+  if (pid === undefined) return reportResult(files.shift()!, 0, '', ['could not be started'])
   running.add(pid)
   let [output, startMs, timedOut] = ['', performance.now(), false]
   const timer = setTimeout(() => {
@@ -118,7 +118,7 @@ async function runBatch(files: string[]): Promise<void> {
     kill(pid)
   }, FILE_LIMIT_MS)
   const endFile = (errors: string[], text: string): void => {
-    reportResult(files.shift() as string, performance.now() - startMs, text, errors)
+    reportResult(files.shift()!, performance.now() - startMs, text, errors)
     startMs = performance.now()
   }
   for (const stream of [child.stdout, child.stderr]) {

@@ -14,5 +14,5 @@ export function slowness(): number {
     for (let i = 0; i < STEPS; i++) state = (Math.imul(state ^ (state >>> 15), 0x2c1b3c6d) + i) | 0
     return performance.now() - startMs + (state === 0 ? Number.MIN_VALUE : 0)
   }).sort((a, b) => a - b)
-  return Math.max(1, (took[ROUNDS >> 1] as number) / USUAL_MS)
+  return Math.max(1, took[ROUNDS >> 1]! / USUAL_MS)
 }

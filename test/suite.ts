@@ -5,7 +5,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { SUITES } from './suites.js'
-import type { SuiteRow } from './suites.js'
 
 /** Only this many characters of a suite's output are kept for the summary, the newest ones. */
 const OUTPUT_SIZE_MAX = 4 * 1024 * 1024
@@ -27,7 +26,7 @@ const stops = new Set<(signal: NodeJS.Signals) => void>()
 
 /** @param isBeside whether other suites run meanwhile. If so, the suite's output is buffered until it ends */
 async function run(name: string, args: readonly string[], isBeside: boolean): Promise<Outcome> {
-  const { command, minutesMax } = SUITES[name] as SuiteRow
+  const { command, minutesMax } = SUITES[name]!
   if (!isBeside) console.log(`== ${name}`)
   const startMs = performance.now()
   const child = spawn('sh', ['-c', `${isBeside ? LOWEST_PRIORITY : ''}${command} "$@"`, name, ...args], {

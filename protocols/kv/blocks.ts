@@ -144,7 +144,7 @@ export function decodeSentBlocks(body: Buffer): SentBlock[] {
     const name = `block ${blocks.length + 1}, at byte ${at},`
     if (end > body.length) throw new DecodeError(`${name} is truncated`)
     if (blocks.length === BLOCKS_COUNT_MAX) throw new DecodeError(`has more than ${BLOCKS_COUNT_MAX} blocks`)
-    const mode = MODES[body[at + 14] as number]
+    const mode = MODES[body[at + 14]!]
     if (mode === undefined) throw new DecodeError(`${name} has a mode other than 0 (keep) and 1 (replace)`)
     blocks.push({
       slot: body.readUInt16BE(at),
@@ -203,7 +203,7 @@ export function compareBytes(
 ): number {
   const count = Math.min(leftEnd - leftAt, rightEnd - rightAt)
   for (let at = 0; at < count; at++) {
-    const order = (left[leftAt + at] as number) - (right[rightAt + at] as number)
+    const order = left[leftAt + at]! - right[rightAt + at]!
     if (order !== 0) return order
   }
   return leftEnd - leftAt - (rightEnd - rightAt)

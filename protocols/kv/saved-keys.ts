@@ -132,7 +132,7 @@ export class SavedKeyCursor {
     const { bytes, end: at } = this
     if (at === bytes.length) return false
     this.count++
-    const first = bytes[at] as number
+    const first = bytes[at]!
     const type = collectionTypeOf(first >> TYPE_SHIFT)
     const kind = type === undefined ? first : first % HAS_MORE
     const keyAt =

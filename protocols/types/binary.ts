@@ -283,7 +283,7 @@ export class Reader {
     const end = this.#end
     let at = this.#at
     if (at >= end) throw new DecodeError('truncated varint')
-    let byte = bytes[at++] as number
+    let byte = bytes[at++]!
     if (byte < 0x80) {
       this.#at = at
       return byte
@@ -292,7 +292,7 @@ export class Reader {
     let scale = 0x80
     while (byte >= 0x80) {
       if (at >= end) throw new DecodeError('truncated varint')
-      byte = bytes[at++] as number
+      byte = bytes[at++]!
       value += (byte & 0x7f) * scale
       if (scale > SCALE_MAX || value > Number.MAX_SAFE_INTEGER) throw new DecodeError('varint beyond 2^53 - 1')
       scale *= 0x80
@@ -390,7 +390,7 @@ export class Reader {
   #skipVarint(): void {
     for (let size = 1; size <= VARINT_SIZE_BYTES_MAX; size++) {
       if (this.#at >= this.#end) throw new DecodeError('truncated varint')
-      if ((this.#bytes[this.#at++] as number) < 0x80) return
+      if (this.#bytes[this.#at++]! < 0x80) return
     }
     throw new DecodeError(`varint longer than ${VARINT_SIZE_BYTES_MAX} bytes`)
   }
@@ -406,7 +406,7 @@ const SHORT_TEXT_SIZE_BYTES_MAX = 64
 
 function isShortAscii(bytes: Uint8Array): boolean {
   if (bytes.length > SHORT_TEXT_SIZE_BYTES_MAX) return false
-  for (let at = 0; at < bytes.length; at++) if ((bytes[at] as number) >= 0x80) return false
+  for (let at = 0; at < bytes.length; at++) if (bytes[at]! >= 0x80) return false
   return true
 }
 

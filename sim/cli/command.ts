@@ -141,7 +141,7 @@ async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number
 /** The hash of a single run, or a hash of the hashes of all runs. */
 function combineHashes(jobs: readonly Job[], results: ReadonlyMap<Job, JobResult>): string {
   const hashes = jobs.flatMap((job) => results.get(job)?.traceHash ?? [])
-  if (hashes.length === 1) return hashes[0] as string
+  if (hashes.length === 1) return hashes[0]!
   const hash = new TraceHash()
   for (const each of hashes) hash.text(each)
   return hash.digest()

@@ -31,7 +31,7 @@ export async function runInParallel(
 
 /** Starts a worker process, and sends it one job after another until none is left. */
 async function work(next: () => Job | undefined, done: (job: Job, result: JobResult) => void): Promise<void> {
-  const child = fork(process.argv[1] as string, [WORKER], {
+  const child = fork(process.argv[1]!, [WORKER], {
     execArgv: process.execArgv,
     stdio: ['ignore', 'inherit', 'inherit', 'ipc']
   })

@@ -52,7 +52,7 @@ export class ByteMap implements ByteImage {
     let [begin, end] = [lowerBound(order, idOf(from)), lowerBound(order, idOf(to))]
     if (isFromEnd) begin = Math.max(begin, end - countMax)
     else end = Math.min(end, begin + countMax)
-    for (let at = begin; at < end; at++) found.push(table.entries.get(order[at] as string) as DiskEntry)
+    for (let at = begin; at < end; at++) found.push(table.entries.get(order[at]!)!)
     return found
   }
 
@@ -105,7 +105,7 @@ function lowerBound(order: readonly string[], id: string): number {
   let high = order.length
   while (low < high) {
     const middle = (low + high) >>> 1
-    if ((order[middle] as string) < id) low = middle + 1
+    if (order[middle]! < id) low = middle + 1
     else high = middle
   }
   return low

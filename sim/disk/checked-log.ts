@@ -205,7 +205,7 @@ export class CheckedLog implements OpenDisk {
     const frozen = readView && this.#readViews.get(readView)
     const model = frozen?.model ?? this.#host.model
     const expected = readRanges(model, NO_FAULTS, reads).map(({ entries }, at) => {
-      const read = reads[at] as RangeRead
+      const read = reads[at]!
       return {
         entries,
         unlimited:
@@ -225,7 +225,7 @@ export class CheckedLog implements OpenDisk {
             // its size limit.
             this.#compare(
               'a range read',
-              reads[at] as RangeRead,
+              reads[at]!,
               given,
               unlimited
                 ?.slice(0, Math.max(given.length, entries.length))

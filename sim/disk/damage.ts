@@ -24,7 +24,7 @@ export function pickRecord(medium: StorageMedium, recordClass: RecordClass, rand
 export function flipBit(medium: StorageMedium, { key, value }: DiskEntry, bit: number): void {
   const damaged = Buffer.from(value)
   const at = (bit >>> 3) % damaged.length
-  damaged[at] = (damaged[at] as number) ^ (1 << (bit & 7))
+  damaged[at] = damaged[at]! ^ (1 << (bit & 7))
   medium.damage(key, value, [{ kind: 'put', key, value: damaged }])
 }
 
@@ -36,7 +36,7 @@ export function misdirect(medium: StorageMedium, recordClass: RecordClass, rando
   const records = recordsOf(medium.visible, recordClass)
   if (records.length < 2) return undefined
   const [record] = records.splice(random.below(records.length), 1) as [DiskEntry]
-  const over = records[random.below(records.length)] as DiskEntry
+  const over = records[random.below(records.length)]!
   medium.damage(record.key, record.value, [
     { kind: 'delete', key: record.key },
     { kind: 'put', key: over.key, value: record.value }

@@ -13,7 +13,7 @@ export type RecordClass = 'log' | 'data' | 'meta'
 const MAX_KEY = Buffer.alloc(64, 0xff)
 const META = metaRange()
 /** The log records of all partitions share their first byte. */
-const LOG_PREFIX = logRange(toPartitionId(0)).from[0] as number
+const LOG_PREFIX = logRange(toPartitionId(0)).from[0]!
 const LOG_FROM = Buffer.of(LOG_PREFIX)
 const LOG_TO = Buffer.of(LOG_PREFIX + 1)
 

@@ -32,7 +32,7 @@ export function corruptRecord(
     }
   }
   const flipIn = (bytes: Uint8Array, at: number): void => {
-    bytes[at] = (bytes[at] as number) ^ (1 << random.below(8))
+    bytes[at] = bytes[at]! ^ (1 << random.below(8))
   }
   if (harm === 'record-bit') {
     const flipped = Buffer.from(value)

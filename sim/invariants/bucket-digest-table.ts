@@ -32,7 +32,7 @@ export class BucketDigestTable {
   }
 
   countOf(bucket: number): number {
-    return this.#counts[this.#place(bucket)] as number
+    return this.#counts[this.#place(bucket)]!
   }
 
   #place(bucket: number, isBack = this.#sides[bucket]): number {
@@ -67,7 +67,7 @@ export class BucketDigestTable {
     const holder = isBack === this.#sides[bucket] ? this.#holders[bucket] : undefined
     const count = isKey ? (hash === 0 ? 0 : 1) - (before === undefined ? 0 : 1) : 0
     const place = this.#place(bucket, isBack)
-    let sum = this.#sums[place] as number
+    let sum = this.#sums[place]!
     if (before !== undefined) sum = subtract(sum, before)
     if (hash === 0) this.#records.delete(key)
     else {
@@ -75,7 +75,7 @@ export class BucketDigestTable {
       sum = add(sum, hash)
     }
     this.#sums[place] = sum
-    this.#counts[place] = (this.#counts[place] as number) + count
+    this.#counts[place] = this.#counts[place]! + count
     if (holder !== undefined) {
       if (before !== undefined) holder.dataHash = subtract(holder.dataHash, before)
       if (hash !== 0) holder.dataHash = add(holder.dataHash, hash)
@@ -104,8 +104,8 @@ export class BucketDigestTable {
     const { range } = replica
     replica.dataHash = replica.dataCount = 0
     for (let bucket: number = range?.first ?? 0; range !== undefined && bucket <= range.last; bucket++) {
-      replica.dataHash = add(replica.dataHash, this.#sums[this.#place(bucket)] as number)
-      replica.dataCount += this.#counts[this.#place(bucket)] as number
+      replica.dataHash = add(replica.dataHash, this.#sums[this.#place(bucket)]!)
+      replica.dataCount += this.#counts[this.#place(bucket)]!
     }
   }
 

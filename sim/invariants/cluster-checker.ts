@@ -145,9 +145,9 @@ export class ClusterChecker implements ClusterHistory {
     let run = 0
     for (let at = 0; at < hashes.length; at++) {
       const index = first + at
-      while (runs[run + 2] !== undefined && index >= (runs[run + 2] as number)) run += 2
-      const term = runs[run + 1] as number
-      const violation = entries.record(index, term, previousTerm, hashes[at] as number)
+      while (runs[run + 2] !== undefined && index >= runs[run + 2]!) run += 2
+      const term = runs[run + 1]!
+      const violation = entries.record(index, term, previousTerm, hashes[at]!)
       if (violation !== undefined)
         this.#reporter.report('log-matching', replica.node, replica.partition, `on its disk ${violation}`)
       previousTerm = term

@@ -105,7 +105,7 @@ export class DurableLog {
     let high = this.#records.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if ((this.#records[middle] as LogRecord).first < first) low = middle + 1
+      if (this.#records[middle]!.first < first) low = middle + 1
       else high = middle
     }
     return low
@@ -115,6 +115,6 @@ export class DurableLog {
 function appendRecord(runs: RunLengthTermLog, record: LogRecord, start: number): void {
   for (let at = 0; at < record.runs.length; at += 2) {
     const last = (record.runs[at + 2] ?? record.last + 1) - 1
-    if (last > start) runs.extend(last, record.runs[at + 1] as number)
+    if (last > start) runs.extend(last, record.runs[at + 1]!)
   }
 }

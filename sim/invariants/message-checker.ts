@@ -58,11 +58,11 @@ export class MessageChecker {
     let previousTerm = prevTerm
     for (let at = 0; at < entryCount; at++) {
       const index = prevIndex + 1 + at
-      const entryTerm = entryTerms[at] as number
+      const entryTerm = entryTerms[at]!
       if (index > log.last) log.extend(index, entryTerm)
       else if (index > log.base && log.termAt(index) !== entryTerm)
         this.#rewritten(leadership, partition, index, entryTerm)
-      const violation = history.entries.record(index, entryTerm, previousTerm, entryHashes[at] as number)
+      const violation = history.entries.record(index, entryTerm, previousTerm, entryHashes[at]!)
       if (violation !== undefined) this.#reporter.report('log-matching', node.name, partition, `it sends ${violation}`)
       previousTerm = entryTerm
     }

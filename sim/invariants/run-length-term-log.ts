@@ -39,7 +39,7 @@ export class RunLengthTermLog {
   termAt(index: number): number {
     if (index > this.#last || index < this.#base) return -1
     const run = this.#runOf(index)
-    return run < 0 ? this.#baseTerm : (this.#terms[run] as number)
+    return run < 0 ? this.#baseTerm : this.#terms[run]!
   }
 
   /** The last index of the run that holds `index`; if `index` is the base, the base itself. */
@@ -51,7 +51,7 @@ export class RunLengthTermLog {
   /** Searches from the end, because most lookups are for recent entries. */
   #runOf(index: number): number {
     let run = this.#firsts.length - 1
-    while (run >= 0 && (this.#firsts[run] as number) > index) run--
+    while (run >= 0 && this.#firsts[run]! > index) run--
     return run
   }
 
@@ -81,7 +81,7 @@ export class RunLengthTermLog {
   /** Drops `from` and everything after it. */
   truncate(from: number): void {
     if (from > this.#last) return
-    while (this.#firsts.length > 0 && (this.#firsts[this.#firsts.length - 1] as number) >= from) {
+    while (this.#firsts.length > 0 && this.#firsts[this.#firsts.length - 1]! >= from) {
       this.#firsts.pop()
       this.#terms.pop()
     }
@@ -96,7 +96,7 @@ export class RunLengthTermLog {
     while (drop < this.#firsts.length && (this.#firsts[drop + 1] ?? this.#last + 1) - 1 <= to) drop++
     this.#firsts.splice(0, drop)
     this.#terms.splice(0, drop)
-    if (this.#firsts.length > 0 && (this.#firsts[0] as number) <= to) this.#firsts[0] = to + 1
+    if (this.#firsts.length > 0 && this.#firsts[0]! <= to) this.#firsts[0] = to + 1
     this.#base = to
     this.#baseTerm = term
     if (this.#last < to) this.#last = to

@@ -53,7 +53,7 @@ const EXPONENTIAL: Int32Array = quantiles()
  * ln 256, the table's last entry. The exponential distribution is memoryless, so a sample beyond the table is ln 256
  * plus a new sample.
  */
-const BEYOND = EXPONENTIAL[STEPS - 1] as number
+const BEYOND = EXPONENTIAL[STEPS - 1]!
 
 /**
  * Turns a uniform random number of 32 bits into an exponentially distributed one. `mean` must be below 2^31, so that
@@ -66,9 +66,9 @@ export function exponential(mean: number, random: number): number {
     const step = rest >>> (32 - STEP_BITS)
     rest = (rest << STEP_BITS) >>> 0
     if (step < STEPS - 1) {
-      const low = EXPONENTIAL[step] as number
+      const low = EXPONENTIAL[step]!
       const fraction = rest >>> 16
-      total += low + Math.floor((((EXPONENTIAL[step + 1] as number) - low) * fraction) / UNIT)
+      total += low + Math.floor(((EXPONENTIAL[step + 1]! - low) * fraction) / UNIT)
       break
     }
     total += BEYOND

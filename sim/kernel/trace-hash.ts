@@ -25,18 +25,14 @@ export class TraceHash {
     let a = this.#a
     let b = this.#b
     for (; at + 4 <= bytes.length; at += 4) {
-      const word =
-        (bytes[at] as number) |
-        ((bytes[at + 1] as number) << 8) |
-        ((bytes[at + 2] as number) << 16) |
-        ((bytes[at + 3] as number) << 24)
+      const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
       a = Math.imul(a ^ word, 0x5bd1e995)
       a ^= a >>> 15
       b = Math.imul(b, 33) ^ word
     }
     for (; at < bytes.length; at++) {
-      a = Math.imul(a ^ (bytes[at] as number), 0x5bd1e995)
-      b = Math.imul(b, 33) ^ (bytes[at] as number)
+      a = Math.imul(a ^ bytes[at]!, 0x5bd1e995)
+      b = Math.imul(b, 33) ^ bytes[at]!
     }
     this.#a = a
     this.#b = b

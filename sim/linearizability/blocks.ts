@@ -89,9 +89,9 @@ function valueBlock(history: readonly RegisterOperation[], { set, gets }: Value)
 }
 
 function called(history: readonly RegisterOperation[], position: number | undefined): number {
-  return position === undefined ? -Infinity : (history[position] as RegisterOperation).calledAt
+  return position === undefined ? -Infinity : history[position]!.calledAt
 }
 
 function returned(history: readonly RegisterOperation[], position: number | undefined): number {
-  return position === undefined ? Infinity : (history[position] as RegisterOperation).returnedAt
+  return position === undefined ? Infinity : history[position]!.returnedAt
 }

@@ -82,17 +82,17 @@ function searchRegister(history: readonly RegisterOperation[], limits: CheckLimi
   const seen = new Set<string | undefined>()
   for (const { kind, value, returnedAt } of history) if (kind === 'get' && returnedAt !== Infinity) seen.add(value)
   const positions = [...history.keys()].filter((position) => {
-    const operation = history[position] as RegisterOperation
+    const operation = history[position]!
     return operation.returnedAt !== Infinity || (operation.kind !== 'get' && seen.has(writtenValue(operation)))
   })
   const result = searchLinearization(
     registerModel,
-    positions.map((position) => history[position] as RegisterOperation),
+    positions.map((position) => history[position]!),
     limits
   )
   return {
     ...result,
-    order: result.order.map((i) => positions[i] as number),
+    order: result.order.map((i) => positions[i]!),
     offender: result.offender === undefined ? undefined : positions[result.offender]
   }
 }

@@ -33,7 +33,7 @@ export class VisitedConfigurationSet {
   /** Adds an operation to the current set, or removes it if it is already there. */
   toggle(operation: number): void {
     const word = operation >>> 5
-    this.#bits[word] = (this.#bits[word] as number) ^ (1 << (operation & 31))
+    this.#bits[word] = this.#bits[word]! ^ (1 << (operation & 31))
     this.#hash ^= mix(operation + 1)
   }
 
@@ -45,7 +45,7 @@ export class VisitedConfigurationSet {
     const hash = (this.#hash ^ mix(~state)) >>> 0
     const mask = this.#slots.length - 1
     let slot = hash & mask
-    for (let row = this.#slots[slot] as number; row !== 0; row = this.#slots[slot] as number) {
+    for (let row = this.#slots[slot]!; row !== 0; row = this.#slots[slot]!) {
       if (this.#isCurrent((row - 1) * this.#rowWords, hash)) return 'known'
       slot = (slot + 1) & mask
     }
@@ -72,7 +72,7 @@ export class VisitedConfigurationSet {
     const slots = new Int32Array(this.#slots.length * 2)
     const mask = slots.length - 1
     for (let row = 0; row < this.#count; row++) {
-      let slot = (rows[row * this.#rowWords] as number) & mask
+      let slot = rows[row * this.#rowWords]! & mask
       while (slots[slot] !== 0) slot = (slot + 1) & mask
       slots[slot] = row + 1
     }

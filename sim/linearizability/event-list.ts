@@ -30,7 +30,7 @@ export class EventList {
     }
     let call = 0
     for (const i of returns) {
-      while (call < count && (intervals[call] as Interval).calledAt <= returnedAt(intervals, i)) append(1 + call++)
+      while (call < count && intervals[call]!.calledAt <= returnedAt(intervals, i)) append(1 + call++)
       append(1 + count + i)
     }
     while (call < count) append(1 + call++)
@@ -38,11 +38,11 @@ export class EventList {
   }
 
   get first(): number {
-    return this.#next[HEAD] as number
+    return this.#next[HEAD]!
   }
 
   next(node: number): number {
-    return this.#next[node] as number
+    return this.#next[node]!
   }
 
   /** If the node is a call, returns the index of its operation. Otherwise returns -1. */
@@ -75,18 +75,18 @@ export class EventList {
   }
 
   #unlink(node: number): void {
-    const next = this.#next[node] as number
-    const previous = this.#previous[node] as number
+    const next = this.#next[node]!
+    const previous = this.#previous[node]!
     this.#next[previous] = next
     this.#previous[next] = previous
   }
 
   #link(node: number): void {
-    this.#next[this.#previous[node] as number] = node
-    this.#previous[this.#next[node] as number] = node
+    this.#next[this.#previous[node]!] = node
+    this.#previous[this.#next[node]!] = node
   }
 }
 
 function returnedAt(intervals: readonly Interval[], i: number): number {
-  return (intervals[i] as Interval).returnedAt
+  return intervals[i]!.returnedAt
 }

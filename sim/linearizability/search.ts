@@ -131,8 +131,8 @@ class LinearizationSearch<State extends string | number | undefined, Operation e
   #backtrack(): number | undefined {
     while (this.#depth > 0) {
       this.#depth--
-      const operation = this.#placed[this.#depth] as number
-      this.#state = this.#stateBefore[this.#depth] as number
+      const operation = this.#placed[this.#depth]!
+      this.#state = this.#stateBefore[this.#depth]!
       if (at(this.#operations, operation).returnedAt !== Infinity) this.#unplacedCount++
       this.#events.unlift(operation)
       this.#configurations.toggle(operation)
@@ -153,7 +153,7 @@ class LinearizationSearch<State extends string | number | undefined, Operation e
       verdict === 'ok' || this.#depth > this.#longest.length ? this.#placed.subarray(0, this.#depth) : this.#longest
     return {
       verdict,
-      order: Array.from(order, (operation) => this.#positions[operation] as number),
+      order: Array.from(order, (operation) => this.#positions[operation]!),
       offender: verdict === 'illegal' && this.#offender !== undefined ? this.#positions[this.#offender] : undefined,
       exhausted
     }

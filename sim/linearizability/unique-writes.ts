@@ -90,8 +90,7 @@ class BlockQueue {
 
   /** Takes the delete with the earliest return time, among those that may come next in the linearization. */
   nextDelete(): Block | undefined {
-    while (this.#isReady(this.#deletes[this.#deleteIndex]))
-      this.#readyDeletes.push(this.#deletes[this.#deleteIndex++] as Block)
+    while (this.#isReady(this.#deletes[this.#deleteIndex])) this.#readyDeletes.push(this.#deletes[this.#deleteIndex++]!)
     return this.#readyDeletes.pop()
   }
 
@@ -121,7 +120,7 @@ function findLongestPrefix(history: readonly RegisterOperation[]): {
   readonly order: readonly number[]
   readonly offender: number | undefined
 } {
-  const at = (position: number): RegisterOperation => history[position] as RegisterOperation
+  const at = (position: number): RegisterOperation => history[position]!
   const returns = [...history.keys()].filter((position) => at(position).returnedAt !== Infinity)
   returns.sort((a, b) => at(a).returnedAt - at(b).returnedAt)
   const orderUntil = (returnCount: number): number[] | undefined => {
@@ -133,7 +132,7 @@ function findLongestPrefix(history: readonly RegisterOperation[]): {
       positions.map((position) => (returned.has(position) ? at(position) : { ...at(position), returnedAt: Infinity }))
     )
     assert(blocks !== undefined, 'if no value is set twice in a history, none is set twice in a prefix of it')
-    return orderBlocks(blocks)?.map((i) => positions[i] as number)
+    return orderBlocks(blocks)?.map((i) => positions[i]!)
   }
   let order: readonly number[] = []
   let [legal, illegal] = [0, returns.length]

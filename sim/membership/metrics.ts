@@ -4,7 +4,7 @@ import { assert } from '../../src/base/index.js'
 export function quantile(values: readonly number[], share: number): number {
   if (values.length === 0) return NaN
   const sorted = values.toSorted((a, b) => a - b)
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] as number
+  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)]!
 }
 
 export const median = (values: readonly number[]): number => quantile(values, 0.5)

@@ -118,7 +118,7 @@ export class StreamNetwork {
     const sizeBytes = this.#measuresBytes ? sizeOf(message) : 0
     from.sentBytes += sizeBytes
     const session = from.sessions[to.index]
-    const freeUs = from.arrivalsUs[to.index] as number
+    const freeUs = from.arrivalsUs[to.index]!
     if (freeUs === Infinity) return // the stream is broken, and its reset is already scheduled
     const { nowUs } = this.#queue
     const delayUs = to.core === undefined ? undefined : this.#links.delayUs(from.index, to.index, nowUs)

@@ -262,7 +262,7 @@ export function drawFaults(
     atUs += random.between(1, 2 * gapUs)
   ) {
     let dice = random.below(total)
-    const [, kind] = kinds.find(([, each]) => (dice -= each.weight) < 0) as [string, Kind]
+    const [, kind] = kinds.find(([, each]) => (dice -= each.weight) < 0)!
     steps.push({ when: { kind: 'at', atUs }, action: kind.draw(random, setting) })
   }
   const reactions = random.chance(1, 4) ? 0 : random.between(1, 2 + Math.ceil(setting.durationUs / 1_000_000))

@@ -384,7 +384,7 @@ export function steadyScenario(durationUs: number): Scenario {
 function overlappingGroups(names: readonly string[]): string[][] {
   const groups: string[][] = []
   for (let first = 0; first < names.length; first += 2)
-    groups.push([0, 1, 2].map((i) => names[(first + i) % names.length] as string))
+    groups.push([0, 1, 2].map((i) => names[(first + i) % names.length]!))
   return groups
 }
 

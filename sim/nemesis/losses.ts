@@ -166,7 +166,7 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
   const gapUs = random.pick([500, 1000, 2000]) * US_PER_MS
   for (let atUs = fromUs + random.below(2 * gapUs); atUs < durationUs; atUs += random.between(1, 2 * gapUs)) {
     let dice = random.below(total)
-    const kind = KINDS.find(({ weight }) => (dice -= weight) < 0) as Kind
+    const kind = KINDS.find(({ weight }) => (dice -= weight) < 0)!
     const actions = kind.draw(random)
     at(atUs, ...actions)
     if (actions.some((action) => action.do === 'isolate')) at(atUs + drawTime(random), { do: 'heal' })

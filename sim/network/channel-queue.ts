@@ -126,7 +126,7 @@ export class ChannelQueue<Item extends Queued> {
     const { keeps } = this.#limits[channel]
     let oldest: number | undefined
     for (let at = this.#head; at < this.#items.length; at++) {
-      const item = this.#items[at] as Item
+      const item = this.#items[at]!
       if (item.channel !== channel || item.payload === undefined) continue
       oldest ??= at
       if (keeps(item.payload)) continue

@@ -113,7 +113,7 @@ export class FrameScanner implements SeenMessage {
 
   #nextEntry(entry: Reader, payload: Uint8Array, end: number, prevIndex: number, prevTerm: number): void {
     const { entryCount } = this
-    this.#entry.scan(entry, payload, end, entryCount === 0 ? prevTerm : (this.entryTerms[entryCount - 1] as number))
+    this.#entry.scan(entry, payload, end, entryCount === 0 ? prevTerm : this.entryTerms[entryCount - 1]!)
     this.entryTerms[entryCount] = this.#entry.term
     this.entryHashes[entryCount] = this.#entry.hash
     this.entryCount++

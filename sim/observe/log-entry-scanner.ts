@@ -44,7 +44,7 @@ export class LogEntryScanner {
         reader.skip()
         payloadEnd = end - reader.remaining
         // skips the payload's varint length prefix
-        while ((bytes[payloadStart++] as number) >= 0x80);
+        while (bytes[payloadStart++]! >= 0x80);
       } else reader.skip()
     }
     this.hash = hashBytes(bytes, kind, payloadStart, payloadEnd)

@@ -132,7 +132,7 @@ export class NodeEventDetector {
     const { node, partition, commands } = replica
     this.#report?.({ kind: 'committed', atUs, node, partition, index })
     while (commands.length > 0 && (commands[0]?.index ?? 0) <= index) {
-      const { command } = commands.shift() as ReplicaModel['commands'][number]
+      const { command } = commands.shift()!
       this.#report?.({ kind: 'command', atUs, node, partition, command, stage: 'committed' })
     }
   }

@@ -14,18 +14,14 @@ export function hashBytes(bytes: Uint8Array, before = 0, start = 0, end = bytes.
   let b = (before | 0) ^ 0x2545f491
   let at = start
   for (; at + 4 <= end; at += 4) {
-    const word =
-      (bytes[at] as number) |
-      ((bytes[at + 1] as number) << 8) |
-      ((bytes[at + 2] as number) << 16) |
-      ((bytes[at + 3] as number) << 24)
+    const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
     a = Math.imul(a ^ word, 0x5bd1e995)
     a ^= a >>> 15
     b = Math.imul(b ^ word, 0x85ebca6b)
     b ^= b >>> 13
   }
   for (; at < end; at++) {
-    const byte = bytes[at] as number
+    const byte = bytes[at]!
     a = Math.imul(a ^ byte, 0x5bd1e995)
     a ^= a >>> 15
     b = Math.imul(b ^ byte, 0x85ebca6b)

@@ -167,7 +167,7 @@ export function scanRecord(
         return
       }
       readNumbers(value)
-      visitor.hardState(numberAt(key), numbers[1] as number, numbers[2] as number, numbers[3] as number)
+      visitor.hardState(numberAt(key), numbers[1]!, numbers[2]!, numbers[3]!)
       return
     case REPLICA_STATE:
       if (value === undefined) visitor.replicaStateGone(numberAt(key))
@@ -190,7 +190,7 @@ export function scanRecord(
       if (value === undefined) visitor.retiredGone(numberAt(key))
       else {
         readNumbers(value)
-        visitor.retired(numberAt(key), numbers[1] as number)
+        visitor.retired(numberAt(key), numbers[1]!)
       }
       return
     case SIDES:
@@ -211,7 +211,7 @@ export function scanRecord(
     case BATCH:
       if (value === undefined) return
       readNumbers(value)
-      visitor.batch(numbers[1] as number)
+      visitor.batch(numbers[1]!)
       return
     case MAP:
       if (value !== undefined) visitor.map(viewMap(decodeClusterMap(verifiedPayload(key, value))))
@@ -263,7 +263,7 @@ function indexAt(key: Uint8Array): number {
  * Whether a data record holds a client's key, rather than an entry of the expiry index or an idempotency key
  * (src/core/kv/record-keys.ts).
  */
-export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || (key[4] as number) <= 1
+export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || key[4]! <= 1
 
 /**
  * In a state record, the varint fields from this one on describe the replica's own log, which may differ between
@@ -288,8 +288,8 @@ function readNumbers(value: Uint8Array): number {
 
 /** The bucket range in `field` and the next field; 0 to 0 if they are missing. */
 const rangeAt = (field: number): BucketRange => ({
-  first: toBucket(numbers[field] as number),
-  last: toBucket(numbers[field + 1] as number)
+  first: toBucket(numbers[field]!),
+  last: toBucket(numbers[field + 1]!)
 })
 
 /** Reads a record that `encodeReplicaState` (src/core/disk-format/replica-records.ts) has written. */
@@ -404,7 +404,7 @@ export function scanSubmitted(key: Uint8Array, value: Uint8Array | undefined, vi
   switch (key[0]) {
     case HARD_STATE:
       readNumbers(value)
-      visitor.hardState(numberAt(key), numbers[1] as number, numbers[2] as number, numbers[3] as number)
+      visitor.hardState(numberAt(key), numbers[1]!, numbers[2]!, numbers[3]!)
       return
     case LOG:
       visitor.log(scanLog(numberAt(key), indexAt(key), value))

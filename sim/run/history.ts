@@ -78,7 +78,7 @@ export class OperationHistory {
 
   /** @returns whether the operation succeeded */
   recordResponse(number: number, result: KvResponse, atUs: number): boolean {
-    const entry = this.#entries[number] as Entry
+    const entry = this.#entries[number]!
     entry.response = respondText(result)
     if (result.kind === 'failed') return false
     entry.returnedUs = atUs
@@ -91,7 +91,7 @@ export class OperationHistory {
 
   /** The process that received the request has ended without responding. */
   recordLost(number: number): void {
-    ;(this.#entries[number] as Entry).response = 'lost'
+    this.#entries[number]!.response = 'lost'
   }
 
   /**
@@ -192,7 +192,7 @@ export class OperationHistory {
       calledUs,
       response,
       value
-    } = this.#entries[number] as Entry
+    } = this.#entries[number]!
     const what = value === undefined ? '' : ` ${JSON.stringify(value)}`
     return `#${number} ${kind} ${key}${kind === 'get' ? '' : what} through ${through} at ${calledUs / 1000} ms, returned ${response}${kind === 'get' ? what : ''}`
   }

@@ -67,7 +67,7 @@ export class NonMemberTrafficInjector {
 
   #add(node: VirtualNode, forUs: number, random: Prng): void {
     const world = this.#world
-    const role = ROLES[this.#count++ % ROLES.length] as Role
+    const role = ROLES[this.#count++ % ROLES.length]!
     const address = nonMemberAddressAt(this.#count)
     // Peer ids cannot contain the digit 0, so the number is written without it.
     const nonMember = new NonMemberPeer(world, node.name, {

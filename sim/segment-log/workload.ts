@@ -49,7 +49,7 @@ export class DiskRequestGenerator {
   }
 
   key(): Buffer {
-    return this.keys[this.#random.below(this.keys.length)] as Buffer
+    return this.keys[this.#random.below(this.keys.length)]!
   }
 
   /** Draws a data key. Low keys are drawn far more often, so that old segments keep a few live values. */

@@ -27,7 +27,7 @@ export function simulatedSignatures(key: string, self: PeerId): Signatures {
 function mix(hash: number, bytes: Uint8Array): number {
   let h = hash
   for (let i = 0; i < bytes.length; i++) {
-    h = Math.imul(h ^ (bytes[i] as number), 0xcc9e2d51)
+    h = Math.imul(h ^ bytes[i]!, 0xcc9e2d51)
     h = Math.imul((h << 15) | (h >>> 17), 0x1b873593)
     h ^= h >>> 13
   }

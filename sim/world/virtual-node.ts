@@ -374,7 +374,7 @@ export class VirtualNode implements Machine {
       const found = values.at(-1)
       if (found === undefined)
         driver.get(
-          keys.at(-1) as Uint8Array,
+          keys.at(-1)!,
           { consistency: 'linearizable', timeoutMs: Math.max(1, Math.floor(deadlineMs - events.nowMs)) },
           told
         )

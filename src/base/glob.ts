@@ -23,7 +23,7 @@ export class Glob {
   constructor(pattern: Uint8Array, prefixBytesMax = Infinity) {
     const tokens = this.#tokens
     for (let at = 0; at < pattern.length; at++) {
-      const byte = pattern[at] as number
+      const byte = pattern[at]!
       if (byte === OPEN) at = this.#addClass(pattern, at + 1)
       else if (byte === QUESTION_MARK) tokens.push(ANY_BYTE)
       else if (byte !== STAR) tokens.push(byte === BACKSLASH ? (pattern[++at] ?? BACKSLASH) : byte)
@@ -43,9 +43,9 @@ export class Glob {
     let at = isNegated ? start + 1 : start
     for (; at < pattern.length && pattern[at] !== CLOSE; at++) {
       const isEscaped = pattern[at] === BACKSLASH && at + 1 < pattern.length
-      const first = pattern[isEscaped ? ++at : at] as number
+      const first = pattern[isEscaped ? ++at : at]!
       const isRange = !isEscaped && pattern[at + 1] === DASH && at + 2 < pattern.length
-      const last = pattern[isRange ? (at += 2) : at] as number
+      const last = pattern[isRange ? (at += 2) : at]!
       table.fill(Number(!isNegated), Math.min(first, last), Math.max(first, last) + 1)
     }
     this.#tokens.push(table)
@@ -66,7 +66,7 @@ export class Glob {
         if (next === this.#tailAt) at = Math.max(at, key.length - (tokens.length - next))
         afterStar = next === this.#tailAt ? -1 : next
         starEnd = at
-      } else if (typeof token === 'number' ? token === key[at] : token?.[key[at] as number] === 1) at++
+      } else if (typeof token === 'number' ? token === key[at] : token?.[key[at]!] === 1) at++
       else if (afterStar < 0) return false
       else {
         next = afterStar

@@ -23,7 +23,7 @@ export class Histogram {
     let high = this.bounds.length
     while (low < high) {
       const middle = (low + high) >> 1
-      if (value <= (this.bounds[middle] as number)) high = middle
+      if (value <= this.bounds[middle]!) high = middle
       else low = middle + 1
     }
     return low
@@ -31,14 +31,13 @@ export class Histogram {
 
   /** @param bucketIndex may be given to save the search */
   add(value: number, times = 1, bucketIndex = this.bucketIndexOf(value)): void {
-    this.counts[bucketIndex] = (this.counts[bucketIndex] as number) + times
+    this.counts[bucketIndex] = this.counts[bucketIndex]! + times
     this.sum += value * times
   }
 
   /** Adds the counts of a histogram with the same bounds. `sum` stays as it is. */
   addCounts(counts: readonly number[]): void {
-    for (const [bucketIndex, count] of counts.entries())
-      this.counts[bucketIndex] = (this.counts[bucketIndex] as number) + count
+    for (const [bucketIndex, count] of counts.entries()) this.counts[bucketIndex] = this.counts[bucketIndex]! + count
   }
 
   /**

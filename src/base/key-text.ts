@@ -8,8 +8,8 @@ const CODES = Array.from({ length: 33 }, (_, length) => Array.from({ length }, (
 export function keyText(key: Uint8Array): string {
   if (key.length >= CODES.length)
     return (Buffer.isBuffer(key) ? key : Buffer.from(key.buffer, key.byteOffset, key.byteLength)).toString('latin1')
-  const codes = CODES[key.length] as number[]
-  for (let at = 0; at < codes.length; at++) codes[at] = key[at] as number
+  const codes = CODES[key.length]!
+  for (let at = 0; at < codes.length; at++) codes[at] = key[at]!
   return String.fromCharCode.apply(undefined, codes)
 }
 

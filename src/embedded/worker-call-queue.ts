@@ -66,7 +66,7 @@ export class WorkerCallQueue {
       const id = this.takeId()
       const stopListening = onAbort(signal, () => {
         if (pending.isSent) this.#send({ kind: 'cancel', id })
-        this.fail(id, abortError(signal as AbortSignal, mayHaveWritten(pending) ? 'unknown' : 'unchanged'))
+        this.fail(id, abortError(signal!, mayHaveWritten(pending) ? 'unknown' : 'unchanged'))
       })
       const pending: PendingCall = {
         id,

@@ -24,11 +24,11 @@ function affected(
   { partitions: all }: ClusterState,
   isAffected: (partition: PartitionState) => boolean
 ): Affected | undefined {
-  const positions = [...all.keys()].filter((position) => isAffected(all[position] as PartitionState))
+  const positions = [...all.keys()].filter((position) => isAffected(all[position]!))
   if (positions.length === 0) return undefined
   const text = partitionsText(positions, all.length)
   return {
-    partitions: positions.map((position) => all[position] as PartitionState),
+    partitions: positions.map((position) => all[position]!),
     text,
     subject: (one, many) => `${text} ${pluralize(positions, one, many)}`
   }

@@ -14,9 +14,7 @@ export class RemoteMasterCache {
         arriving: each.arriving ?? known?.arriving
       })
     }
-    this.#news = new Map(
-      state.partitions.flatMap(({ id }) => (this.#news.has(id) ? [[id, this.#news.get(id) as MasterNews]] : []))
-    )
+    this.#news = new Map(state.partitions.flatMap(({ id }) => (this.#news.has(id) ? [[id, this.#news.get(id)!]] : [])))
   }
 
   /** Returns the state, updated with the cached reports that are newer. */

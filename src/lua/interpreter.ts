@@ -30,8 +30,8 @@ export class Interpreter {
   constructor() {
     const machine = new LuaWasmInstance()
     this.#lua = new LuaStack(machine, machine.c.luaL_newstate())
-    openSandbox(this.#lua, () => this.#run as ScriptRunState)
-    this.#lua.pushFunction((lua) => recordError(lua, this.#run as ScriptRunState))
+    openSandbox(this.#lua, () => this.#run!)
+    this.#lua.pushFunction((lua) => recordError(lua, this.#run!))
   }
 
   /**

@@ -165,7 +165,7 @@ export class LuaWasmInstance {
     if (length > STRING_CACHE.bytesMax) return heap.toString('latin1', address, address + length)
     // Lua interns strings, so names and keys recur at one address. Addresses are reused, so the bytes are compared.
     const slot = (address >>> 3) % STRING_CACHE.slotCount
-    const cached = this.#strings[slot] as ByteString
+    const cached = this.#strings[slot]!
     let at = 0
     while (at < cached.length && cached.charCodeAt(at) === heap[address + at]) at++
     if (at === length && cached.length === length) return cached

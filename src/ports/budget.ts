@@ -78,7 +78,7 @@ export class ResourceBudget {
 
   /** Whether the client holds so little that it may take this much more, even if others have used up the limit. */
   hasReserve(client: Holder, amount: number, max = this.max): boolean {
-    return fitsReserve(max, (client.held[this.resource] as number) + amount, this.#held + amount, client.isAdmin)
+    return fitsReserve(max, client.held[this.resource]! + amount, this.#held + amount, client.isAdmin)
   }
 
   /** Takes an amount until `release` is called. Returns false, and takes nothing, if there is no capacity. */
@@ -104,6 +104,6 @@ export class ResourceBudget {
   /** Charges `amount` to the client without checking the limit. A negative amount releases. */
   add(client: Holder, amount: number): void {
     this.#held += amount
-    client.held[this.resource] = (client.held[this.resource] as number) + amount
+    client.held[this.resource] = client.held[this.resource]! + amount
   }
 }

@@ -26,7 +26,7 @@ const LOOPED_BYTES_MAX = 64
 
 function isShortAscii(key: Uint8Array): boolean {
   if (key.length > LOOPED_BYTES_MAX) return false
-  for (let at = 0; at < key.length; at++) if ((key[at] as number) >= 0x80) return false
+  for (let at = 0; at < key.length; at++) if (key[at]! >= 0x80) return false
   return true
 }
 

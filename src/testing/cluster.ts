@@ -228,6 +228,6 @@ export class TestCluster implements AsyncDisposable {
 
   #node(index: number): RestartableNode {
     if (this.#closed !== undefined) throw closedError()
-    return this.#nodes[checkInteger('index', index, 0, this.#nodes.length - 1)] as RestartableNode
+    return this.#nodes[checkInteger('index', index, 0, this.#nodes.length - 1)]!
   }
 }

@@ -1,4 +1,4 @@
 import { render } from 'preact'
 import { Shell } from './shell/shell.js'
 
-render(<Shell />, document.getElementById('page') as HTMLElement)
+render(<Shell />, document.getElementById('page')!)

@@ -235,7 +235,7 @@ suite('the protobuf wire format: messages', ({ test }) => {
     for (let round = 0; round < 300; round++) {
       const sizes = Array.from(
         { length: prng.between(1, 6) },
-        () => [0, 1, 60, 120, 125, 127, 128, 16_370, 16_384][prng.below(9)] as number
+        () => [0, 1, 60, 120, 125, 127, 128, 16_370, 16_384][prng.below(9)]!
       )
       const closures = new Writer(prng.between(0, 40))
       const marks = new Writer(prng.between(0, 40))

@@ -6,7 +6,7 @@ import { expect, suite } from '../harness.js'
 
 const members = (...healths: Array<AdvisedMember['health'] | 'awaited'>): AdvisedMember[] =>
   healths.map((health, at) => ({
-    name: 'abcde'[at] as string,
+    name: 'abcde'[at]!,
     health: health === 'awaited' ? 'unknown' : health,
     peer: health === 'awaited' ? '' : `P${at}`,
     memberId: at + 1,

@@ -83,7 +83,7 @@ suite('an invite', ({ test }) => {
           : undefined
       expect.ok(result?.ok === true, JSON.stringify(result ?? command))
       const { invite, secret, httpHost }: StartSettings = result.settings
-      await takeInvite(invite as Invite, { directory, peer: peerOf('new'), clusterId: undefined })
+      await takeInvite(invite!, { directory, peer: peerOf('new'), clusterId: undefined })
       return [secret, httpHost]
     }
     expect.equal(await start(['join', text], { GOKEYDB_CLUSTER_SECRET: 'other' }), ['other', '0.0.0.0'])

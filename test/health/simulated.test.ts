@@ -145,7 +145,7 @@ suite('the overview of simulated nodes', ({ test }) => {
       bucket >= renumbered.buckets.first && bucket <= renumbered.buckets.last
     const key = Array.from({ length: 100 }, (_, at) => `key ${at}`).find((each) =>
       isInside(bucketOf(Buffer.from(each)))
-    ) as string
+    )!
     const response = await world.get('a', key, { timeoutMs: 500 })
     expect.is(
       response.kind === 'failed' && response.detail.code === 'no_quorum' && response.detail.partition,
@@ -187,7 +187,7 @@ suite('the overview of simulated nodes', ({ test }) => {
       'running'
     ])
     await waitForPlanEnd(world)
-    const victim = actualMasters(world).find((name) => name !== viewer) as string
+    const victim = actualMasters(world).find((name) => name !== viewer)!
     world.crash(victim)
     expect.ok(await world.until(() => !actualMasters(world).includes(undefined), 10_000))
     await world.run(20)

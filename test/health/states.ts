@@ -18,7 +18,7 @@ const group = (voters: readonly string[]): GroupState => ({
 export function healthyState(memberCount: number, partitionCount: number): ClusterState {
   const names = Array.from({ length: memberCount }, (_, at) => `n${at}`)
   const from = (first: number): string[] =>
-    Array.from({ length: memberCount < 3 ? 1 : 3 }, (_, at) => names[(first + at) % memberCount] as string)
+    Array.from({ length: memberCount < 3 ? 1 : 3 }, (_, at) => names[(first + at) % memberCount]!)
   return {
     epoch: 7,
     relayed: [],

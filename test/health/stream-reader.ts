@@ -50,7 +50,7 @@ export class OverviewStreamReader {
       if (found === undefined || !fits(found)) throw new Error(JSON.stringify(found?.health))
       return true
     })
-    return found as ReceivedOverview
+    return found!
   }
 
   close(): void {

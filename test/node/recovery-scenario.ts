@@ -163,7 +163,7 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
   if (members.length < 2) return // one of the two nodes has left the cluster
   const lost = members.filter(() => random.below(2) === 0)
   if (lost.length === members.length) lost.pop()
-  if (lost.length === 0) lost.push(members[0] as string)
+  if (lost.length === 0) lost.push(members[0]!)
   const left = [...members.filter((name) => !lost.includes(name)), ...(late === undefined ? [] : ['new'])]
   // In some runs the lost nodes are isolated, not crashed. This is not done while a member is leaving, because each
   // side might then remove the other side's members from its map. A node takes a newer map only from members of its own
@@ -243,16 +243,13 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
   const tolerance = names.length < 3 ? 0 : 1
   const isSafe = (): boolean =>
     all.every((name) => (world.node(name).driver?.status().failureTolerance ?? 0) >= tolerance) &&
-    mapOn(world, staying[0] as string).members.every(({ leaving }) => !leaving)
+    mapOn(world, staying[0]!).members.every(({ leaving }) => !leaving)
   expect.ok(
     await world.until(isSafe, 120_000),
     `as safe as before: ${JSON.stringify(all.map((name) => world.node(name).driver?.status().failureTolerance))}`
   )
   expect.ok(
-    await world.until(
-      () => !['running', 'cancelling'].includes(mapOn(world, staying[0] as string).plan?.state ?? ''),
-      120_000
-    ),
+    await world.until(() => !['running', 'cancelling'].includes(mapOn(world, staying[0]!).plan?.state ?? ''), 120_000),
     'the plan ends'
   )
   await expectWritable(world, all)

@@ -64,7 +64,7 @@ export async function planAt(world: World, at: string, partitions?: number): Pro
     if (response.kind === 'plan') plan = response.plan
   })
   expect.ok(await world.until(() => plan !== undefined, 15_000), 'the coordinator responds')
-  return plan as PlanReport
+  return plan!
 }
 
 /** The newest cluster map (the list of members and partitions) on a node's disk. */
@@ -82,7 +82,7 @@ export async function waitForPlanEnd(
 ): Promise<void> {
   const isOver = (): boolean => world.running().every(({ name }) => mapOn(world, name).plan?.state === state)
   for (let waitedMs = 0; !isOver() && waitedMs < limitMs; waitedMs += 100) await world.run(100)
-  expect.ok(isOver(), JSON.stringify(await planAt(world, world.running()[0]?.name as string)))
+  expect.ok(isOver(), JSON.stringify(await planAt(world, world.running()[0]?.name!)))
 }
 
 export async function writeKeys(world: World, count: number, through = 'a'): Promise<void> {

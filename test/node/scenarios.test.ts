@@ -67,7 +67,7 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
 
   test('if the master dies, another one responds within two election timeouts, with all acknowledged writes', async () => {
     const world = await three('failover')
-    for (let i = 0; i < 20; i++) expect.is((await world.set(THREE[i % 3] as string, `k${i}`, `v${i}`)).kind, 'set')
+    for (let i = 0; i < 20; i++) expect.is((await world.set(THREE[i % 3]!, `k${i}`, `v${i}`)).kind, 'set')
     world.crash('a')
     const begunMs = world.nowMs
     expect.is((await world.set('b', 'after', 'the crash')).kind, 'set')
@@ -203,7 +203,7 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
     const acknowledged: string[] = []
     for (let i = 0; i < 200; i++) {
       world
-        .node(THREE[i % 3] as string)
+        .node(THREE[i % 3]!)
         .driver?.write(
           { op: 'set', key: Buffer.from(`k${i}`), value: Buffer.from('v') },
           { timeoutMs: 5000 },

@@ -63,11 +63,11 @@ class ProxiedNodePair {
   }
 
   link(name: string): FaultyLinkProxy {
-    return this.links.get(name) as FaultyLinkProxy
+    return this.links.get(name)!
   }
 
   node(name: string): NodeProcess {
-    return this.nodes.get(name) as NodeProcess
+    return this.nodes.get(name)!
   }
 
   /** What the node `at` reports about the node `of`. */

@@ -39,11 +39,11 @@ class ThreeNodeCluster {
   }
 
   node(name: string): NodeProcess {
-    return this.nodes.get(name) as NodeProcess
+    return this.nodes.get(name)!
   }
 
   at(name: string): string {
-    return this.http.get(name) as string
+    return this.http.get(name)!
   }
 
   async writable(through: string): Promise<void> {

@@ -30,7 +30,7 @@ export class DocumentationPage {
           ? [{ commands: text, prints: next?.language === 'text' ? next.text : undefined }]
           : []
       })
-      this.#sections.set(section.split('\n')[0] as string, steps)
+      this.#sections.set(section.split('\n')[0]!, steps)
       for (const step of steps) this.#unread.add(step)
     }
   }

@@ -30,7 +30,7 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
   const nodes = new Map<string, NodeProcess>()
   const http = new Map<string, string>()
   let environment: Record<string, string> = {}
-  const at = (name: string): string => http.get(name) as string
+  const at = (name: string): string => http.get(name)!
 
   async function start(name: string): Promise<void> {
     const node = new NodeProcess([`-config=${config}`, `-node=${name}`], environment)
@@ -40,7 +40,7 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
   const isServing = (name: string): Promise<void> =>
     eventually(`${name} is ready`, async () => (await sendHttp(at(name), 'GET', '/readyz')).status === 200)
   async function restart(name: string): Promise<void> {
-    const node = nodes.get(name) as NodeProcess
+    const node = nodes.get(name)!
     node.signal('SIGTERM')
     expect.equal(await node.exited, { code: 0, signal: null }, node.err)
     await start(name)

@@ -30,8 +30,8 @@ suite('nodes that leave when they are stopped, in real processes', ({ test, afte
     http.set(name, ready.http)
     return ready.multiaddr
   }
-  const node = (name: string): NodeProcess => nodes.get(name) as NodeProcess
-  const at = (name: string): string => http.get(name) as string
+  const node = (name: string): NodeProcess => nodes.get(name)!
+  const at = (name: string): string => http.get(name)!
   const members = async (seenBy: string): Promise<string[]> => {
     const report = (await json(at(seenBy), '/v1/members')) as {
       members: Array<{ name: string; memberId: number | null }>

@@ -64,7 +64,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
   'a lost node is not declared lost, and its successor has another name; then the lost node is replaced as well':
     async () => {
       const terminal = await practise('', { GOKEYDB_TUNING_REPLACE_AFTER_MS: '2000' })
-      await terminal.type(loseC.commands.split('\n')[0] as string)
+      await terminal.type(loseC.commands.split('\n')[0]!)
       await terminal.type(as('d', startC))
       await terminal.follow(checkHealth)
       const [, replaced] = page.steps('A disk is damaged, or full') as [Step, Step]
@@ -93,7 +93,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     const terminal = await open()
     writeFileSync(join(terminal.directory, 'config.yaml'), terminal.here(FILE))
     const [successor] = page.steps('With static placement') as [Step]
-    const startOfFile = successor.commands.trim().split('\n')[1] as string
+    const startOfFile = successor.commands.trim().split('\n')[1]!
     for (const name of 'abc') await terminal.type(as(name, startOfFile))
     await terminal.follow(isStarted, loseC, successor, checkHealth)
     await terminal.close()
@@ -101,7 +101,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
 
   'two of three nodes are lost at the same time, and one returns; then a disk is damaged': async () => {
     const terminal = await practise()
-    for (const name of 'bc') await terminal.type(as(name, loseC.commands.split('\n')[0] as string))
+    for (const name of 'bc') await terminal.type(as(name, loseC.commands.split('\n')[0]!))
     await terminal.follow(...page.steps('Quorum loss'))
     await terminal.type(startC)
     await terminal.follow(checkHealth)

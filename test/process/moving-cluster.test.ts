@@ -50,11 +50,11 @@ class EightNodeCluster {
   }
 
   node(name: string): NodeProcess {
-    return this.nodes.get(name) as NodeProcess
+    return this.nodes.get(name)!
   }
 
   at(name: string): string {
-    return this.http.get(name) as string
+    return this.http.get(name)!
   }
 
   /** Whether all nodes see all eight alive at their current ports. If not, throws an error with what one node sees. */

@@ -39,11 +39,11 @@ class JoinedCluster {
   }
 
   node(name: string): NodeProcess {
-    return this.nodes.get(name) as NodeProcess
+    return this.nodes.get(name)!
   }
 
   at(name: string): string {
-    return this.http.get(name) as string
+    return this.http.get(name)!
   }
 
   /** How many replicas a node serves. */

@@ -44,12 +44,12 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   async function start(...names: string[]): Promise<void> {
     for (const name of names) nodes.set(name, new NodeProcess([`-config=${config}`, `-node=${name}`], environment))
     for (const name of names) {
-      const ready = await (nodes.get(name) as NodeProcess).listening()
+      const ready = await nodes.get(name)!.listening()
       http.set(name, ready.http)
       multiaddrs.set(name, ready.multiaddr)
     }
   }
-  const at = (name: string): string => http.get(name) as string
+  const at = (name: string): string => http.get(name)!
   const running = (): string[] => NAMES.filter((name) => nodes.get(name)?.exit === undefined)
 
   async function allThere(through: readonly string[]): Promise<void> {
@@ -101,7 +101,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
         16,
         async ([key, i]) => {
           const value = `value of ${key}`
-          const response = await setKey(at(NAMES[i % 6] as string), key, value)
+          const response = await setKey(at(NAMES[i % 6]!), key, value)
           expect.is(response.status, 200, response.body)
           written.set(key, value)
         }
@@ -146,7 +146,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   test(
     'the master of a key is killed: writes succeed again, no acknowledged write is lost, and the killed node catches up after a restart',
     async () => {
-      await (nodes.get('node1') as NodeProcess).kill()
+      await nodes.get('node1')!.kill()
       // Keys of both groups: one of the groups has lost its master.
       await eventually('writes succeed again', async () => {
         for (const key of KEYS.slice(0, 16)) {
@@ -175,7 +175,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   test(
     'all six nodes are killed at the same time and restarted: no key is missing',
     async () => {
-      await Promise.all(NAMES.map((name) => (nodes.get(name) as NodeProcess).kill()))
+      await Promise.all(NAMES.map((name) => nodes.get(name)!.kill()))
       await start(...NAMES)
       await eventually('both groups have elected masters', async () => {
         for (const key of KEYS.slice(0, 16))
@@ -201,7 +201,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
         '--name',
         'seventh',
         '--join',
-        (multiaddrs.get('node3') as string).replace(/\/p2p\/.*/, '')
+        multiaddrs.get('node3')!.replace(/\/p2p\/.*/, '')
       ]))
       const ready = await seventh.listening()
       http.set('seventh', ready.http)
@@ -253,13 +253,13 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     'on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election',
     async () => {
       await waitForPreferredMasters()
-      const node1 = nodes.get('node1') as NodeProcess
+      const node1 = nodes.get('node1')!
       let longestMs = 0
       let stop = false
       const writer = (async () => {
         for (let i = 0; !stop; i++) {
           const begunMs = performance.now()
-          const key = KEYS[i % 50] as string
+          const key = KEYS[i % 50]!
           const response = await setKey(at('node2'), key, `fourth value ${i}`)
           expect.is(response.status, 200, response.body)
           written.set(key, `fourth value ${i}`)
@@ -280,10 +280,10 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
 
   after(async () => {
     await joined?.kill() // if its test ended early
-    for (const name of running()) (nodes.get(name) as NodeProcess).signal('SIGTERM')
+    for (const name of running()) nodes.get(name)!.signal('SIGTERM')
     for (const name of running()) {
-      const { code } = await (nodes.get(name) as NodeProcess).exited
-      expect.is(code, 0, `${name}: ${(nodes.get(name) as NodeProcess).err.slice(-500)}`)
+      const { code } = await nodes.get(name)!.exited
+      expect.is(code, 0, `${name}: ${nodes.get(name)!.err.slice(-500)}`)
     }
   })
 })

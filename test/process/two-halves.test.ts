@@ -73,7 +73,7 @@ ${hosts}tuning:
   }
 
   node(name: string): NodeProcess {
-    return this.nodes.get(name) as NodeProcess
+    return this.nodes.get(name)!
   }
 
   /**

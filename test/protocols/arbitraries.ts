@@ -1094,7 +1094,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   }),
   fc.record({
     kind: fc.constant('duplicate-identity' as const),
-    multiaddr: multiaddrs.filter(({ length }) => length > 0).map(([first]) => first as Multiaddr)
+    multiaddr: multiaddrs.filter(({ length }) => length > 0).map(([first]) => first!)
   }),
   fc.record(
     {

@@ -37,8 +37,8 @@ suite('damaged bytes', ({ test, before }) => {
         let rejected = 0
         let slowestMs = 0
         for (let i = 0; i < mutants; i++) {
-          const base = bases[prng.below(bases.length)] as Buffer
-          const other = bases[prng.below(bases.length)] as Buffer
+          const base = bases[prng.below(bases.length)]!
+          const other = bases[prng.below(bases.length)]!
           const mutant = mutate(prng, base, other)
           const where = (): string => `seed "${seed}", mutant ${i}: ${mutant.toString('hex')}`
           const startMs = performance.now()

@@ -29,7 +29,7 @@ import {
   SNAPSHOT_PROTOCOL
 } from '../../protocols/index.js'
 import { decodeOriginCommands, encodeOriginCommands } from './origins.js'
-import type { KvMessage, ScalePlan } from '../../protocols/index.js'
+import type { KvMessage } from '../../protocols/index.js'
 import { expect, suite } from '../harness.js'
 import { goldenBytes } from './golden.js'
 import { encodeLogEntries } from './log-entries.js'
@@ -69,7 +69,7 @@ const splitReplica = {
   mapEpoch: toEpoch(8)
 }
 
-const plan = scalingMap.plan as ScalePlan
+const plan = scalingMap.plan!
 
 suite('the golden bytes', ({ test, after }) => {
   const seen = new Set<string>()

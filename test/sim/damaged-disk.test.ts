@@ -120,7 +120,7 @@ suite('a damaged virtual disk', ({ test }) => {
       const changed = differences(disk, sound).filter((key) => key !== gone[0]?.toString('hex'))
       expect.is(gone.length, 1, `seed ${seed}`)
       expect.is(changed.length, 1, `seed ${seed}`)
-      const [from, to] = [gone[0] as Buffer, Buffer.from(changed[0] as string, 'hex')]
+      const [from, to] = [gone[0]!, Buffer.from(changed[0]!, 'hex')]
       expect.is(Buffer.compare(disk.get(to) ?? Buffer.alloc(0), sound.get(from) ?? Buffer.alloc(1)), 0, `seed ${seed}`)
       expect.equal(told, {
         missing: `log (partition 3, firstIndex ${from.readUInt32BE(9)})`,
@@ -136,7 +136,7 @@ suite('a damaged virtual disk', ({ test }) => {
     expect.match(disk.shorten('data', new Prng('short')) ?? '', /^data/)
     const short = DATA.filter((key) => disk.get(key)?.length !== populated().get(key)?.length)
     expect.is(short.length, 1)
-    const key = short[0] as Buffer
+    const key = short[0]!
     const length = disk.get(key)?.length
     expect.ok(length !== undefined && length < (populated().get(key)?.length ?? 0))
     expect.is(readView.get(key)?.length, length)

@@ -135,9 +135,7 @@ suite('histories of other systems with known verdicts', ({ test }) => {
       const swaps = [...events.keys()].filter((i) => events[i]?.type === 'invoke' && events[i + 1]?.type === 'invoke')
       const at = swaps[random.below(Math.max(1, swaps.length))]
       if (at === undefined) continue
-      const swapped = events.map(
-        (event, i) => (i === at ? events[at + 1] : i === at + 1 ? events[at] : event) as HistoryEvent
-      )
+      const swapped = events.map((event, i) => (i === at ? events[at + 1] : i === at + 1 ? events[at] : event)!)
       expect.is(checkEvents(known, swapped).verdict, known.expected, `${known.file} lines ${at + 1} and ${at + 2}`)
     }
   })

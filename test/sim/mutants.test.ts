@@ -205,7 +205,7 @@ suite('the output of a test file', ({ test }) => {
 })
 
 suite('the table', ({ test }) => {
-  const mutant = (id: string): Mutant => ({ ...(MUTANTS[0] as Mutant), id, area: 'log' })
+  const mutant = (id: string): Mutant => ({ ...MUTANTS[0]!, id, area: 'log' })
   const killed = (id: string, by: string): Outcome => ({
     mutant: mutant(id),
     result: { kind: 'killed', by, invariant: 'log-matching', text: '' },

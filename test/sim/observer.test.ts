@@ -178,7 +178,7 @@ suite('damage by the disk is not a violation by the node', ({ test }) => {
     for (const [hex, { key, value }] of script.disk(name)) {
       if (!matches(key)) continue
       const damaged = Buffer.from(value)
-      damaged[damaged.length - 1] = (damaged[damaged.length - 1] as number) ^ 1
+      damaged[damaged.length - 1] = damaged[damaged.length - 1]! ^ 1
       script.disk(name).set(hex, { key, value: damaged })
     }
   }
@@ -380,7 +380,7 @@ suite("the observer's own decoders", ({ test }) => {
     const bytes = Buffer.from('the quick brown fox')
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const other = Buffer.from(bytes)
-      other[bit >>> 3] = (other[bit >>> 3] as number) ^ (1 << (bit & 7))
+      other[bit >>> 3] = other[bit >>> 3]! ^ (1 << (bit & 7))
       seen.add(hashBytes(other))
     }
     for (let size = 0; size <= bytes.length; size++) seen.add(hashBytes(bytes, 0, 0, size))

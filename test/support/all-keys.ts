@@ -38,7 +38,7 @@ export async function writeKeys(urls: readonly string[], ledger: WriteLedger): P
     return ledger.valueOf(key, write)
   }
   const end = (key: number): void => {
-    ledger.end(key, writes.get(key) as number, true)
+    ledger.end(key, writes.get(key)!, true)
     writes.delete(key)
   }
   const unasked = await requestAllKeys(urls, allKeys(ledger), {
@@ -127,7 +127,7 @@ async function requestWithRetry(
   send: (base: string) => Promise<HttpResponse>
 ): Promise<HttpResponse> {
   for (let tries = 1; ; tries++) {
-    const response = await send(urls[(key + tries) % urls.length] as string).catch((error: unknown) =>
+    const response = await send(urls[(key + tries) % urls.length]!).catch((error: unknown) =>
       error instanceof Error ? error : new Error(String(error))
     )
     if (!(response instanceof Error) && (response.status === 200 || response.status === 404)) return response

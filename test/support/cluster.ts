@@ -51,7 +51,7 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
   const master = names.indexOf(masters[partitionOf(databaseBucket(1), partitions)] ?? '')
   const entryPort = port + ((master + Number(via === 'other')) % names.length)
   const base = `http://127.0.0.1:${entryPort}`
-  const pids = nodes.map(({ child }) => child.pid as number)
+  const pids = nodes.map(({ child }) => child.pid!)
   return {
     pids,
     url: base,

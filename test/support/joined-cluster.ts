@@ -119,9 +119,7 @@ export class JoinedCluster {
         )
         if (!isEven || held.reduce((sum, count) => sum + count, 0) !== replicaCount)
           throw new Error(`they hold ${held.join(', ')}`)
-        const { failureTolerance } = (await json(this.at(names[0] as string), '/status')) as {
-          failureTolerance: number
-        }
+        const { failureTolerance } = (await json(this.at(names[0]!), '/status')) as { failureTolerance: number }
         if (names.length >= 3 && failureTolerance < 1) throw new Error('some are not complete yet')
         return true
       },

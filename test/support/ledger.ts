@@ -59,7 +59,7 @@ export class WriteLedger {
    */
   settle(key: number, value: string): void {
     if (!this.isPossible(key, value)) return
-    this.#acknowledged[key] = this.#writeOf(key, value) as number
+    this.#acknowledged[key] = this.#writeOf(key, value)!
     this.#doubtful.delete(key)
   }
 

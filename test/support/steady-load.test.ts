@@ -10,7 +10,7 @@ suite('the ledger of a load', ({ test }) => {
   test('knows the possible values of a key: the last acknowledged write, and writes with an unknown result', () => {
     const ledger = new WriteLedger(2)
     const writes = [true, true, false, false].map((isAcknowledged, i) => {
-      const write = ledger.begin(1) as number
+      const write = ledger.begin(1)!
       if (i === 2) ledger.markUnknown(1, write)
       ledger.end(1, write, isAcknowledged)
       return write
@@ -27,7 +27,7 @@ suite('the ledger of a load', ({ test }) => {
 
   test('detects a read of an older value than the last write that was acknowledged before the read began', () => {
     const ledger = new WriteLedger(1)
-    for (let i = 0; i < 3; i++) ledger.end(0, ledger.begin(0) as number, true)
+    for (let i = 0; i < 3; i++) ledger.end(0, ledger.begin(0)!, true)
     expect.equal(
       [1, 2, 3].map((write) => ledger.isFresh(0, ledger.valueOf(0, write), 2)),
       [false, true, true]
@@ -36,7 +36,7 @@ suite('the ledger of a load', ({ test }) => {
 
   test('allows only one write of a key at a time', () => {
     const ledger = new WriteLedger(1)
-    const write = ledger.begin(0) as number
+    const write = ledger.begin(0)!
     expect.is(ledger.begin(0), undefined)
     ledger.end(0, write, true)
     expect.ok(ledger.begin(0))
@@ -51,7 +51,7 @@ suite('a steady load', ({ test }) => {
    */
   async function phaseOf(read: (write: number) => number, first?: StubResponse): Promise<LoadPhaseStats> {
     const ledger = new WriteLedger(1)
-    for (let i = 0; i < 5; i++) ledger.end(0, ledger.begin(0) as number, true)
+    for (let i = 0; i < 5; i++) ledger.end(0, ledger.begin(0)!, true)
     const store = (request: string): StubResponse => [
       200,
       request.startsWith('GET') ? ledger.valueOf(0, read(ledger.lastAcknowledged(0))) : {}
@@ -73,7 +73,7 @@ suite('a steady load', ({ test }) => {
         }
       )
     )
-    return phase as LoadPhaseStats
+    return phase!
   }
 
   test('finds no errors if there are none', async () => {
@@ -95,7 +95,7 @@ suite('a steady load', ({ test }) => {
 
   test('measures latencies from the time when requests were due, even if the client itself was busy', async () => {
     const ledger = new WriteLedger(1)
-    ledger.end(0, ledger.begin(0) as number, true)
+    ledger.end(0, ledger.begin(0)!, true)
     await withStubServer(
       (request) => [200, request.startsWith('GET') ? ledger.valueOf(0, ledger.lastAcknowledged(0)) : {}],
       async (url) => {

@@ -167,11 +167,11 @@ export class SteadyLoad {
   ): Promise<HttpResponse | undefined> {
     const { retryTargets, targets } = this.#options
     const open = targets().filter((base) => !this.#refused.has(base))
-    const first = open[number % open.length] as string
+    const first = open[number % open.length]!
     const others = retryTargets().filter((base) => base !== first)
     for (const [attempt, base] of [
       ['at first', first],
-      ['again', others[number % others.length] as string]
+      ['again', others[number % others.length]!]
     ] as const) {
       const response = await send(base).catch((error: unknown) =>
         error instanceof Error ? error : new Error(String(error))

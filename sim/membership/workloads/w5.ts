@@ -104,8 +104,8 @@ export const w5: Workload = {
       const seed = `${request.seed} W5 ${size}`
       const silent = measureWaits(mode, size, request.isFull === true ? CRASHES_FULL : CRASHES, seed)
       virtualS += silent.virtualS
-      const round = ROUNDS[position] as number
-      const wait = WAITS[position] as number
+      const round = ROUNDS[position]!
+      const wait = WAITS[position]!
       rows.push(
         row({
           metric: `N = ${size}: (a) mean round that hits`,

@@ -108,7 +108,7 @@ export const routingMutants: readonly Mutant[] = [
       },
       {
         file: 'src/core/kv/partition-counters.ts',
-        find: 'const count = (this.#keyCounts[at] as number) + keys',
+        find: 'const count = this.#keyCounts[at]! + keys',
         replace: 'const count = (this.#keyCounts[at] ?? 1) + keys'
       }
     ],

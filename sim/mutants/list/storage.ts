@@ -245,7 +245,7 @@ export const storageMutants: readonly Mutant[] = [
     about: 'Compaction deletes a record although only its first entries are no longer needed.',
     breaks: 'a restart can continue from every durable state',
     file: 'src/node/persistence/raft-log-store.ts',
-    find: 'while (drop < this.#spans.length && (this.#spans[drop] as LogRecordSpan).last <= upTo) drop++',
+    find: 'while (drop < this.#spans.length && this.#spans[drop]!.last <= upTo) drop++',
     replace: 'while (drop < this.#spans.length && (this.#spans[drop] as LogRecordSpan).first <= upTo) drop++',
     seedsMax: 200
   },

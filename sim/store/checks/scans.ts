@@ -72,9 +72,7 @@ export function checkScan({ model, floors, report, totals }: CheckContext, { req
   }
   const keys = pages.flatMap(keysOf).map(({ key }) => textOf(key))
   if (request.order === 'bytes') {
-    const wrong = keys.findIndex(
-      (key, at) => at > 0 && (request.reverse ? key >= (keys[at - 1] as string) : key <= (keys[at - 1] as string))
-    )
+    const wrong = keys.findIndex((key, at) => at > 0 && (request.reverse ? key >= keys[at - 1]! : key <= keys[at - 1]!))
     if (wrong !== -1) fail(`${show(keys[wrong])} follows ${show(keys[wrong - 1])}`)
   }
   if (!isComplete) return fail('the end is not reached')

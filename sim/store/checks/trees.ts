@@ -74,7 +74,7 @@ export function checkTrees(
 ): string | undefined {
   const forests = new Map<string, Forest>()
   const forestOf = (name: string): Forest =>
-    forests.get(name) ?? (forests.set(name, { roots: [], records: new Map(), treeBytes: 0 }).get(name) as Forest)
+    forests.get(name) ?? forests.set(name, { roots: [], records: new Map(), treeBytes: 0 }).get(name)!
   const counted = new Map(catalog?.trees?.map((each) => [nameOf(each.database, String(each.bucket)), each]))
   for (const name of counted.keys()) forestOf(name)
   for (const record of records) {

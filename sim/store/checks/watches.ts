@@ -261,7 +261,7 @@ class WatchEventChecker {
     for (const [lane, all] of this.#progress.places) {
       if (lane.changes[0]?.partition !== partition) continue
       const places =
-        all.length === 1 ? all : all.filter((place, at) => at === 0 || (lane.changes[place - 1] as Change).step <= step)
+        all.length === 1 ? all : all.filter((place, at) => at === 0 || lane.changes[place - 1]!.step <= step)
       this.#progress.places.set(lane, places)
       const next = lane.changes[places.at(-1) ?? 0]
       if (next !== undefined && next.step < step) return next

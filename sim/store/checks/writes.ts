@@ -4,7 +4,7 @@
  */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
-import type { Operation, Transaction } from '../../../protocols/kv/index.js'
+import type { Transaction } from '../../../protocols/kv/index.js'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { Call, ClearCall, RecordingStoreClient, TransactionCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
@@ -141,7 +141,7 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
     if (
       database !== request.database ||
       transaction.idempotencySequence !== request.idempotencySequence ||
-      bucket !== bucketFor(database, textOf((request.operations[0] as Operation).key))
+      bucket !== bucketFor(database, textOf(request.operations[0]!.key))
     )
       return false
     return canonical(transaction) === canonical(request) ? matchesResult(call, command) : response?.kind === 'failed'

@@ -11,7 +11,7 @@ import type { LoggedCall } from './programs.js'
  * program gives one part.
  */
 export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength: number } {
-  const { replies, revisionOffsets } = decodeProgramOutput(effects.result.output as Uint8Array)
+  const { replies, revisionOffsets } = decodeProgramOutput(effects.result.output!)
   if (revisionOffsets === undefined)
     return { calls: [{ result: effects.result, takeKeys: () => effects.keys }], batchLength: 0 }
   const starts = replies.flatMap((reply, at) => (markIn(reply) === undefined ? [] : [at]))

@@ -37,7 +37,7 @@ export function parseReply(text: string): Reply {
     const number = Number(line.slice(1))
     at += line.length + 2
     if (line[0] === ':') return number
-    if (line[0] !== '$' && line[0] !== '*') return line.split(' ')[0] as string
+    if (line[0] !== '$' && line[0] !== '*') return line.split(' ')[0]!
     if (number < 0) return null
     return line[0] === '*' ? Array.from({ length: number }, next) : text.slice(at, (at += number + 2) - 2)
   }
@@ -144,7 +144,7 @@ const popOfList =
   (isLast: boolean): Run =>
   (key, args) => {
     const popped = values(key.pop(isLast, Number(args.at(0) ?? 1)))
-    return popped.length === 0 ? null : args.length > 0 ? popped : (popped[0] as string)
+    return popped.length === 0 ? null : args.length > 0 ? popped : popped[0]!
   }
 
 const popOfFirst =
@@ -161,7 +161,7 @@ const move: Run = (key, [name, from, to]) => {
   const { expiresAtMs } = target.content ?? {} // checks the target's type before the pop
   const moved = unnamed(values(key.pop(from === 'right'))) // new objects: a copied target may share them
   target.put(to === 'right' ? [...target.pairs, ...moved] : [...moved, ...target.pairs], { expiresAtMs })
-  return values(moved)[0] as string
+  return values(moved)[0]!
 }
 
 function expire({ keys, name }: TypedKeyAccessor, expiresAtMs: number | undefined): number {
@@ -282,7 +282,7 @@ export function runCommand(keys: Keys, words: Words, told: Reply | undefined): R
   if (type === undefined) return '-ERR'
   const [key = '', ...args] = words.slice(name === 'xread' ? -2 : 1)
   try {
-    return (COMMANDS[type][name] as Run)(new TypedKeyAccessor(keys, key, type), args as unknown as Args, told)
+    return COMMANDS[type][name]!(new TypedKeyAccessor(keys, key, type), args as unknown as Args, told)
   } catch (error) {
     if (error instanceof WrongTypeError) return '-WRONGTYPE'
     throw error

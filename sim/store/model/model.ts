@@ -358,7 +358,7 @@ export class StoreModel {
   #isOfBlock({ database, result }: Effects): boolean {
     return (
       this.#blockCalls.some(({ request }) => databaseOfParts(request) === database) &&
-      decodeProgramOutput(result.output as Uint8Array).replies.length > 0
+      decodeProgramOutput(result.output!).replies.length > 0
     )
   }
 

@@ -16,7 +16,7 @@ const UNFINISHED_MS = 600_000
 export function appendPart(earlier: Content | undefined, saved: SavedKey): Content {
   const { value, part } = saved as Required<SavedKey>
   const { type, isLast } = part
-  const elements = decodeElements(value as Uint8Array)
+  const elements = decodeElements(value!)
   const lastId = (type !== 'stream' ? undefined : isLast ? elements.pop() : elements.at(-1))?.[0]
   const added = elements.map(([first = '', ...rest]): [string, string] =>
     type === 'list' ? ['', first] : [first, rest.at(-1) ?? '']

@@ -134,7 +134,7 @@ export function evaluateEffects(
   violation: string | undefined
 } {
   const { find, timeMs } = before
-  const output = decodeProgramOutput(result.output as Uint8Array)
+  const output = decodeProgramOutput(result.output!)
   const [first] = output.replies
   const mark = markIn(first)
   // Tries the client calls that could have produced this program. There are none if it has no reply: it is then a

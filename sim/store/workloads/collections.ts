@@ -164,7 +164,7 @@ export class CollectionWorkload extends SimulatedClient {
         const replies = call.response?.kind === 'ran' && !isRead ? call.response.replies : []
         for (const reply of replies) this.#ids.push(...(/\d{13}-\d+/.exec(reply) ?? []))
         if (call.response?.kind === 'ran' && call.response.stop?.kind === 'command')
-          this.#list(space, marked[call.response.replies.length] as ProgramStep, call.response.stop.mark as string)
+          this.#list(space, marked[call.response.replies.length]!, call.response.stop.mark!)
         over?.(call)
       })
     })
@@ -469,7 +469,7 @@ export class CollectionWorkload extends SimulatedClient {
       ['list', [mail, jobs], ['blpop', mail, jobs, seconds]],
       ['list', [jobs], ['blmove', jobs, mail, 'left', 'right', seconds]],
       ['zset', [due], ['bzpopmin', due, seconds]],
-      ['stream', [log], ['xread', 'count', '2', 'block', ms, 'streams', log, this.#ids.at(-1) as string]]
+      ['stream', [log], ['xread', 'count', '2', 'block', ms, 'streams', log, this.#ids.at(-1)!]]
     ])
     const step = stepOf(space, [words])
     const request = { ...requestOf(space, [step], words[0] === 'xread'), step, keys, type, waitMs }

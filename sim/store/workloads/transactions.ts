@@ -89,7 +89,7 @@ class TransactionClient extends SimulatedClient {
       this.#sent.add(text)
       return transaction
     }
-    const key = textOf(keys[0] as Buffer)
+    const key = textOf(keys[0]!)
     // Adds a check on a unique, absent marker key, which must be in the same bucket as `key`. If `key` has no hash tag,
     // the whole key becomes the marker's tag.
     const mark = bytesOf(`${key.includes('{') || transaction.database > 0 ? key : `{${key}}`}#${this.unique()}`)
@@ -165,11 +165,7 @@ class TransactionClient extends SimulatedClient {
     }
     if (request.idempotencyKey === undefined || this.stage.isClosing || this.random.chance(1, 2)) return
     // The same request again, or now and then another one with the same idempotency key.
-    const other: Operation = {
-      op: 'set',
-      key: (request.operations[0] as Operation).key,
-      value: bytesOf(this.uniqueValue())
-    }
+    const other: Operation = { op: 'set', key: request.operations[0]!.key, value: bytesOf(this.uniqueValue()) }
     const next = this.random.chance(1, 5) ? { ...request, operations: [other] } : request
     this.after(100_000, () => {
       if (!this.stage.isClosing)

@@ -74,7 +74,7 @@ ${valued.map(([name, flag]) => `    ${name}) ${offerFor(flag, offers)}; return ;
 ${Object.entries(commands)
   .map(([name, command]) => `    ${name}) ${offers.words(wordsOf(command))} ;;`)
   .join('\n')}
-    *) ${offers.words([...names, ...wordsOf(commands[COMMAND_DEFAULT] as CommandInfo)])} ;;
+    *) ${offers.words([...names, ...wordsOf(commands[COMMAND_DEFAULT]!)])} ;;
   esac`
 }
 

@@ -50,7 +50,7 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
     if (args.has('source-cert') !== args.has('source-key'))
       args.reject('--source-cert', 'and --source-key are given together')
     return {
-      source: source as Source,
+      source: source!,
       selection: { database, prefix: args.allBytes('prefix')[0] ?? Buffer.alloc(0) },
       tlsPaths: TLS_FLAGS.map((name) => args.texts(name)[0]),
       replace: args.has('replace'),

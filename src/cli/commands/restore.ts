@@ -1,5 +1,4 @@
 import { restore } from '../../client/backup/index.js'
-import type { Backup } from '../../client/backup/index.js'
 import {
   BackupCommandRunner,
   CLUSTER_FLAGS,
@@ -41,7 +40,7 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
       const names = chain.map(({ name }) => name).join(' + ')
       const expired = endedCount === 0 ? '' : `; ${endedCount} more had expired`
       run.say(`restored ${countText(keyCount, 'key')} from ${names} ${run.took}${expired}`)
-      for (const line of lostLines((chain.at(-1) as Backup).lost, chain.length > 1)) run.say(line)
+      for (const line of lostLines(chain.at(-1)!.lost, chain.length > 1)) run.say(line)
       if (rejected.size === 0) return EXIT.done
       run.say(`${countText(rejected.size, 'key')} could not be restored; keep this backup`, 'stderr')
       return EXIT.partly

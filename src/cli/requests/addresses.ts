@@ -95,7 +95,7 @@ export function readNodes(
   for (const word of extra) args.reject(word, tooMany)
   if (address === undefined) {
     const urls = readUrls(args)
-    return urls.length > 0 ? urls : [nodeUrl(localPort(args.env)) as string]
+    return urls.length > 0 ? urls : [nodeUrl(localPort(args.env))!]
   }
   if (args.has('url')) args.reject('--url', 'the node is also named by an argument; keep one')
   return [
@@ -114,8 +114,8 @@ export async function findResponsiveNode(urls: readonly string[]): Promise<strin
       (error: unknown) => error instanceof AccessDeniedError
     )
   const probes = urls.length > 1 ? urls.map(probe) : []
-  for (const [index, responses] of probes.entries()) if (await responses) return urls[index] as string
-  return urls[0] as string
+  for (const [index, responses] of probes.entries()) if (await responses) return urls[index]!
+  return urls[0]!
 }
 
 /** The local node's port from the environment. Undefined if it is unset or 0 (any free port). */
@@ -135,7 +135,7 @@ export function localUrls(
 ): string[] {
   const port = localPort(env)
   const listed = listedUrls(readFile, port)
-  return listed.length > 0 ? listed : [nodeUrl(port) as string]
+  return listed.length > 0 ? listed : [nodeUrl(port)!]
 }
 
 function listedUrls(readFile: () => string, port: string | undefined): string[] {

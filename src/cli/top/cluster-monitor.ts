@@ -67,7 +67,7 @@ export class ClusterMonitor {
       this.#update({ staleReason: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node responds' })
       const learned = learnedUrls(this.dashboard.overview?.members ?? [], this.#firstUrl, [])
       const urls = [...new Set([this.#firstUrl, ...learned.map((each) => failoverUrl(each, this.#firstUrl))])]
-      this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length] as string, 'top', [], this.#credentials)
+      this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length]!, 'top', [], this.#credentials)
       await sleep(RETRY_MS)
     }
   }

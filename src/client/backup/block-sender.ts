@@ -138,7 +138,7 @@ export class BlockSender {
       const results = await this.#post(open)
       const isSmooth = round === 1 && !open.some(({ isInDoubt }) => isInDoubt)
       open = open.filter((block, at) => {
-        const result = readResult(block, results[at] as JsonObject)
+        const result = readResult(block, results[at]!)
         if (result !== undefined) onResult(block, result)
         return result === undefined
       })

@@ -11,7 +11,7 @@ import {
   savedKeyBytes,
   writeSavedKey
 } from '../../../protocols/kv/index.js'
-import type { Part, SavedKey } from '../../../protocols/kv/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
 import { nowMs } from '../database/index.js'
 import { BlockSender, discardBlock } from './block-sender.js'
 import type { UnsentBlock } from './block-sender.js'
@@ -195,8 +195,8 @@ export class BlockWriter {
    * order, and share an idempotency slot.
    */
   async #addPart(saved: SavedKey): Promise<void> {
-    const gathered = this.#buckets[saved.bucket] as BucketBuffer
-    const { number, isLast } = saved.part as Part
+    const gathered = this.#buckets[saved.bucket]!
+    const { number, isLast } = saved.part!
     if (number === 0) await this.#discardUnfinished(gathered)
     await this.#drain(gathered)
     const rejection = gathered.unfinished?.rejection
@@ -263,7 +263,7 @@ export class BlockWriter {
   }
 
   #gather(saved: SavedKey): void {
-    const gathered = this.#buckets[saved.bucket] as BucketBuffer
+    const gathered = this.#buckets[saved.bucket]!
     const [{ bytes, sizeBytes }, addedBytes] = [gathered, savedKeyBytes(saved)]
     if (sizeBytes + addedBytes > bytes.length) {
       gathered.bytes = Buffer.allocUnsafeSlow(Math.max(2048, 2 * sizeBytes + addedBytes))
@@ -315,7 +315,7 @@ export class BlockWriter {
    * have the same keys.
    */
   #flushNextBucket(): void {
-    const gathered = this.#buckets[this.#nextBucket] as BucketBuffer
+    const gathered = this.#buckets[this.#nextBucket]!
     const { sizeBytes, openCount } = gathered
     const isWorthIt = this.#dueCount > 0 || sizeBytes * BUCKET_COUNT >= this.#bufferedBytes
     this.#nextBucket = (this.#nextBucket + 1) % BUCKET_COUNT
@@ -388,7 +388,7 @@ export class BlockWriter {
         at.end - start <= max.sizeBytes
       )
       this.#unsent.push({ bucket, keys: keys.subarray(start, end), keyCount })
-      ;(this.#buckets[bucket] as BucketBuffer).openCount++
+      this.#buckets[bucket]!.openCount++
       start = end
     }
   }
@@ -412,7 +412,7 @@ export class BlockWriter {
   }
 
   #onApplied(bucket: number, { written, kept, expired, deleted, rejected }: BlockOutcome): void {
-    const gathered = this.#buckets[bucket] as BucketBuffer
+    const gathered = this.#buckets[bucket]!
     gathered.openCount--
     for (const { saved, reason } of rejected) {
       if (saved.part?.isLast === false && gathered.unfinished !== undefined) gathered.unfinished.rejection = reason

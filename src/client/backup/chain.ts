@@ -41,7 +41,7 @@ export async function checkFile(input: OpenFile, observer: ProgressObserver): Pr
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
   return {
     ...input,
-    header: header as Header,
+    header: header!,
     sections,
     sizeBytes,
     checksum: checksum.toString('hex'),
@@ -68,7 +68,7 @@ export async function openChain(
 
 async function completeChain(files: BackupFileManager, given: Chain, observer: ProgressObserver): Promise<Chain> {
   const chain = [...given]
-  for (const [at, backup] of chain.entries()) if (at > 0) checkLink(chain[at - 1] as Backup, backup)
+  for (const [at, backup] of chain.entries()) if (at > 0) checkLink(chain[at - 1]!, backup)
   for (let first = chain[0]; first?.header.base !== undefined; first = chain[0]) {
     const base = await checkFile(await openBase(files, first, first.header.base.file), observer)
     checkLink(base, first)
@@ -142,7 +142,7 @@ export function readChainPages(chain: Chain): Pages {
  * per-partition hashes stored in the last backup.
  */
 async function checkContents(chain: Chain, observer: ProgressObserver): Promise<void> {
-  const { name, sections, keyCount } = chain.at(-1) as Backup
+  const { name, sections, keyCount } = chain.at(-1)!
   const cursor = new PageCursor(readChainPages(chain))
   let doneCount = 0
   for (const section of sections) {

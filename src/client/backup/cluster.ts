@@ -159,7 +159,7 @@ export async function survey(cluster: Cluster): Promise<Survey> {
     keyCount += exported.keys
     first = exported.last + 1
   }
-  return { clusterId: clusterId as string, timeMs, keyCount, unfinishedRestore: await readRestoreMark(cluster) }
+  return { clusterId: clusterId!, timeMs, keyCount, unfinishedRestore: await readRestoreMark(cluster) }
 }
 
 /** The text of `RESTORE_MARK`. Undefined unless a restore is running or was interrupted. */

@@ -76,7 +76,7 @@ export async function* changesBetween(
   let lost: SavedKey | undefined
   const all = mergeStreams(before, now, (old, present) => {
     if (present !== undefined && isLost(present)) lost = present
-    if (lost !== undefined && isSameKey(lost, (present ?? old) as SavedKey)) return old // keeps all parts of the lost key
+    if (lost !== undefined && isSameKey(lost, (present ?? old)!)) return old // keeps all parts of the lost key
     if (present === undefined) return old && { ...old, value: undefined, expiresAtMs: undefined }
     if (old === undefined || old.expiresAtMs !== present.expiresAtMs || !hasSameValue(old, present))
       changes.push(present)

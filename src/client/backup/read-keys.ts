@@ -49,7 +49,7 @@ export async function readKeys(
         for await (const batch of decodePages(live)) {
           const keys = before === undefined ? batch : batch.filter((saved) => compareSavedKeys(before, saved) < 0)
           if (keys.length === 0) continue
-          taken = keys.at(-1) as SavedKey
+          taken = keys.at(-1)!
           await take(keys)
           doneCount += keys.filter(beginsKey).length
           // No count exists for a prefix, so the total is extrapolated: the keys of database 0 are spread evenly over

@@ -45,9 +45,9 @@ export async function retryRejected(
       queue.unshift(...halves)
       continue
     }
-    const failed = block[result.keyIndex] as SavedKey
+    const failed = block[result.keyIndex]!
     if (failed.part?.number !== 0) await slot.discard(failed)
-    outcome.rejected.push({ saved: keys.find((each) => isSameKey(each, failed)) as SavedKey, reason: result.reason })
+    outcome.rejected.push({ saved: keys.find((each) => isSameKey(each, failed))!, reason: result.reason })
     queue = [block, ...queue]
       .map((rest) => rest.filter((each) => !isSameKey(each, failed)))
       .filter(({ length }) => length > 0)
@@ -64,7 +64,7 @@ const halve = <Item>(items: readonly Item[]): [Item[], Item[]] => [
 function halveBlock(keys: readonly SavedKey[]): SavedKey[][] | undefined {
   if (keys.length > 1) return halve(keys)
   const saved = keys[0] as Required<SavedKey>
-  const [first, second] = halve(decodeElements(saved.value as Uint8Array))
+  const [first, second] = halve(decodeElements(saved.value!))
   if (first.length === 0) return undefined
   const blockOf = (elements: readonly Element[], part: Part): SavedKey[] => [
     { ...saved, value: Buffer.from(elements.map(encodeElement).join(''), 'latin1'), part }

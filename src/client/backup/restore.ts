@@ -5,7 +5,7 @@ import type { SavedKey } from '../../../protocols/kv/index.js'
 import { BlockWriter } from './block-writer.js'
 import type { BlockTotals, BlockWriterOptions } from './block-writer.js'
 import { openChain, readChainPages } from './chain.js'
-import type { Backup, Chain } from './chain.js'
+import type { Chain } from './chain.js'
 import { isMark, RESTORE_MARK, survey } from './cluster.js'
 import type { Cluster, Survey } from './cluster.js'
 import { BackupError } from './errors.js'
@@ -57,7 +57,7 @@ export async function restore(
       `${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted`
     )
   }
-  const text = `the restore of ${(chain.at(-1) as Backup).name} that began at ${timeText(found.timeMs)}`
+  const text = `the restore of ${chain.at(-1)!.name} that began at ${timeText(found.timeMs)}`
   let isMarked = false
   try {
     await changeMark(cluster, text)
@@ -159,8 +159,8 @@ async function load(
   found: Survey,
   observer: ProgressObserver
 ): Promise<Omit<RestoreResult, 'chain'>> {
-  const { keyCount } = chain.at(-1) as Backup
-  const { sizeBytes, keyCount: fullCount, recordCount } = chain[0] as Backup
+  const { keyCount } = chain.at(-1)!
+  const { sizeBytes, keyCount: fullCount, recordCount } = chain[0]!
   const hasParts = recordCount > fullCount
   let [endedCount, doneBytes] = [0, 0]
   const addPages = async (writer: BlockWriter): Promise<void> => {
@@ -210,7 +210,7 @@ async function compare(
       visit: async ({ timeMs }, { live, saved }) => {
         count = doneCount
         const counted = tapPages(saved, (page) => {
-          observer.progress('reading back', (count += countKeys(page)), (chain.at(-1) as Backup).keyCount, 'keys')
+          observer.progress('reading back', (count += countKeys(page)), chain.at(-1)!.keyCount, 'keys')
         })
         // Whether a key was restored correctly. Only the presence of an expiry is compared, because expiry times shift
         // in a partition whose clock is ahead of the wall clocks.
@@ -220,13 +220,13 @@ async function compare(
             hasSameValue(wanted, found) &&
             (wanted.expiresAtMs === undefined) === (found.expiresAtMs === undefined))
         const wrongs = mergeDiffering(counted, live, (wanted, found) => {
-          if (rejected.size > 0 && rejected.has(keyName((wanted ?? found) as SavedKey))) return undefined
+          if (rejected.size > 0 && rejected.has(keyName((wanted ?? found)!))) return undefined
           if (wanted === undefined && found !== undefined && !isMark(found)) foreign ??= keyName(found)
           return wanted === undefined || isRestored(wanted, found) ? undefined : wanted
         })
         for await (const [wrong] of wrongs)
           throw new BackupError(
-            `the key ${keyName(wrong as SavedKey)} was restored, but is missing or different now; stop the clients that write`
+            `the key ${keyName(wrong!)} was restored, but is missing or different now; stop the clients that write`
           )
       },
       leave: async (outcome) => {

@@ -32,5 +32,5 @@ export function quoteKey(key: Bytes): string {
 export function compareBytes(one: Bytes, other: Bytes): number {
   const [a, b] = [bytesOf(one), bytesOf(other)]
   const at = a.findIndex((byte, index) => byte !== b[index])
-  return at === -1 ? a.length - b.length : (a[at] as number) - (b[at] ?? -1)
+  return at === -1 ? a.length - b.length : a[at]! - (b[at] ?? -1)
 }

@@ -1,4 +1,4 @@
-import type { Backend, Message, PublishResult, RequestOptions } from './backend.js'
+import type { Backend, Message, RequestOptions } from './backend.js'
 import { abortError, GoKeyDbError, isTemporary, messageOf, unchangedError } from './errors.js'
 import type { MaybePromise } from './maybe-promise.js'
 import { afterInput, onAbort } from './time.js'
@@ -68,7 +68,7 @@ export class MessagePublisher {
       }
       this.#waiting.add(pending)
       stopListening = onAbort(signal, () => {
-        settle(abortError(signal as AbortSignal, this.#waiting.has(pending) ? 'unchanged' : 'unknown'))
+        settle(abortError(signal!, this.#waiting.has(pending) ? 'unchanged' : 'unknown'))
         if (this.#sent.delete(pending) && this.#sent.size === 0) this.#unwanted.abort()
       })
       if (!this.#isSending) void this.#sendAll()
@@ -90,7 +90,7 @@ export class MessagePublisher {
         const messages = batch.map(({ message }) => message)
         const results = await this.#backend.publish(messages, { signal, timeoutMs: batch[0]?.timeoutMs })
         for (const [index, { settle }] of batch.entries()) {
-          const result = results[index] as PublishResult
+          const result = results[index]!
           settle(typeof result === 'number' ? result : new GoKeyDbError(result.message, result))
         }
         failureCount = 0

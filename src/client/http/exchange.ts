@@ -54,7 +54,7 @@ export class HttpExchange {
 
   /** The response's HTTP status, once `send` has resolved. */
   get status(): number {
-    return (this.#incoming as Incoming).status
+    return this.#incoming!.status
   }
 
   abort(reason: string): void {
@@ -93,7 +93,7 @@ export class HttpExchange {
     }
     const body = new Uint8Array(sizeBytes)
     for (const chunk of chunks.reverse()) body.set(chunk, (sizeBytes -= chunk.length))
-    const response = { ...(this.#incoming as Incoming), body }
+    const response = { ...this.#incoming!, body }
     const { status } = response
     if (status >= 200 && status < 300) return response
     const error = parseError(parseObject(body))

@@ -124,7 +124,7 @@ export class NodePool {
     })
     this.#given = [...new Set(origins)]
     this.#nodes = this.#given.map(nodeAt)
-    this.#current = this.#nodes[0] as Node
+    this.#current = this.#nodes[0]!
     this.#token = token === undefined || typeof token === 'function' ? token : checkToken(token)
     this.timeoutMs = timeoutMs
     this.#discovers = discover

@@ -233,7 +233,7 @@ export class RequestBatcher {
     }
     const request = {
       method: 'POST',
-      path: (calls[0] as Call).lane % 2 === 1 ? '/v1/transactions?consistency=local' : '/v1/transactions',
+      path: calls[0]!.lane % 2 === 1 ? '/v1/transactions?consistency=local' : '/v1/transactions',
       headers: JSON_TYPE,
       body: `{"session":"${this.#session}","transactions":[${calls.map(({ json }) => json).join()}]}`,
       effect: 'repeatable'
@@ -251,8 +251,8 @@ export class RequestBatcher {
       let rest = ''
       for await (const chunk of exchange.chunks()) {
         const lines = decoder.decode(chunk, { stream: true }).split('\n')
-        lines[0] = rest + (lines[0] as string)
-        rest = lines.pop() as string
+        lines[0] = rest + lines[0]!
+        rest = lines.pop()!
         if (rest.length > RESPONSE_BYTES_MAX) throw unexpectedResponse('a line without an end', 'unknown')
         const openCount = flight.openCount
         const failures = this.#resolveCalls(lines, calls, flight)

@@ -98,7 +98,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
 
   async _getMany(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
     return (await this.#track(this.#readAll(keys))).map(({ value, type }, at) => {
-      if (type !== undefined) throw wrongType(keys[at] as Buffer, type)
+      if (type !== undefined) throw wrongType(keys[at]!, type)
       return bufferOf(value)
     })
   }

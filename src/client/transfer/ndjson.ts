@@ -90,7 +90,7 @@ function partFields(value: Uint8Array, { type, number, isLast }: Part): string {
     return toTerminalSafeJson(Buffer.from(word, 'latin1').toString(isText ? 'utf8' : 'base64'))
   }
   const texts = elements.map((words) =>
-    words.length === 1 ? wordText(words[0] as string, 0) : `[${words.map(wordText).join(',')}]`
+    words.length === 1 ? wordText(words[0]!, 0) : `[${words.map(wordText).join(',')}]`
   )
   return [
     `"type":"${type}"`,

@@ -74,7 +74,7 @@ export function createInitialMap(plan: BootstrapPlan): ClusterMap {
     ...zonesOf(plan.zones?.get(name) ?? {})
   }))
   const partitions = Array.from({ length: partitionCount }, (_, partition): MapPartition => {
-    const positions = replicaSets === undefined ? [0] : (replicaSets[partition] as readonly number[])
+    const positions = replicaSets === undefined ? [0] : replicaSets[partition]!
     assert(
       positions.length > 0 && positions.every((position) => position < names.length),
       `the replicas of partition ${partition} are not all members`

@@ -59,12 +59,7 @@ export function verifiedPayload(key: Uint8Array, record: Uint8Array): Uint8Array
 export function verifyChecksum(key: Uint8Array, record: Uint8Array): void {
   if (record.length < CHECKSUM_BYTES)
     throw new DecodeError(`${describeKey(key)}: a record cannot have only ${record.length} bytes`)
-  const stored =
-    (((record[0] as number) << 24) |
-      ((record[1] as number) << 16) |
-      ((record[2] as number) << 8) |
-      (record[3] as number)) >>>
-    0
+  const stored = ((record[0]! << 24) | (record[1]! << 16) | (record[2]! << 8) | record[3]!) >>> 0
   const actual = crc32(record, keyCrc(key), CHECKSUM_BYTES)
   if (stored !== actual) {
     throw new DecodeError(

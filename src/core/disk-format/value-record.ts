@@ -95,7 +95,7 @@ export function encodeHole(
   rest.writeUInt32BE(sizeBytes, 0)
   rest.writeUInt32BE(checksum, 4)
   const record = encodeValueRecord(key, storedValue(rest, revision, expiresAtMs, typeTag))
-  record[CHECKSUM_BYTES] = (record[CHECKSUM_BYTES] as number) | LAYOUT_HOLE
+  record[CHECKSUM_BYTES] = record[CHECKSUM_BYTES]! | LAYOUT_HOLE
   return fillInChecksum(key, record)
 }
 
@@ -141,6 +141,6 @@ function decodeFields(key: Uint8Array, record: Uint8Array): StoredValue {
   if (layout === LAYOUT_PLAIN) return storedValue(record.subarray(at), revision as Revision, undefined, typeTag)
   if (at + EXPIRY_BYTES > record.length) throw new DecodeError(`${describeKey(key)}: truncated expiry`)
   let expiresAtMs = 0
-  for (const end = at + EXPIRY_BYTES; at < end; at++) expiresAtMs = expiresAtMs * 0x100 + (record[at] as number)
+  for (const end = at + EXPIRY_BYTES; at < end; at++) expiresAtMs = expiresAtMs * 0x100 + record[at]!
   return storedValue(record.subarray(at), revision as Revision, expiresAtMs, typeTag)
 }

@@ -73,7 +73,7 @@ export class AppliedBlock {
     const at = this.#cursor
     for (let low = 0, high = this.#offsets.length; low < high;) {
       const middle = (low + high) >>> 1
-      at.seek(this.#offsets[middle] as number)
+      at.seek(this.#offsets[middle]!)
       const order = at.database - database || compareBytes(at.bytes, at.keyAt, at.valueAt, key, 0, key.length)
       if (order === 0) return { value: this.valueOf(at) }
       if (order < 0) low = middle + 1
@@ -87,7 +87,7 @@ export class AppliedBlock {
     const at = new SavedKeyCursor(this.#cursor.bytes)
     for (const place of this.#offsets) {
       at.seek(place)
-      const record = valueRecordKey(at.database, this.#generations.get(at.database) as number, at.key)
+      const record = valueRecordKey(at.database, this.#generations.get(at.database)!, at.key)
       const value = this.valueOf(at)
       visit(record, value)
       if (value?.expiresAtMs !== undefined) visit(expiryRecordKey(value.expiresAtMs, record), expiryIndexValue(value))
@@ -110,7 +110,7 @@ export function findInBlocks(
   record: Uint8Array
 ): ReturnType<AppliedBlock['find']> {
   for (let at = blocks.length - 1; at >= 0; at--) {
-    const block = blocks[at] as AppliedBlock
+    const block = blocks[at]!
     const found = block.bucket === bucket ? block.find(record) : undefined
     if (found !== undefined) return found
   }

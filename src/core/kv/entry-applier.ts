@@ -148,7 +148,7 @@ export class EntryApplier {
     const { deletions, expiries } = this.#options.tombstones
     const changes: KvChange[] | undefined = this.changes && []
     for (const { key, patch, typeTag, expiresAtMs, keepsRevision, revisionOffsets = UNBATCHED } of keys) {
-      const keyRevision = toRevision(revision - (revisionOffsets[revisionOffsets.length - 1] as number))
+      const keyRevision = toRevision(revision - revisionOffsets[revisionOffsets.length - 1]!)
       const place = locateKey(this.#counts, bucket, database, key)
       const stored = this.#records.read(bucket, place.record, place.text)
       const kept = keepsRevision ? stored?.revision : undefined

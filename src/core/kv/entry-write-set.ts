@@ -119,7 +119,7 @@ export class EntryWriteSet {
 
   #isWritten(text: string): boolean {
     for (; this.#enteredCount < this.writes.length; this.#enteredCount++) {
-      const write = this.writes[this.#enteredCount] as KvWrite
+      const write = this.writes[this.#enteredCount]!
       this.#written.set(write.text, write.value)
     }
     return this.#written.has(text)

@@ -155,7 +155,7 @@ export class ExpiredKeyCounter {
   }
 
   #drop(number: number, { seconds, past, upToSecond }: Database, second: number): void {
-    const { keyCount, sizeBytes } = seconds.get(second) as Sum
+    const { keyCount, sizeBytes } = seconds.get(second)!
     if (second <= upToSecond) add(past, -keyCount, -sizeBytes)
     seconds.delete(second)
     this.#secondCount--
@@ -170,7 +170,7 @@ export class ExpiredKeyCounter {
     if (this.#secondCount <= Math.max(SECONDS_PER_BUCKET * (last - first + 1), 2 * this.#keptCount)) return
     const all = Float64Array.from([...this.#databases.values()].flatMap(({ seconds }) => [...seconds.keys()])).sort()
     const soonSecond = Math.ceil((Math.max(timeMs + AHEAD_MS, this.#wantedMs) + AHEAD_MS) / 1000)
-    const lastSecond = Math.max(all[all.length >> 1] as number, soonSecond)
+    const lastSecond = Math.max(all[all.length >> 1]!, soonSecond)
     for (const [number, database] of this.#databases)
       for (const second of database.seconds.keys()) if (second > lastSecond) this.#drop(number, database, second)
     this.#keptCount = this.#secondCount

@@ -28,7 +28,7 @@ export class KeyBloomFilter {
   insert(text: string): boolean {
     const hash = textHash(text)
     const at = hash % this.#words.length
-    const before = this.#words[at] as number
+    const before = this.#words[at]!
     this.#words[at] = before | bitsOf(hash)
     return this.#words[at] !== before
   }
@@ -38,7 +38,7 @@ export class KeyBloomFilter {
     if (this.#isCovered[bucket] === 0) return false
     const hash = textHash(text)
     const bits = bitsOf(hash)
-    return ((this.#words[hash % this.#words.length] as number) & bits) !== bits
+    return (this.#words[hash % this.#words.length]! & bits) !== bits
   }
 }
 

@@ -161,7 +161,7 @@ export class PartitionCounters {
    */
   count(bucket: Bucket, database: number, generation: number, keys: number, bytes: number): void {
     const at = bucket - this.first
-    const count = (this.#keyCounts[at] as number) + keys
+    const count = this.#keyCounts[at]! + keys
     if (count < 0)
       throw new DecodeError(
         `a key exists although the key count of bucket ${bucket} is 0: the replica state is damaged`
@@ -230,8 +230,7 @@ export class PartitionCounters {
     let keyCount = this.#keyCount
     let sizeBytes = this.#sizeBytes
     for (const each of this.#databases.values()) {
-      keyCounts[each.bucket - this.first] =
-        (keyCounts[each.bucket - this.first] as number) - each.keyCount - each.clearedCount
+      keyCounts[each.bucket - this.first] = keyCounts[each.bucket - this.first]! - each.keyCount - each.clearedCount
       keyCount -= each.keyCount + each.clearedCount
       sizeBytes -= each.sizeBytes + each.clearedBytes
     }
@@ -283,7 +282,7 @@ export class PartitionCounters {
     if (which === 0 || which === 'all') {
       const { keyCounts, bytesPerKey } = this.#plain()
       for (let bucket: number = first; bucket <= last; bucket++) {
-        const keyCount = keyCounts[bucket - this.first] as number
+        const keyCount = keyCounts[bucket - this.first]!
         if (keyCount > 0)
           Object.assign(this.#entry(toBucket(bucket), 0), { keyCount, sizeBytes: Math.round(keyCount * bytesPerKey) })
       }

@@ -43,5 +43,5 @@ function writeNewBytes(record: Uint8Array, { keptStart, bytes, overwrites }: Pat
   if (bytes.length > 0) record.set(bytes, keptStart)
   if (overwrites === undefined) return
   for (let at = 0; at < overwrites.length; at += OVERWRITE_BYTES)
-    record[overwriteOffsetAt(overwrites, at)] = overwrites[at + 2] as number
+    record[overwriteOffsetAt(overwrites, at)] = overwrites[at + 2]!
 }

@@ -105,8 +105,7 @@ export function treeRecordKey(database: number, id: Uint8Array): Buffer {
 }
 
 /** Whether the record holds a client's key and value. Only such records are counted as keys. */
-export const isValueRecord = (record: Uint8Array): boolean =>
-  record[0] !== ESCAPE || (record[1] as number) <= KIND.database
+export const isValueRecord = (record: Uint8Array): boolean => record[0] !== ESCAPE || record[1]! <= KIND.database
 
 /** Whether the record belongs to the expiry index. Such records are only ever read in ranges. */
 export const isExpiryRecord = (record: Uint8Array): boolean => record[0] === ESCAPE && record[1] === KIND.expiry
@@ -142,7 +141,7 @@ export function parseRecordKey(record: Uint8Array): ParsedRecordKey {
 
 function numberAt(bytes: Uint8Array, start: number, count: number): number {
   let number = 0
-  for (let at = start; at < start + count; at++) number = number * 0x100 + (bytes[at] as number)
+  for (let at = start; at < start + count; at++) number = number * 0x100 + bytes[at]!
   return number
 }
 
@@ -164,7 +163,7 @@ export function treeRecordText(bucket: Bucket, database: number, id: Uint8Array 
   codes[5] = database >>> 8
   codes[6] = database & 0xff
   if (typeof id === 'string') for (let at = 0; at < id.length; at++) codes[7 + at] = id.charCodeAt(at)
-  else for (let at = 0; at < id.length; at++) codes[7 + at] = id[at] as number
+  else for (let at = 0; at < id.length; at++) codes[7 + at] = id[at]!
   return String.fromCharCode.apply(undefined, codes)
 }
 

@@ -76,15 +76,15 @@ export class SessionResultTable {
    * session.
    */
   sequenceAt(position: number): number {
-    return this.#sequences[position] as number
+    return this.#sequences[position]!
   }
 
   revisionAt(position: number): number {
-    return this.#revisions[position] as number
+    return this.#revisions[position]!
   }
 
   kindAt(position: number): OutcomeKind {
-    return this.#kinds[position] as OutcomeKind
+    return this.#kinds[position]!
   }
 
   get(sequence: number): KeptResult | undefined {
@@ -198,7 +198,7 @@ export class SessionResultTable {
     let high = this.#sequences.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if ((this.#sequences[middle] as number) < sequence) low = middle + 1
+      if (this.#sequences[middle]! < sequence) low = middle + 1
       else high = middle
     }
     return low

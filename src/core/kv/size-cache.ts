@@ -66,7 +66,7 @@ export class SizeCache {
   }
 
   #addressAt(slot: number): number {
-    return slot < 0 ? 0 : (this.#index[slot + 1] as number)
+    return slot < 0 ? 0 : this.#index[slot + 1]!
   }
 
   /**
@@ -78,7 +78,7 @@ export class SizeCache {
     if (index.length === 0) return -1
     let slot = 2 * (hash % (index.length >> 1))
     for (let count = 0; count < PROBE_COUNT_MAX; count++) {
-      const address = index[slot + 1] as number
+      const address = index[slot + 1]!
       if (address === 0 || (index[slot] === hash && text !== undefined && this.#hasKey(address, text))) return slot
       slot = slot + 2 === index.length ? 0 : slot + 2
     }
@@ -127,7 +127,6 @@ export class SizeCache {
     entries.set(new Uint8Array(this.#entries.buffer))
     this.#entries = new DataView(entries.buffer)
     this.#index = new Int32Array(2 * slotCount)
-    for (let slot = 0; slot < old.length; slot += 2)
-      if (old[slot + 1] !== 0) this.#enter(old[slot] as number, old[slot + 1] as number)
+    for (let slot = 0; slot < old.length; slot += 2) if (old[slot + 1] !== 0) this.#enter(old[slot]!, old[slot + 1]!)
   }
 }

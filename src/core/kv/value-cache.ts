@@ -107,9 +107,9 @@ export class ValueCache {
   get(text: string): CachedValue | undefined {
     const slot = this.#slotOf(textHash(text))
     if (slot < 0) return undefined
-    const offset = (this.#index[slot + 1] as number) - this.#start
+    const offset = this.#index[slot + 1]! - this.#start
     const number = Math.floor(offset / this.#slabBytes)
-    const slab = this.#slabs[number] as Slab
+    const slab = this.#slabs[number]!
     const start = offset - number * this.#slabBytes
     if (!hasKey(slab, start, text)) return undefined
     const value = decode(slab, start)
@@ -124,7 +124,7 @@ export class ValueCache {
   put(text: string, value: StoredValue | undefined): void {
     const hash = textHash(text)
     const known = this.#slotOf(hash)
-    if (known >= 0) this.#markReplaced(this.#index[known + 1] as number)
+    if (known >= 0) this.#markReplaced(this.#index[known + 1]!)
     const valueBytes = value?.value.length ?? 0
     if (valueBytes > CACHED_VALUE_BYTES_MAX || KEY + text.length + valueBytes > this.#slabBytes) {
       if (known >= 0) this.#index[known + 1] = 0
@@ -143,7 +143,7 @@ export class ValueCache {
   drop(text: string): void {
     const slot = this.#slotOf(textHash(text))
     if (slot < 0) return
-    this.#markReplaced(this.#index[slot + 1] as number)
+    this.#markReplaced(this.#index[slot + 1]!)
     this.#index[slot + 1] = 0
   }
 
@@ -157,7 +157,7 @@ export class ValueCache {
 
   #markReplaced(address: number): void {
     const offset = address - this.#start
-    const slab = this.#slabs[Math.floor(offset / this.#slabBytes)] as Slab
+    const slab = this.#slabs[Math.floor(offset / this.#slabBytes)]!
     const start = offset % this.#slabBytes
     const bytes = entryBytesAt(slab, start)
     slab.bytes[start + TYPE_TAG] = REPLACED
@@ -167,7 +167,7 @@ export class ValueCache {
 
   /** Drops the oldest slab, and re-appends its live entries (those still in the index). */
   #emptyOldest(): void {
-    const slab = this.#slabs[0] as Slab
+    const slab = this.#slabs[0]!
     const address = this.#start
     this.#dropOldest()
     for (let start = 0; start < slab.usedBytes; start += entryBytesAt(slab, start)) {
@@ -180,7 +180,7 @@ export class ValueCache {
   }
 
   #dropOldest(): void {
-    this.#replacedBytes -= (this.#slabs.shift() as Slab).replacedBytes
+    this.#replacedBytes -= this.#slabs.shift()!.replacedBytes
     this.#start += this.#slabBytes
   }
 
@@ -192,7 +192,7 @@ export class ValueCache {
   #slotOf(hash: number): number {
     const index = this.#index
     for (let slot = this.#setOf(hash), end = slot + SET_LENGTH; slot < end; slot += 2)
-      if (index[slot] === hash && (index[slot + 1] as number) >= this.#start) return slot
+      if (index[slot] === hash && index[slot + 1]! >= this.#start) return slot
     return -1
   }
 
@@ -204,13 +204,9 @@ export class ValueCache {
     const index = this.#index
     let oldest = this.#setOf(hash)
     for (let slot = oldest + 2, end = oldest + SET_LENGTH; slot < end; slot += 2)
-      if ((index[slot + 1] as number) < (index[oldest + 1] as number)) oldest = slot
+      if (index[slot + 1]! < index[oldest + 1]!) oldest = slot
     const setCount = index.length / SET_LENGTH
-    if (
-      ++this.#addedCount <= setCount ||
-      (index[oldest + 1] as number) < this.#start ||
-      2 * setCount > this.#setCountMax
-    )
+    if (++this.#addedCount <= setCount || index[oldest + 1]! < this.#start || 2 * setCount > this.#setCountMax)
       return oldest
     this.#resize(setCount)
     return this.#newSlot(hash)
@@ -220,15 +216,15 @@ export class ValueCache {
   #resize(setCount: number): void {
     const old = this.#index
     let liveCount = 0
-    for (let slot = 0; slot < old.length; slot += 2) if ((old[slot + 1] as number) >= this.#start) liveCount++
+    for (let slot = 0; slot < old.length; slot += 2) if (old[slot + 1]! >= this.#start) liveCount++
     this.#addedCount = liveCount < setCount ? 0 : liveCount
     if (liveCount < setCount) return
     const index = (this.#index = new Float64Array(2 * old.length))
     for (let slot = 0; slot < old.length; slot += 2) {
-      if ((old[slot + 1] as number) < this.#start) continue
-      const to = this.#setOf(old[slot] as number) + (slot % SET_LENGTH) // free: only one old set maps to each new set
-      index[to] = old[slot] as number
-      index[to + 1] = old[slot + 1] as number
+      if (old[slot + 1]! < this.#start) continue
+      const to = this.#setOf(old[slot]!) + (slot % SET_LENGTH) // free: only one old set maps to each new set
+      index[to] = old[slot]!
+      index[to + 1] = old[slot + 1]!
     }
     this.#trim()
   }
@@ -239,7 +235,7 @@ export class ValueCache {
     if (this.#end + entryBytes > this.#start + this.#slabs.length * this.#slabBytes) this.#addSlab()
     const address = this.#end
     this.#end += entryBytes
-    const slab = this.#slabs.at(-1) as Slab
+    const slab = this.#slabs.at(-1)!
     encode(slab, slab.usedBytes, text, stored)
     slab.usedBytes += entryBytes
     return address
@@ -279,7 +275,7 @@ function encode({ bytes, view }: Slab, start: number, text: string, stored: Stor
   const { value } = stored
   const valueStart = start + KEY + text.length
   if (value.length > LOOPED_BYTES_MAX) bytes.set(value, valueStart)
-  else for (let at = 0; at < value.length; at++) bytes[valueStart + at] = value[at] as number
+  else for (let at = 0; at < value.length; at++) bytes[valueStart + at] = value[at]!
 }
 
 function decode({ memory, view }: Slab, start: number): StoredValue | undefined {

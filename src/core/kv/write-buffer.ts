@@ -166,7 +166,7 @@ export class WriteBuffer {
     const newest = this.#batches.at(-1)?.batch
     assert(newest === undefined || newest <= batch, `batch ${batch} comes after batch ${newest}`)
     if (newest !== batch) this.#batches.push({ batch, writes: [] })
-    const stored = this.#batches.at(-1) as StoredWrites
+    const stored = this.#batches.at(-1)!
     this.freeze(writes)
     for (const write of writes) stored.writes.push(write)
   }
@@ -315,7 +315,7 @@ export class WriteBuffer {
     if (this.#releasing === undefined) return
     const { writes } = this.#releasing
     for (const end = Math.min(writes.length, this.#releasedCount + countMax); this.#releasedCount < end;) {
-      const write = writes[this.#releasedCount++] as UnflushedWrite
+      const write = writes[this.#releasedCount++]!
       if (!write.isCurrent) continue
       this.#remove(write)
       if (!isExpiryText(write.text)) this.#cache.put(write.text, write.value)

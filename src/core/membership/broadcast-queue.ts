@@ -57,7 +57,7 @@ export class BroadcastQueue {
       }
     }
     for (let position = taken.length - 1; position >= 0; position--) {
-      const update = taken[position] as Update
+      const update = taken[position]!
       if (++update.sentCount < limit) this.#place(update)
       else this.remove(update.record.peer)
     }
@@ -66,7 +66,7 @@ export class BroadcastQueue {
 
   #place(update: Update): void {
     while (this.#tiers.length <= update.sentCount) this.#tiers.push([])
-    const tier = this.#tiers[update.sentCount] as Update[]
+    const tier = this.#tiers[update.sentCount]!
     if (tier.length > 2 * this.#bySubject.size + REPLACED_MAX)
       this.#tiers[update.sentCount] = tier.filter(({ isCurrent }) => isCurrent)
     this.#tiers[update.sentCount]?.push(update)

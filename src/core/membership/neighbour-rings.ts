@@ -50,7 +50,7 @@ export class NeighbourRings {
     let isNearest = false
     const positions = positionsOf(peer)
     for (let ring = 0; ring < OVERLAY_RINGS; ring++) {
-      const ahead = (positions.uint32() - (this.#positions[ring] as number)) >>> 0
+      const ahead = (positions.uint32() - this.#positions[ring]!) >>> 0
       // If a member is at this node's own position, the ids decide: it is directly ahead if its id is higher, otherwise
       // a whole ring ahead.
       const isAhead = ahead > 0 || peer > this.#own
@@ -77,7 +77,7 @@ export class NeighbourRings {
 
   #offer(slot: number, peer: PeerId, distance: number): boolean {
     const nearest = this.#nearest[slot]
-    const nearestDistance = this.#distances[slot] as number
+    const nearestDistance = this.#distances[slot]!
     const isForward = slot % 2 === 0
     const isNearer =
       distance < nearestDistance ||

@@ -62,8 +62,8 @@ export class ProbeRing {
     const picked = Math.min(count, eligible.length)
     for (let i = 0; i < picked; i++) {
       const j = this.#random.between(i, eligible.length - 1)
-      const peer = eligible[i] as PeerId
-      eligible[i] = eligible[j] as PeerId
+      const peer = eligible[i]!
+      eligible[i] = eligible[j]!
       eligible[j] = peer
     }
     return eligible.slice(0, picked)
@@ -77,7 +77,7 @@ export class ProbeRing {
     const picked: PeerId[] = []
     for (let draws = 0; draws < count * DRAWS_MAX; draws++) {
       if (picked.length === count) return picked
-      const peer = this.#peers[this.#random.below(this.#peers.length)] as PeerId
+      const peer = this.#peers[this.#random.below(this.#peers.length)]!
       if (!picked.includes(peer) && accept(peer)) picked.push(peer)
     }
     return picked.length === count ? picked : undefined

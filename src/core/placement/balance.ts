@@ -93,7 +93,7 @@ export function balance<Member>({
     zones.map(() => 0)
   )
   return sets.map((set, partition) => {
-    const master = masters[partition] as number
+    const master = masters[partition]!
     return toMembers([master, ...set.filter((number) => number !== master)])
   })
 }
@@ -131,12 +131,11 @@ function chooseSets(
     present: candidates,
     preferred: kept,
     order: numbers
-  }).given.map(([master]) => master as number)
+  }).given.map(([master]) => master!)
   // `preferred` holds a tentative master for each partition. Partitions that come early in `order` get the first chance
   // to keep their replicas where they are. A partition with no replica on its tentative master comes last: if some
   // replica has to move anyway, it is best to move one of this partition's replicas to that master.
-  const hasPreferred = (partition: number): boolean =>
-    present[partition]?.includes(preferred[partition] as number) === true
+  const hasPreferred = (partition: number): boolean => present[partition]?.includes(preferred[partition]!) === true
   const order = [...numbers.filter(hasPreferred), ...numbers.filter((partition) => !hasPreferred(partition))]
   const spread = new ZoneSpreadConstraint(zones, replicasPerSet)
   const allMembers = [...zones.keys()]
@@ -172,10 +171,9 @@ function chooseMasters(
   const preferred = allowed.map(() => NONE)
   const order = allowed.map((_, partition) => partition)
   const totals = new Array<number>(Math.max(...poolOf) + 1).fill(0)
-  for (const pool of allowed.map(([member]) => poolOf[member as number] as number))
-    totals[pool] = (totals[pool] as number) + 1
+  for (const pool of allowed.map(([member]) => poolOf[member!]!)) totals[pool] = totals[pool]! + 1
   const { given, overloaded } = assign({ poolOf, totals, perPartition: 1, allowed, present, preferred, order })
-  if (overloaded.size === 0) return given.map(([master]) => master as number)
+  if (overloaded.size === 0) return given.map(([master]) => master!)
   const halves = poolOf.map((pool, member) => 2 * pool + Number(overloaded.has(member)))
   const pools = [...new Set(halves)]
   assert(pools.length > totals.length, 'a pool has room for its partitions, so only some of its members are overloaded')

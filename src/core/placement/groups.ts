@@ -23,7 +23,5 @@ export function placeGroups<Member>(partitionCount: number, groups: ReadonlyArra
     replicaSets.every((members) => new Set(members).size === members.length),
     'a group lists a member twice'
   )
-  return Array.from({ length: partitionCount }, (_, partition) => [
-    ...(replicaSets[partition % groups.length] as Member[])
-  ])
+  return Array.from({ length: partitionCount }, (_, partition) => [...replicaSets[partition % groups.length]!])
 }

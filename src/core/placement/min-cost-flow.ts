@@ -211,7 +211,7 @@ class AssignmentSolver {
     let end: number | undefined
     let endCost = UNREACHED
     const reach = (node: number, from: number, cost: number): void => {
-      if (cost >= (costs[node] as number) || dead[node] === 1) return
+      if (cost >= costs[node]! || dead[node] === 1) return
       costs[node] = cost
       this.#cameFrom[node] = from
       queue.push(node)
@@ -221,14 +221,14 @@ class AssignmentSolver {
     this.#cameFrom[start] = NOWHERE
     for (const node of queue) {
       // The loop appends to the queue: a node is visited again whenever a cheaper path to it is found.
-      const cost = costs[node] as number
+      const cost = costs[node]!
       if (node < firstMember) {
         const partition = Math.floor(node / stride)
         const given = at(this.given, partition)
         const present = at(this.#input.present, partition)
         const without = node % stride === 0 ? undefined : given[(node % stride) - 1]
         for (const member of at(edges, partition)) {
-          if ((costs[firstMember + member] as number) <= cost || !this.#mayGet(given, member, without)) continue
+          if (costs[firstMember + member]! <= cost || !this.#mayGet(given, member, without)) continue
           reach(firstMember + member, node, present.includes(member) ? cost : cost + 1)
         }
         continue
@@ -265,11 +265,7 @@ class AssignmentSolver {
    * member gives up a partition before it gets another one.
    */
   #follow(end: number): void {
-    for (
-      let node = end, from = this.#cameFrom[node] as number;
-      from !== NOWHERE;
-      node = from, from = this.#cameFrom[node] as number
-    ) {
+    for (let node = end, from = this.#cameFrom[node]!; from !== NOWHERE; node = from, from = this.#cameFrom[node]!) {
       if (node < this.#firstMember) this.#take(Math.floor(node / this.#stride), from - this.#firstMember)
       else if (from < this.#firstMember) this.#give(Math.floor(from / this.#stride), node - this.#firstMember)
     }

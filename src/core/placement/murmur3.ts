@@ -11,16 +11,12 @@ export function murmur3_32(bytes: Uint8Array, seed = 0, start = 0, end = bytes.l
   const blocksEnd = end - ((end - start) & 3)
   let hash = seed
   for (let at = start; at < blocksEnd; at += 4) {
-    const block =
-      (bytes[at] as number) |
-      ((bytes[at + 1] as number) << 8) |
-      ((bytes[at + 2] as number) << 16) |
-      ((bytes[at + 3] as number) << 24)
+    const block = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
     hash ^= scramble(block)
     hash = (Math.imul((hash << 13) | (hash >>> 19), 5) + 0xe6546b64) | 0
   }
   let tail = 0
-  for (let at = end - 1; at >= blocksEnd; at--) tail = (tail << 8) | (bytes[at] as number)
+  for (let at = end - 1; at >= blocksEnd; at--) tail = (tail << 8) | bytes[at]!
   hash ^= scramble(tail) // scramble(0) is 0, so nothing changes if there is no tail
   hash ^= end - start
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)

@@ -32,7 +32,7 @@ export function repair({
   avoids
 }: RepairInput): number[][] {
   const counts = new Array<number>(memberCount).fill(0)
-  const count = (number: number): number => counts[number] as number
+  const count = (number: number): number => counts[number]!
   const sets = present.map((set) => [...set])
   for (const number of sets.flat()) counts[number] = count(number) + 1
   for (const [position, set] of sets.entries()) {

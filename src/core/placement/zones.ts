@@ -115,7 +115,7 @@ export class ZoneSpreadConstraint {
     const pools = this.#sizes.map((size) =>
       held(size, share) === held(size, share + 1) ? own.push(held(size, share)) : 0
     )
-    return { poolOf: this.#zones.map((zone) => pools[zone] as number), totals: [total - sum(own), ...own] }
+    return { poolOf: this.#zones.map((zone) => pools[zone]!), totals: [total - sum(own), ...own] }
   }
 }
 

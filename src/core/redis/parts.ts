@@ -213,7 +213,7 @@ function writePart(
 function elementsOf({ value, part: { type, number } }: Required<SavedKey>): Element[] {
   let elements: Element[]
   try {
-    elements = decodeElements(value as Uint8Array)
+    elements = decodeElements(value!)
   } catch (error) {
     throw error instanceof DecodeError ? new CommandError(error.message) : error
   }

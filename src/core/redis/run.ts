@@ -204,7 +204,7 @@ function checkedOutputBytes(
 function runStep(context: Context): Reply {
   const { commands, isTransaction, checks } = context.step
   if (!checks.every((check) => holds(check, context.keys))) return NO_ARRAY
-  if (!isTransaction) return runCommand(commands[0] as Words, context)
+  if (!isTransaction) return runCommand(commands[0]!, context)
   return commands.map((words, index) => {
     context.commandIndex = index
     const reply = isListing(words[0]) ? runAtOrigin(words, context) : runCommand(words, context)

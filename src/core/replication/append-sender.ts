@@ -200,8 +200,7 @@ export class AppendSender {
         ? liveness.offerQuiescence(progress.member, partition, term, nowMs)
         : 0
     const heardRound = this.quorumContactMs === undefined ? 0 : progress.echoedRound
-    const quorumAgeMs =
-      heardRound === 0 ? 0 : Math.max(0, Math.ceil(progress.echoedMs - (this.quorumContactMs as number)))
+    const quorumAgeMs = heardRound === 0 ? 0 : Math.max(0, Math.ceil(progress.echoedMs - this.quorumContactMs!))
     return {
       kind: 'append',
       partition,

@@ -62,8 +62,7 @@ export class ConfigurationHistory {
 
   /** To be called when the log has dropped all entries up to and including `index`, which is its new start. */
   onCompacted(index: LogIndex): void {
-    while (this.#changes[0] !== undefined && this.#changes[0].index <= index)
-      this.#base = this.#changes.shift() as LoggedConfiguration
+    while (this.#changes[0] !== undefined && this.#changes[0].index <= index) this.#base = this.#changes.shift()!
   }
 
   /** To be called when the log was replaced by an empty one. `base` is the configuration at its start. */

@@ -36,8 +36,7 @@ export class HeartbeatRoundCounter {
     const round = this.begin()
     const checkpoints = this.#checkpoints
     checkpoints.push({ round, beganMs: nowMs })
-    while (checkpoints.length > 1 && (checkpoints[0] as Checkpoint).beganMs < nowMs - this.#rememberMs)
-      checkpoints.shift()
+    while (checkpoints.length > 1 && checkpoints[0]!.beganMs < nowMs - this.#rememberMs) checkpoints.shift()
     return round
   }
 

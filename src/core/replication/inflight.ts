@@ -40,8 +40,8 @@ export class InflightWindow {
    * Removes the appends whose entries all have an index of at most `index`, because the follower has confirmed them.
    */
   freeUpTo(index: LogIndex): void {
-    while (this.#count > 0 && (this.#lastIndexes[this.#head] as LogIndex) <= index) {
-      this.#bytes -= this.#sizes[this.#head] as number
+    while (this.#count > 0 && this.#lastIndexes[this.#head]! <= index) {
+      this.#bytes -= this.#sizes[this.#head]!
       this.#head = (this.#head + 1) % this.#appendsMax
       this.#count--
     }

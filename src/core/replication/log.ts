@@ -94,7 +94,7 @@ export class RetainedLog {
   }
 
   get lastTerm(): Term {
-    return this.termAt(this.#lastIndex) as Term
+    return this.termAt(this.#lastIndex)!
   }
 
   /** Bytes of the entries in memory, overhead included. */
@@ -145,7 +145,7 @@ export class RetainedLog {
     assert(from > this.#releasedIndex, 'compacted or released entries cannot be truncated')
     if (from > this.#lastIndex) return
     const keep = this.#slot(from)
-    for (let slot = keep; slot < this.#slots.length; slot++) this.#bytes -= entryBytes(this.#slots[slot] as LogEntry)
+    for (let slot = keep; slot < this.#slots.length; slot++) this.#bytes -= entryBytes(this.#slots[slot]!)
     this.#slots.length = keep
     this.#lastIndex = toLogIndex(from - 1)
   }
@@ -165,8 +165,8 @@ export class RetainedLog {
     const count = to - this.#releasedIndex
     if (count <= 0) return
     for (let slot = this.#head; slot < this.#head + count; slot++) {
-      this.#bytes -= entryBytes(this.#slots[slot] as LogEntry)
-      this.#released.add(this.#slots[slot] as LogEntry)
+      this.#bytes -= entryBytes(this.#slots[slot]!)
+      this.#released.add(this.#slots[slot]!)
       this.#slots[slot] = emptySlot
     }
     this.#head += count
@@ -202,7 +202,7 @@ export class RetainedLog {
     const begin = to
     let bytes = 0
     while (to < end) {
-      bytes += entryBytes(this.#slots[to] as LogEntry)
+      bytes += entryBytes(this.#slots[to]!)
       if (bytes > bytesMax && to > begin) break
       to++
     }
@@ -243,7 +243,7 @@ export class RetainedLog {
     let high = Math.min(index, this.#lastIndex)
     while (low < high) {
       const middle = Math.ceil((low + high) / 2)
-      if ((this.termAt(toLogIndex(middle)) as Term) <= term) low = middle
+      if (this.termAt(toLogIndex(middle))! <= term) low = middle
       else high = middle - 1
     }
     return toLogIndex(low)

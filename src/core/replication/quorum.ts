@@ -45,13 +45,13 @@ export class VoterSet {
     for (const member of this.members) {
       const value = valueOf(member)
       let at = count++
-      while (at > 0 && (sorted[at - 1] as number) < value) {
-        sorted[at] = sorted[at - 1] as number
+      while (at > 0 && sorted[at - 1]! < value) {
+        sorted[at] = sorted[at - 1]!
         at--
       }
       sorted[at] = value
     }
-    return sorted[this.quorumCount - 1] as number
+    return sorted[this.quorumCount - 1]!
   }
 
   /** The result of an election so far. `votes`: the voters that have replied, and whether each granted its vote. */

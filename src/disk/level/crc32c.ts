@@ -12,7 +12,7 @@ const TABLE = Int32Array.from({ length: 256 }, (_none, byte) => {
 
 export function crc32c(bytes: Uint8Array): number {
   let crc = -1
-  for (let at = 0; at < bytes.length; at++) crc = (crc >>> 8) ^ (TABLE[(crc ^ (bytes[at] as number)) & 0xff] as number)
+  for (let at = 0; at < bytes.length; at++) crc = (crc >>> 8) ^ TABLE[(crc ^ bytes[at]!) & 0xff]!
   return ~crc >>> 0
 }
 

@@ -34,7 +34,7 @@ export class FileDescriptorCache {
     file.userCount++
     this.#kept.delete(path)
     this.#kept.set(path, file)
-    if (this.#kept.size > this.#countMax) this.forget(this.#kept.keys().next().value as string)
+    if (this.#kept.size > this.#countMax) this.forget(this.#kept.keys().next().value!)
     return file
   }
 

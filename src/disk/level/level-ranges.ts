@@ -167,7 +167,7 @@ class ReusableIterator {
   readonly #end: Uint8Array
 
   constructor(database: Database, reads: readonly RangeRead[], snapshot: Snapshot) {
-    const { reverse } = reads[0] as RangeRead
+    const { reverse } = reads[0]!
     const gte = reads.map(({ from }) => from).reduce((least, key) => (Buffer.compare(key, least) < 0 ? key : least))
     const lte = reads.map(({ to }) => to).reduce((most, key) => (Buffer.compare(key, most) > 0 ? key : most))
     this.#end = reverse ? gte : lte

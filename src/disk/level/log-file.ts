@@ -24,7 +24,7 @@ export function parseLogRecords(file: Buffer): Buffer[] | undefined {
     const end = Math.min(block + BLOCK_BYTES, file.length)
     for (let at = block; at + HEADER_BYTES <= end;) {
       const next = at + HEADER_BYTES + file.readUInt16LE(at + 4)
-      const type = file[at + 6] as number
+      const type = file[at + 6]!
       // Zeros count as damage too, although LevelDB skips them silently.
       if (type > LAST || next > end || maskCrc(crc32c(file.subarray(at + 6, next))) !== file.readUInt32LE(at)) {
         isDamaged = true

@@ -24,7 +24,7 @@ export function* checkTable(file: Buffer, corrected: (offset: number) => void): 
     if (maskCrc(crc32c(block.subarray(0, -4))) === block.readUInt32LE(block.length - 4)) return block
     const bit = findFlippedBit(block)
     if (bit === undefined) throw new DecodeError(`the ${block.length} bytes from ${offset} on have a wrong checksum`)
-    block[bit >>> 3] = (block[bit >>> 3] as number) ^ (1 << (bit & 7))
+    block[bit >>> 3] = block[bit >>> 3]! ^ (1 << (bit & 7))
     corrected(offset + (bit >>> 3))
     return block
   }
@@ -56,7 +56,7 @@ function decompressSnappy(compressed: Buffer): Buffer {
     else {
       const distance = kind === 1 ? ((upper >>> 3) << 8) | reader.fixed(1) : reader.fixed(kind === 2 ? 2 : 4)
       for (const end = at + (kind === 1 ? 4 + (upper & 7) : 1 + upper); at < end; at++)
-        bytes[at] = bytes[at - distance] as number
+        bytes[at] = bytes[at - distance]!
     }
   }
   return bytes

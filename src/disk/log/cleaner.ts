@@ -185,7 +185,7 @@ export class SegmentCleaner {
     this.#isWorking = false
     for (; this.#surveysLeft > 0 && this.#writer.isRunning; this.#surveysLeft--) {
       if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
-      const segment = this.#round.pop() as number
+      const segment = this.#round.pop()!
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
       // When the log is quiet, also examine a segment that follows a gap in the numbering but is not fully checkpointed
       // (the newest may never be). That finds the key lists which the missing segments left behind.
@@ -249,7 +249,7 @@ export class SegmentCleaner {
   ): boolean {
     const countMax = this.#takesShortSteps ? decoded.length + this.#options.bulkCountMin : Infinity
     while (lists.length > 0 && decoded.length < countMax)
-      for (const referrer of decodeReferrers(lists.pop() as DiskEntry)) decoded.push(referrer)
+      for (const referrer of decodeReferrers(lists.pop()!)) decoded.push(referrer)
     if (lists.length === 0) return next(decoded)
     this.#files.readLater([], () => {
       this.#continue(segment, () => this.#decodeInSteps(segment, lists, decoded, next))
@@ -358,7 +358,7 @@ export class SegmentCleaner {
     emptying.appendedBytes = appendedBytes
     for (let count = 0; count < countMax && leftBytes > 0 && keys.length > 0; count++) {
       if (moves.length === 0 && count >= deadCountMax) break
-      const live = this.#referenceInto(segment, keys.pop() as Uint8Array)
+      const live = this.#referenceInto(segment, keys.pop()!)
       if (live === undefined || moving.has(keyText(live.key))) continue
       moving.add(keyText(live.key))
       moves.push({

@@ -64,7 +64,7 @@ export class LostValueFinder {
       const found = attempt(() => {
         if (results instanceof DiskError) throw results
         for (const [at, { entries, isExhausted }] of results.entries())
-          if (entries.length > 0 || !isExhausted) this.#take(suspects[at] as Suspect, entries[0])
+          if (entries.length > 0 || !isExhausted) this.#take(suspects[at]!, entries[0])
         return this.#lookUp()
       })
       if (found instanceof DiskError) {

@@ -73,7 +73,7 @@ class MemtableLayer {
   }
 
   #at(place: number): DiskOperation {
-    return this.#decoded[place] as DiskOperation
+    return this.#decoded[place]!
   }
 
   get(key: Uint8Array, text: string): DiskOperation | undefined {
@@ -177,7 +177,7 @@ export class FrozenMemtable {
     const order = (this.#order ??= [...this.#changes.keys()].sort())
     return order
       .slice(countBelow(order, keyText(from)), countBelow(order, keyText(to)))
-      .map((text) => this.#changes.get(text) as DiskOperation)
+      .map((text) => this.#changes.get(text)!)
   }
 
   /**
@@ -190,7 +190,7 @@ export class FrozenMemtable {
     let at = 0
     for (const change of reverse ? changes.reverse() : changes) {
       for (; at < stored.length; at++) {
-        const entry = stored[at] as DiskEntry
+        const entry = stored[at]!
         const order = Buffer.compare(entry.key, change.key) * (reverse ? -1 : 1)
         if (order > 0) break
         if (order < 0) merged.push(entry)
@@ -205,7 +205,7 @@ function countBelow(order: readonly string[], text: string): number {
   let [low, high] = [0, order.length]
   while (low < high) {
     const middle = (low + high) >>> 1
-    if ((order[middle] as string) < text) low = middle + 1
+    if (order[middle]! < text) low = middle + 1
     else high = middle
   }
   return low

@@ -90,7 +90,7 @@ export function readMerged(
   const take = (open: readonly MergedRangeRead[], results: readonly RangeResult[]): MergedRangeRead[] => {
     for (const [at, progress] of open.entries()) {
       const beforeBytes = progress.sizeBytes
-      if (isOpen(progress)) progress.take(results[at] as RangeResult)
+      if (isOpen(progress)) progress.take(results[at]!)
       totalBytes += progress.sizeBytes - beforeBytes
     }
     return open.filter(isOpen)

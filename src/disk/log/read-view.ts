@@ -77,8 +77,8 @@ export class LogReadView implements ReadView {
         const loader = new ValueLoader(this.#files)
         const chunk: DiskEntry[] = []
         for (let sizeBytes = 0; at < stored.length && sizeBytes <= chunkBytes; at++) {
-          sizeBytes += loadedSizeOf(stored[at] as DiskEntry)
-          chunk.push(loader.entry(stored[at] as DiskEntry))
+          sizeBytes += loadedSizeOf(stored[at]!)
+          chunk.push(loader.entry(stored[at]!))
         }
         const error = await new Promise<DiskError | undefined>((resolve) => {
           this.#load(loader, resolve)
@@ -118,7 +118,7 @@ export class LogReadView implements ReadView {
             error ??
               attempt(() =>
                 stored.map(({ isExhausted }, at) => ({
-                  entries: loader.markDamaged(loaded[at] as RangeEntry[], reads[at]?.givesDamage),
+                  entries: loader.markDamaged(loaded[at]!, reads[at]?.givesDamage),
                   isExhausted
                 }))
               )

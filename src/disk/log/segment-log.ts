@@ -132,7 +132,7 @@ export class SegmentLog implements Disk {
    * @throws {DiskError} for other failures than damage
    */
   loadOrReport({ key, value }: DiskEntry): RangeEntry {
-    const loaded = attempt(() => loadValue(this.#parts.files, key, value) as Uint8Array)
+    const loaded = attempt(() => loadValue(this.#parts.files, key, value)!)
     if (!(loaded instanceof DiskError)) return { key, value: loaded }
     if (loaded.code !== 'corrupt') throw loaded
     this.#parts.log.error('a record in the log is damaged', { reason: loaded.message })

@@ -32,7 +32,7 @@ const PART_BYTES = 16_384
 function quote(lua: LuaStack, text: ByteString): ByteString {
   let json = '"'
   for (let at = 0; at < text.length; at += PART_BYTES) {
-    const part = text.slice(at, at + PART_BYTES).replace(SPECIAL, (found) => ESCAPES[found.charCodeAt(0)] as string)
+    const part = text.slice(at, at + PART_BYTES).replace(SPECIAL, (found) => ESCAPES[found.charCodeAt(0)]!)
     lua.machine.spend(COST.byte * part.length)
     json += part
   }
@@ -212,7 +212,7 @@ class JsonDecoder {
       const unicode = escaped === 'u' ? this.#take(UNICODE) : ''
       if (unicode !== '') text += Buffer.from(JSON.parse(`"${unicode}"`) as string).toString('latin1')
       else if (stop === '\\' && escaped in UNESCAPED) {
-        text += UNESCAPED[escaped] as string
+        text += UNESCAPED[escaped]!
         this.#at += 2
       } else {
         this.#start = this.#at

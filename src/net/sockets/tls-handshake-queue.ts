@@ -77,7 +77,7 @@ export class TlsHandshakeQueue {
     setImmediate(() => {
       this.#isScheduled = false
       for (let count = 0; count < STARTS_PER_TURN_MAX && this.#waiting.size > 0; count++)
-        this.#start(this.#waiting.take() as Handshake)
+        this.#start(this.#waiting.take()!)
       this.#schedule()
     })
   }

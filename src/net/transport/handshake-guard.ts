@@ -108,9 +108,9 @@ class GuardedConnection extends WrappedConnection {
 
   /** The size of the multistream-select line or Noise message that begins at `at`, including its length prefix. */
   #sizeAt(chunk: Uint8Array, at: number): number {
-    const first = chunk[at] as number
+    const first = chunk[at]!
     if (this.#isNoiseAgreed) {
-      const length = (first << 8) | (chunk[at + 1] as number)
+      const length = (first << 8) | chunk[at + 1]!
       if (length < TAG_BYTES) throw new Error('a noise message without an authentication tag')
       return LENGTH_BYTES + length
     }

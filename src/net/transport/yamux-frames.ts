@@ -32,15 +32,15 @@ export function encodeHeader({ type, flags, streamId, length }: Header): Buffer 
 }
 
 export const decodeHeader = (bytes: Uint8Array): Header => ({
-  type: bytes[1] as number,
-  flags: ((bytes[2] as number) << 8) | (bytes[3] as number),
+  type: bytes[1]!,
+  flags: (bytes[2]! << 8) | bytes[3]!,
   streamId: uint32At(bytes, 4),
   length: uint32At(bytes, 8)
 })
 
 function uint32At(bytes: Uint8Array, at: number): number {
   let value = 0
-  for (let index = at; index < at + 4; index++) value = value * 256 + (bytes[index] as number)
+  for (let index = at; index < at + 4; index++) value = value * 256 + bytes[index]!
   return value
 }
 
@@ -74,7 +74,7 @@ export class FrameParser {
       const start = at
       if (this.#header === undefined) {
         while (this.#headerBytes < HEADER_BYTES && at < chunk.length)
-          this.#headerBuffer[this.#headerBytes++] = chunk[at++] as number
+          this.#headerBuffer[this.#headerBytes++] = chunk[at++]!
         if (this.#headerBytes < HEADER_BYTES) return
         this.#header = this.#takeHeader()
         this.#listener.begin(this.#header)

@@ -195,8 +195,7 @@ export class MapChangeValidator {
         // A voter that runs is unusable if it does not respond to its master, or has lost its state.
         const isAbsent = (voter: MemberId): boolean =>
           voter !== member.id && (!isRunning(voter, id) || report?.unavailable?.includes(voter) === true)
-        const present =
-          at === 0 ? (report?.voters ?? []) : this.#reports.votersOf(map.partitions[at - 1] as MapPartition)
+        const present = at === 0 ? (report?.voters ?? []) : this.#reports.votersOf(map.partitions[at - 1]!)
         return [present, rolesOf(replicas).voters].map((voters) => ({ at, voters, absent: voters.filter(isAbsent) }))
       }
     )

@@ -78,7 +78,7 @@ function merge(planned: PlannedPartition[], goal: ClusterShape, steps: PlanStep[
   const smallest = Math.min(...planned.map(({ bucketCount }) => bucketCount))
   const merged: PlannedPartition[] = []
   for (let index = 0; index < planned.length; index++) {
-    const left = planned[index] as PlannedPartition
+    const left = planned[index]!
     if (left.bucketCount !== smallest) {
       merged.push(left)
       continue

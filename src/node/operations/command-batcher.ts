@@ -165,7 +165,7 @@ export class CommandBatcher {
   #send(queue: Queue, calls: readonly Call[]): void {
     const { gateway, turn } = this.#node
     const { round } = queue
-    const decode = this.#createDecoder((calls[0] as Call).program.bucket)
+    const decode = this.#createDecoder(calls[0]!.program.bucket)
     gateway.sendBatch(
       { members: calls.map(({ request }) => request), build: () => ({ op: 'program', program: buildBatch(calls) }) },
       (response) => {
@@ -202,7 +202,7 @@ export class CommandBatcher {
  * any attempt lines up with `calls`.
  */
 function buildBatch(calls: readonly Call[]): Program {
-  const { bucket, database, protocol, scripts } = (calls[0] as Call).program
+  const { bucket, database, protocol, scripts } = calls[0]!.program
   const steps: ProgramStep[] = []
   const callLengths = calls.map(({ program, request }) => {
     if (request.stage === 'done') return 0

@@ -56,7 +56,7 @@ export class GarbageCollector {
     this.#inFlightCount = count
     backgroundThrottle.begin(count * COLLECT_COUNT, nowMs, () => this.#inFlightCount === 0)
     for (let at = first; at < first + count; at++) {
-      const { bucket, database } = stacks[at % stacks.length] as (typeof stacks)[number]
+      const { bucket, database } = stacks[at % stacks.length]!
       const program = { ...ownProgram(bucket, database), collectCount: COLLECT_COUNT }
       gateway.command(
         bucket,

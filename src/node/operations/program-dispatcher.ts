@@ -165,8 +165,7 @@ export class ProgramDispatcher {
       if (this.#unconfirmed.size >= 2 * cluster.map.partitions.length) this.#unconfirmed.clear() // drop merged partitions
       this.#unconfirmed.set(id, (kept = { outputs: [], bytes: 0 }))
     }
-    while ((kept.outputs[0]?.sequence ?? Infinity) < loggedFloor)
-      kept.bytes -= (kept.outputs.shift() as KeptOutput).bytes
+    while ((kept.outputs[0]?.sequence ?? Infinity) < loggedFloor) kept.bytes -= kept.outputs.shift()!.bytes
     kept.outputs.push(output)
     kept.bytes += output.bytes
     if (kept.bytes < UNCONFIRMED_BYTES_MAX) return

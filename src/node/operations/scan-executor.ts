@@ -1,6 +1,5 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import type { FoundKey } from '../../../protocols/kv/index.js'
 import { validateDatabase, readableKey, SCAN_LIMIT_MAX } from '../../ports/index.js'
 import type { ScanResponse, ScanRequest, StoreOptions } from '../../ports/index.js'
 import { validateBound, bucketsOf, Deadline, failure, checkMapKnown } from './bucket-requests.js'
@@ -51,7 +50,7 @@ export class ScanExecutor {
             cursor: page.next && cursorOf(page.next),
             ...(hasNumericCursor && { bounds: [place.after, page.next?.after] })
           })
-        const { key } = page.keys[Math.max(0, lostAt - 1)] as FoundKey
+        const { key } = page.keys[Math.max(0, lostAt - 1)]!
         const next = cursorOf({ bucket: bucketOf(key, request.database), after: key })
         if (lostAt > 0) callback({ kind: 'page', keys: page.keys.slice(0, lostAt), cursor: next })
         else callback(failure({ code: 'value_lost', key: readableKey(key), cursor: next }))

@@ -179,7 +179,7 @@ export class ScanPageCollector {
       keyIndexes,
       LOAD_COUNT_MAX,
       (at, done) => {
-        const { key, revision, expiresAtMs, valueBytes = 0 } = keys[at] as FoundKey
+        const { key, revision, expiresAtMs, valueBytes = 0 } = keys[at]!
         const { options, isHalfOver } = this.#deadline
         if (at !== keyIndexes[0] && (isHalfOver || grownBytes > SCAN_BYTES_MAX)) endAt = Math.min(endAt, at)
         if (at >= endAt) return done(undefined)

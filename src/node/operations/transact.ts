@@ -138,7 +138,7 @@ export function failureOf(result: StoreResult): Failed {
 
 function keysApart({ checks, operations }: Transaction): KvErrorDetail {
   const keys = [...checks, ...operations].map(({ key }) => key)
-  const first = keys[0] as Uint8Array
+  const first = keys[0]!
   return {
     code: 'keys_apart',
     keys: [readableKey(first), readableKey(keys.find((key) => bucketOf(key) !== bucketOf(first)) ?? first)]

@@ -248,7 +248,7 @@ class PartitionLoader {
     const entries: LogEntry[] = []
     const records: LogRecordSpan[] = []
     for (const run of this.logRecords) {
-      while (entries.length > 0 && (entries[entries.length - 1] as LogEntry).index >= run.first) entries.pop()
+      while (entries.length > 0 && entries[entries.length - 1]!.index >= run.first) entries.pop()
       const cut = records[records.length - 1]
       if (cut !== undefined && cut.last >= run.first)
         records[records.length - 1] = { ...cut, last: toLogIndex(run.first - 1) }

@@ -154,7 +154,7 @@ export class GroupCommit {
 
   /** Like `put`, without copying the parts. See `MultipartPut`. */
   putParts(key: Uint8Array, parts: readonly Uint8Array[]): void {
-    this.add(parts.length === 1 ? { kind: 'put', key, value: parts[0] as Uint8Array } : new MultipartPut(key, parts))
+    this.add(parts.length === 1 ? { kind: 'put', key, value: parts[0]! } : new MultipartPut(key, parts))
   }
 
   add(operation: DiskOperation): void {

@@ -172,7 +172,7 @@ export class RaftLogStore {
     let low = 0
     for (let high = this.#spans.length - 1; low < high;) {
       const middle = Math.ceil((low + high) / 2)
-      if ((this.#spans[middle] as LogRecordSpan).first <= index) low = middle
+      if (this.#spans[middle]!.first <= index) low = middle
       else high = middle - 1
     }
     const span = this.#spans[low]
@@ -220,7 +220,7 @@ export class RaftLogStore {
    */
   #truncate(from: LogIndex, overridden: boolean): void {
     let keep = this.#spans.length
-    while (keep > 0 && (this.#spans[keep - 1] as LogRecordSpan).first >= from) keep--
+    while (keep > 0 && this.#spans[keep - 1]!.first >= from) keep--
     for (const span of this.#spans.slice(keep)) this.#forget(span)
     this.#spans.length = keep
     const cut = this.#spans[keep - 1]
@@ -235,7 +235,7 @@ export class RaftLogStore {
 
   #dropHead(upTo: LogIndex): void {
     let drop = 0
-    while (drop < this.#spans.length && (this.#spans[drop] as LogRecordSpan).last <= upTo) drop++
+    while (drop < this.#spans.length && this.#spans[drop]!.last <= upTo) drop++
     if (drop === 0) return
     for (const span of this.#spans.slice(0, drop)) this.#forget(span)
     this.#spans = this.#spans.slice(drop)

@@ -237,7 +237,7 @@ function collectUnflushed(writeBuffer: FrozenState['writeBuffer'], reads: readon
   return found.map(({ read, writes }) =>
     writes
       .sort((a, b) => (read.reverse ? compareKeys(b.key, a.key) : compareKeys(a.key, b.key)))
-      .filter(({ key }, at) => at === writes.length - 1 || compareKeys(key, (writes[at + 1] as Unflushed).key) !== 0)
+      .filter(({ key }, at) => at === writes.length - 1 || compareKeys(key, writes[at + 1]!.key) !== 0)
   )
 }
 
@@ -253,10 +253,7 @@ function decodeResults(
   unflushed: readonly Unflushed[][]
 ): RangeOutcome<BucketResult> {
   try {
-    return {
-      kind: 'read',
-      results: reads.map((read, at) => mergeUnflushed(read, results[at] as RangeResult, unflushed[at] as Unflushed[]))
-    }
+    return { kind: 'read', results: reads.map((read, at) => mergeUnflushed(read, results[at]!, unflushed[at]!)) }
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
     return { kind: 'failed', reason: error.message, isDamage: true }

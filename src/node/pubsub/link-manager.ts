@@ -105,7 +105,7 @@ export class LinkManager {
   to(entries: readonly TopicEntry[]): ReliableLink[] {
     const links: ReliableLink[] = []
     for (const { countByPeer } of entries)
-      for (const peer of countByPeer?.keys() ?? []) links.push((this.#partners.get(peer) as LinkedPeer).link)
+      for (const peer of countByPeer?.keys() ?? []) links.push(this.#partners.get(peer)!.link)
     return entries.length > 1 ? [...new Set(links)] : links
   }
 

@@ -226,7 +226,7 @@ export class ReliableLink {
     const end = Math.min(this.#items.length, first + BATCH_ITEM_COUNT_MAX)
     const endBytes = this.#inFlightBytes < WINDOW_BYTES ? this.#inFlightBytes + BATCH_SIZE_BYTES_TARGET : 0
     while (this.#inFlightCount < end && this.#inFlightBytes < endBytes)
-      this.#inFlightBytes += itemSizeBytes(this.#items[this.#inFlightCount++] as LinkItem)
+      this.#inFlightBytes += itemSizeBytes(this.#items[this.#inFlightCount++]!)
     if (this.#inFlightCount === first && this.#due === undefined) return undefined
     const isUrgent = this.#due === 'request' || (this.#inFlightCount > first && this.#versions.length > 0)
     this.#due = undefined

@@ -40,7 +40,7 @@ export class LostRecordRegistry {
 
   set(text: string, record: LostRecord): void {
     this.#records.delete(text)
-    if (this.#records.size >= COUNT_MAX) this.#records.delete(this.#records.keys().next().value as string)
+    if (this.#records.size >= COUNT_MAX) this.#records.delete(this.#records.keys().next().value!)
     this.#records.set(text, { ...record, checkedMs: record.atMs })
   }
 
@@ -55,7 +55,7 @@ export class LostRecordRegistry {
     const hole = this.#records.get(text)?.hole
     if (hole === undefined) return
     this.#records.delete(text)
-    if (this.#replaced.size >= COUNT_MAX) this.#replaced.delete(this.#replaced.keys().next().value as string)
+    if (this.#replaced.size >= COUNT_MAX) this.#replaced.delete(this.#replaced.keys().next().value!)
     this.#replaced.set(text, { hole, untilMs: this.#node.turn.nowMs + REPLACED_KEPT_MS })
   }
 

@@ -357,7 +357,7 @@ export class RecordRepairer implements RecordRepairs {
     // The first attempt queries only one member, which is nearly always enough. But a replica that has stopped queries
     // all, because it cannot wait for a second attempt.
     const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
-    const queried = isFirst ? [present[id % present.length] as MemberId] : present
+    const queried = isFirst ? [present[id % present.length]!] : present
     const silent = new Set(isFirst ? queried : members)
     job.attempt = {
       id,
@@ -370,7 +370,7 @@ export class RecordRepairer implements RecordRepairs {
     }
     job.dueMs = nowMs + Math.min(RETRY_MS.max, RETRY_MS.min * 2 ** job.attemptCount++)
     this.#conclude(job)
-    return queried.map((member) => cluster.peerOf(member) as PeerId)
+    return queried.map((member) => cluster.peerOf(member)!)
   }
 
   /** Handles a message of a peer. Only members get responses, and only theirs are believed. */
@@ -527,7 +527,7 @@ export class RecordRepairer implements RecordRepairs {
   #write(job: Job, record: Uint8Array): void {
     const { commit } = this.#node
     const storageKey = this.#storageKey(job)
-    const { id } = (job.damage as PresentDamage).remains
+    const { id } = job.damage!.remains
     // The value does not count as lost if a member has a newer version. A hole (placeholder) is then written only so
     // that the log can be replayed.
     const isLost = (job.attempt?.undecided.size ?? 0) === 0

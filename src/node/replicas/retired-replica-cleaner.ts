@@ -108,7 +108,7 @@ export class RetiredReplicaCleaner {
    * again and delete the new owner's data.
    */
   #onCleared(partition: PartitionId): void {
-    const runningCount = (this.#clearing.get(partition) as number) - 1
+    const runningCount = this.#clearing.get(partition)! - 1
     if (runningCount > 0) {
       this.#clearing.set(partition, runningCount)
       return

@@ -302,7 +302,7 @@ export class Gateway implements RequestOwner {
 
   /** Sends a batch of program requests as one write. `callback` has to `complete` or `release` each of them. */
   sendBatch(batch: BatchedPrograms, callback: (result: CommandResponse) => void, nowMs: number): void {
-    const { key, bucket, query, consistency, timeoutMs } = batch.members[0] as ClientRequest
+    const { key, bucket, query, consistency, timeoutMs } = batch.members[0]!
     const request = this.#admit(
       { key, bucket, write: batch.build(), query, consistency },
       { timeoutMs },

@@ -71,7 +71,7 @@ class PartitionRead implements PendingRead {
   constructor(reads: LocalReadBatch, first: number, deadlineMs: number) {
     this.#reads = reads
     this.places = [first]
-    this.bucket = reads.buckets[first] as Bucket
+    this.bucket = reads.buckets[first]!
     this.deadlineMs = deadlineMs
   }
 
@@ -86,9 +86,9 @@ class PartitionRead implements PendingRead {
     const bytesBefore = reads.readBytes
     let readCount = 0
     for (const at of this.places) {
-      const bucket = buckets[at] as Bucket
+      const bucket = buckets[at]!
       if (reads.readBytes >= bytesMax || !machine.owns(bucket)) break
-      const stored = machine.read(bucket, keys[at] as Uint8Array, database)
+      const stored = machine.read(bucket, keys[at]!, database)
       reads.readBytes += stored?.value.length ?? 0
       if (stored?.typeTag !== undefined || queue.mayHaveExpired(stored?.expiresAtMs)) break
       values[at] = stored ?? null

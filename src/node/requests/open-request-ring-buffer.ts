@@ -51,7 +51,7 @@ export class OpenRequestRingBuffer<Item extends { readonly sequence: number }> {
     if (sequence < this.#first) this.#overtaken.delete(sequence)
     else this.#leaveRing(sequence)
     if (sequence === this.#floor)
-      this.#floor = this.#overtaken.size === 0 ? this.#first : (this.#overtaken.keys().next().value as number)
+      this.#floor = this.#overtaken.size === 0 ? this.#first : this.#overtaken.keys().next().value!
   }
 
   #leaveRing(sequence: number): void {
@@ -61,7 +61,7 @@ export class OpenRequestRingBuffer<Item extends { readonly sequence: number }> {
 
   #makeRoom(): void {
     if (this.#ring.length === SIZE_MAX) {
-      this.#overtaken.set(this.#first, this.find(this.#first) as Item)
+      this.#overtaken.set(this.#first, this.find(this.#first)!)
       return this.#leaveRing(this.#first)
     }
     const ring = new Array<Item | undefined>(this.#ring.length * 2)

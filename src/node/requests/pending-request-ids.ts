@@ -32,7 +32,7 @@ export class PendingRequestIds {
   absent(peer: PeerId, ids: readonly number[]): number[] {
     const absent = new Set(ids)
     for (let index = 0; index < this.#ids.length; index++)
-      if (this.#peers[index] === peer) absent.delete(this.#ids[index] as number)
+      if (this.#peers[index] === peer) absent.delete(this.#ids[index]!)
     return [...absent]
   }
 }

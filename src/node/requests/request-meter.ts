@@ -206,7 +206,7 @@ export class RequestMeter {
     const tally = this.#tallies[hasWrites(steps) ? 'program' : 'read_program']
     if (response.kind === 'failed') return this.#count(tally, steps.length)
     for (const [at, reply] of response.replies.entries()) {
-      const { commands, isTransaction } = steps[at] as ProgramRequest['steps'][number]
+      const { commands, isTransaction } = steps[at]!
       this.#outcome = reply.startsWith('-') ? INVALID : isTransaction && /^(\*-|_)/.test(reply) ? CONFLICT : OK
       this.#count(tally, 1)
       // Finding the key takes work, so it is done only if the key will be examined.
@@ -223,7 +223,7 @@ export class RequestMeter {
     if (response.kind === 'failed' && response.detail.code === 'stopping') return
     const { outcomes } = this.#tallies.blocking
     const outcome = response.kind === 'ran' && response.replies[0]?.startsWith('-') === true ? INVALID : this.#outcome
-    outcomes[outcome] = (outcomes[outcome] as number) + 1
+    outcomes[outcome] = outcomes[outcome]! + 1
   }
 
   /**
@@ -232,7 +232,7 @@ export class RequestMeter {
    */
   #block(response: BlockResponse): void {
     const { outcomes, latencyMs } = this.#tallies.block
-    outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + 1
+    outcomes[this.#outcome] = outcomes[this.#outcome]! + 1
     latencyMs.add(this.#ms, 1, this.#place)
     if (response.kind === 'block')
       for (const name of ['written', 'kept', 'expired', 'deleted'] as const) this.blockKeys[name] += response[name]
@@ -243,7 +243,7 @@ export class RequestMeter {
     let count = 0
     for (let at = 0; at < values.length; at++) {
       if (values[at] === undefined) continue
-      if (count++ === 0 || this.#untilSample === 1) this.#sampleKey(false, database, keys[at] as Uint8Array)
+      if (count++ === 0 || this.#untilSample === 1) this.#sampleKey(false, database, keys[at]!)
       else this.#untilSample--
     }
     this.#count(this.#tallies.get, count)
@@ -256,7 +256,7 @@ export class RequestMeter {
 
   #count({ outcomes, latencyMs, isWrite }: RequestTally, times: number): void {
     const second = this.#second
-    outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + times
+    outcomes[this.#outcome] = outcomes[this.#outcome]! + times
     latencyMs.add(this.#ms, times, this.#place)
     const recent = isWrite ? second.writes : second.reads
     recent.add(this.#ms, times, this.#place)

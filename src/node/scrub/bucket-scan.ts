@@ -143,7 +143,7 @@ export class BucketScan implements SteppedScan {
         const results = outcome.kind === 'read' ? outcome.results : []
         for (const { records } of results) cost += sizeOf(records) + records.length * COST.record
         for (const result of results) {
-          const reading = this.readings[this.#at] as BucketScanResult
+          const reading = this.readings[this.#at]!
           for (const record of result.records) if (this.#repairIfDamaged(reading, record, finishOne)) awaitedCount++
           this.#take(reading, result)
           if (result.rest !== undefined) break
@@ -206,7 +206,7 @@ export class BucketScan implements SteppedScan {
       this.#singlyUntil = this.#at + readCount
       return
     }
-    Object.assign(this.readings[this.#at] as BucketScanResult, { fault: 'unreadable', reason })
+    Object.assign(this.readings[this.#at]!, { fault: 'unreadable', reason })
     this.#nextBucket()
   }
 

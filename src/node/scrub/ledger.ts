@@ -55,7 +55,7 @@ export class ScrubLedger {
   }
 
   readMs(at: number): number {
-    return this.#readMs[at] as number
+    return this.#readMs[at]!
   }
 
   holds(at: number): boolean {
@@ -64,7 +64,7 @@ export class ScrubLedger {
 
   /** Whether the bucket has one of these flags. */
   has(at: number, flags: number): boolean {
-    return ((this.#flags[at] as number) & flags) !== 0
+    return (this.#flags[at]! & flags) !== 0
   }
 
   /** The buckets in the range that have one of these flags. */
@@ -76,7 +76,7 @@ export class ScrubLedger {
 
   /** Sets the flags in `mask` as they are in `flags`. */
   set(at: number, mask: number, flags: number): void {
-    const before = this.#flags[at] as number
+    const before = this.#flags[at]!
     const after = (before & ~mask) | flags
     if (after === before) return
     this.#flags[at] = after
@@ -86,7 +86,7 @@ export class ScrubLedger {
   /** Records a bucket of a new replica. It was verified during the transfer, so its scrub period begins now. */
   recordArrival(at: number): void {
     this.#readMs[at] = this.#node.turn.nowMs
-    this.#flags[at] = (this.#flags[at] as number) | UNREAD
+    this.#flags[at] = this.#flags[at]! | UNREAD
     if (this.#node.options.tuning.scrubIntervalMs > 0) this.storeSoon()
   }
 
@@ -122,7 +122,7 @@ export class ScrubLedger {
     const offsetMs = time.timeMs(turn.nowMs) - turn.nowMs
     const marks = Array.from(this.#readMs, (readMs, at) => ({
       timeMs: this.holds(at) ? Math.max(1, Math.floor(readMs + offsetMs)) : 0,
-      flags: this.#flags[at] as number
+      flags: this.#flags[at]!
     }))
     commit.put(scrubKey(), encodeScrubMarks(marks))
   }

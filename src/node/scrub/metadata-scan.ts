@@ -32,7 +32,7 @@ export class MetadataScan implements SteppedScan {
   }
 
   step(done: (cost: number) => void): void {
-    const range = this.#ranges[0] as KeyRange
+    const range = this.#ranges[0]!
     // Read backwards. A forward scan would never reach the end of a log that grows faster than the scrub reads.
     const read = { ...range, reverse: true, countMax: STEP_COST / COST.record, bytesMax: STEP_COST, givesDamage: true }
     this.#node.ranges.readRaw(

@@ -137,7 +137,7 @@ export class ScrubPassRunner implements BucketScanOwner {
   }
 
   onScanned(scan: BucketScan): void {
-    const pass = [...this.#open].find((each) => each.scan === scan) as Pass
+    const pass = [...this.#open].find((each) => each.scan === scan)!
     this.#listener.onScanned(scan)
     pass.respondedMs = this.#node.turn.nowMs
     if (pass.comparison !== undefined) return this.#vote(pass.comparison, votesOf(scan))

@@ -81,7 +81,7 @@ export class ScrubPlanner {
     const known = new Set([...repairs.openIn(ALL_BUCKETS), ...repairs.lostIn(ALL_BUCKETS).map(({ bucket }) => bucket)])
     for (const bucket of repairs.overflowed) known.delete(bucket)
     return (at, { replica }) => {
-      if (turn.nowMs < (ledger.retryMs[at] as number)) return undefined
+      if (turn.nowMs < ledger.retryMs[at]!) return undefined
       if (this.isOld(at) || (ledger.has(at, DAMAGED) && !known.has(toBucket(at)))) return 'read'
       return ledger.has(at, DIFFERS | UNCOMPARED) && replica.master !== undefined ? 'compared' : undefined
     }

@@ -112,7 +112,7 @@ export async function* snapshotFrames(
                 resume()
               })
             }
-          const entry = damages[at] === undefined ? found : toReplacement(found, fetched.shift() as FetchResult)
+          const entry = damages[at] === undefined ? found : toReplacement(found, fetched.shift()!)
           if (isDataKey(entry.key) && isValueRecord(parseDataKey(entry.key).key)) keyCount++
           const size = entry.key.length + entry.value.length
           if (records.length === FRAME_RECORDS_MAX || (records.length > 0 && bytes + size > FRAME_BYTES_TARGET)) {

@@ -115,7 +115,7 @@ export function surveyedPartitions(view: NodeView, findings: SurveyResults): Sur
   if (map === undefined) return []
   const nameOf = (member: MemberId): string | undefined => memberById(map, member)?.name
   return partitionReports(view).map((report) => {
-    const partition = map.partitions[report.partition] as MapPartition
+    const partition = map.partitions[report.partition]!
     const claim = standingClaim(view, findings, partition.id)
     const master = claim === undefined ? undefined : nameOf(claim.master)
     const { term, commitIndex, appliedIndex, revision, keyCount } =

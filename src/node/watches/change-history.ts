@@ -203,7 +203,7 @@ export class ChangeHistory {
         this.#bytes > this.#memoryBytesMax && commit.freeSpace !== 'ample'
           ? Math.min(this.#memoryBytesMax, this.#bytesMax)
           : this.#bytesMax
-      while (this.#bytes > bytesMax && this.#chunks.length > 1) this.#drop(this.#chunks.shift() as Chunk)
+      while (this.#bytes > bytesMax && this.#chunks.length > 1) this.#drop(this.#chunks.shift()!)
     }
     if (this.#obsolete.length === 0) return
     for (const sequence of this.#obsolete.splice(-DELETIONS_MAX)) {
@@ -223,7 +223,7 @@ export class ChangeHistory {
     for (;;) {
       const at = this.#chunks.findLastIndex(follows)
       if (at < 0) return undefined
-      const span = this.#load(this.#chunks[at] as Chunk)
+      const span = this.#load(this.#chunks[at]!)
       if (span !== undefined) return this.#extend(rest(span, after), at + 1)
     }
   }
@@ -234,7 +234,7 @@ export class ChangeHistory {
     let { upTo } = span
     let bytes = spanBytes(span)
     for (let at = from; at < this.#chunks.length; at++) {
-      const chunk = this.#chunks[at] as Chunk
+      const chunk = this.#chunks[at]!
       if (chunk.after !== upTo || !isSameRange(chunk.range, span.range)) continue
       bytes += chargedBytes(chunk)
       const next = bytes > CHUNK_BYTES ? undefined : this.#load(chunk)

@@ -43,7 +43,7 @@ export class CurrentStateReader {
    * Reads the next page, which may be empty. Not to be called once `isComplete`, or before the last call has completed.
    */
   next(done: (page: StatePage) => void): void {
-    const { database, kind, text, bucket } = this.#targets[this.#at] as Target
+    const { database, kind, text, bucket } = this.#targets[this.#at]!
     const key = Buffer.from(text, 'latin1')
     const found = (keys: readonly ScannedKey[], cursor: string | undefined): void => {
       this.#cursor = cursor

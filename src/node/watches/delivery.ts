@@ -28,7 +28,7 @@ export function deliver(
   shouldStop?: () => boolean
 ): void {
   for (let from = 0, to = 0; from < changes.length; from = to) {
-    const { revision } = changes[from] as Change
+    const { revision } = changes[from]!
     while (changes[to]?.revision === revision) to++
     const event = changes.slice(from, to)
     const found = event.map((change) => watchesOf(change, audience))

@@ -71,7 +71,7 @@ export class LiveFeed {
   }
 
   #count(bucket: Bucket, by: 1 | -1): number {
-    return (this.#scopeCounts[bucket] = (this.#scopeCounts[bucket] as number) + by)
+    return (this.#scopeCounts[bucket] = this.#scopeCounts[bucket]! + by)
   }
 
   /** The buckets for which the feed has no replica with a live master at the moment. */

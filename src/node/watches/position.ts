@@ -58,7 +58,7 @@ export class Position {
   /** The revision of a bucket. `UNKNOWN` if it has none, or lies outside the scope. */
   at(bucket: Bucket): number {
     const index = this.scope.indexFrom(bucket)
-    return this.scope.buckets[index] === bucket ? (this.#revisions[index] as number) : UNKNOWN
+    return this.scope.buckets[index] === bucket ? this.#revisions[index]! : UNKNOWN
   }
 
   set(bucket: Bucket, revision: number): void {
@@ -69,7 +69,7 @@ export class Position {
   raise({ first, last }: BucketRange, revision: number): void {
     const revisions = this.#revisions
     for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
-      const before = revisions[index] as number
+      const before = revisions[index]!
       if (before < revision && before !== UNKNOWN) revisions[index] = revision
     }
   }
@@ -79,7 +79,7 @@ export class Position {
     let found: Bucket | undefined
     let lowest = Infinity
     for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
-      const revision = this.#revisions[index] as number
+      const revision = this.#revisions[index]!
       if (revision >= lowest || revision === UNKNOWN) continue
       lowest = revision
       found = this.scope.buckets[index]
@@ -131,11 +131,11 @@ function writePosition(
   const writer = new Writer(64).varint(recoveryCount).varint(clusterTag(clusterId)).varint(scope.gapsHash)
   const { buckets } = scope
   for (let index = 0, next = 0; index < buckets.length && writer.length <= bytesMax;) {
-    const first = buckets[index] as Bucket
+    const first = buckets[index]!
     const revision = position.at(first)
     do index++
-    while (index < buckets.length && position.at(buckets[index] as Bucket) === revision)
-    const last = buckets[index - 1] as Bucket
+    while (index < buckets.length && position.at(buckets[index]!) === revision)
+    const last = buckets[index - 1]!
     writer
       .varint(first - next)
       .varint(last - first)

@@ -99,7 +99,7 @@ export class ReaderQueue {
       return
     }
     if (sharedEvent.event.kind === 'mark' && this.#sharedEvents.at(-1)?.event.kind === 'mark')
-      this.#release(this.#sharedEvents.pop() as SharedEvent)
+      this.#release(this.#sharedEvents.pop()!)
     this.#sharedEvents.push(this.#hold(sharedEvent))
   }
 

@@ -47,7 +47,7 @@ export class WatchedBuckets {
   /** Renews the history retention of these buckets. @returns whether it was extended */
   renew(range: BucketRange, nowMs: number): boolean {
     for (let bucket: number = range.first; bucket <= range.last; bucket++) {
-      if ((this.#untilMs[bucket] as number) >= nowMs + KEPT_MS) continue
+      if (this.#untilMs[bucket]! >= nowMs + KEPT_MS) continue
       this.merge([{ range, forMs: KEPT_MS + RENEW_EVERY_MS }], nowMs)
       return true
     }
@@ -65,7 +65,7 @@ export class WatchedBuckets {
     for (const { range, forMs } of watched) {
       const untilMs = nowMs + Math.min(forMs, KEPT_MS + RENEW_EVERY_MS)
       for (let bucket: number = range.first; bucket <= range.last; bucket++) {
-        const beforeMs = this.#untilMs[bucket] as number
+        const beforeMs = this.#untilMs[bucket]!
         // Store a newly watched bucket at once, so that entries that are replayed after a crash are recorded in its
         // history too.
         if (beforeMs === -Infinity) this.#storeAtMs = nowMs
@@ -114,7 +114,7 @@ export class WatchedBuckets {
   #ranges(nowMs: number): WatchedRange[] {
     const watched: WatchedRange[] = []
     for (let first = 0, last = 0; first < BUCKET_COUNT; first = ++last) {
-      const untilMs = this.#untilMs[first] as number
+      const untilMs = this.#untilMs[first]!
       while (this.#untilMs[last + 1] === untilMs) last++
       if (untilMs > nowMs)
         watched.push({ range: { first: toBucket(first), last: toBucket(last) }, forMs: Math.ceil(untilMs - nowMs) })

@@ -200,8 +200,8 @@ export class ConnectionPermit {
       this.#countConnection(1)
     }
     for (const [resource, amount] of this.#held.entries()) {
-      this.client.held[resource] = (this.client.held[resource] as number) - amount
-      client.held[resource] = (client.held[resource] as number) + amount
+      this.client.held[resource] = this.client.held[resource]! - amount
+      client.held[resource] = client.held[resource]! + amount
     }
     this.client = client
     this.requester = { client, invalidation: principal.invalidation }
@@ -220,7 +220,7 @@ export class ConnectionPermit {
 
   /** Charges `amount` to the connection's client without checking the limit. A negative amount releases. */
   hold(budget: ResourceBudget, amount: number): void {
-    this.#held[budget.resource] = (this.#held[budget.resource] as number) + amount
+    this.#held[budget.resource] = this.#held[budget.resource]! + amount
     budget.add(this.client, amount)
   }
 
@@ -259,7 +259,7 @@ export class ConnectionPermit {
       connections,
       quota: { connectionsMax = Infinity }
     } = this.#limits
-    if ((client.held[RESOURCES.connections] as number) >= connectionsMax) {
+    if (client.held[RESOURCES.connections]! >= connectionsMax) {
       return {
         code: 'client_limited',
         who: client.name,

@@ -116,7 +116,7 @@ export class TimeSliceScheduler {
     this.#shed(nowMs - WAIT_MS_MAX)
     const beganMs = performance.now()
     this.#spentMs = 0
-    while (this.#queue.size > 0 && !this.isOver) this.#resume(this.#queue.take() as Waiter)
+    while (this.#queue.size > 0 && !this.isOver) this.#resume(this.#queue.take()!)
     this.#crowdedSinceMs = this.#queue.size > 0 ? beganMs : undefined
   }
 
@@ -128,7 +128,7 @@ export class TimeSliceScheduler {
     this.#spentMs = 0
     this.#isShedding = true
     while (this.#sheddable.size > 0 && !this.isOver) {
-      const waiter = this.#sheddable.oldestOfLongest() as Waiter
+      const waiter = this.#sheddable.oldestOfLongest()!
       if (waiter.sinceMs > beforeMs) break
       this.#queue.delete(waiter.owner, waiter)
       this.#resume(waiter)

@@ -44,7 +44,7 @@ function linesOf(family: Family): Line[] {
   for (const [sharedLabels, { bounds, counts, sum }] of family.samples) {
     let count = 0
     for (let place = 0; place < counts.length; place++) {
-      count += counts[place] as number
+      count += counts[place]!
       const bound = bounds[place]
       if (bound !== undefined && family.bounds?.includes(bound) === false) continue
       lines.push({

@@ -308,7 +308,7 @@ export class Connection implements ReplyListener {
     const [reader, session, socket] = [this.#reader, this.#session, this.#socket]
     let needsInput = !reader.hasUnread || this.#takeCommands()
     while (needsInput && this.#ahead.heldBytes > 0) {
-      reader.push(this.#ahead.take() as Buffer)
+      reader.push(this.#ahead.take()!)
       needsInput = this.#takeCommands()
     }
     this.#isBehind = !needsInput

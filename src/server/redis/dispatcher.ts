@@ -4,7 +4,7 @@ import { errorReply, fitsArity, isError, isListing } from '../../core/redis/inde
 import type { Blocking, ErrorReply } from '../../core/redis/index.js'
 import { validateKey, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import type { ByteString, OriginReply } from '../../../protocols/kv/index.js'
+import type { OriginReply } from '../../../protocols/kv/index.js'
 import { TOPIC_NAME_BYTES_MAX } from '../../../protocols/pubsub/index.js'
 import { runExclusive, runForScript } from './cross-bucket-commands.js'
 import { word } from './commands/arguments.js'
@@ -167,7 +167,7 @@ export class CommandDispatcher implements Context, JobHost {
     const { session } = this
     if ((session.checkAdmission() ?? authorizeKeys(session.principal, 'read', session.database, keys)) !== undefined) {
       for (const [at, pending] of this.#replies.divide(parent, keys.length).entries())
-        this.take([GET_WORD, keys[at] as Buffer], pending)
+        this.take([GET_WORD, keys[at]!], pending)
       return
     }
     parent.name = 'get'
@@ -187,8 +187,7 @@ export class CommandDispatcher implements Context, JobHost {
       this.#lanes.beginSets(keys, values, commands)
     )
       return
-    for (const [at, pending] of commands.entries())
-      this.take([SET_WORD, keys[at] as Buffer, values[at] as Buffer], pending)
+    for (const [at, pending] of commands.entries()) this.take([SET_WORD, keys[at]!, values[at]!], pending)
   }
 
   /**
@@ -359,9 +358,9 @@ export class CommandDispatcher implements Context, JobHost {
   #block({ keys, type, timeoutMs }: Blocking, pending: PendingCommand): void {
     const { session } = this
     const { database } = session
-    const named = (pending.actions[0] as Action).keys
+    const named = pending.actions[0]!.keys
     const stray = database === 0 ? findCrossTagKey(named) : undefined
-    if (stray !== undefined) return pending.done(this.crossSlot(named[0] as Uint8Array, stray))
+    if (stray !== undefined) return pending.done(this.crossSlot(named[0]!, stray))
     let instead: Reply | undefined
     const end = (reply: Reply | undefined): void => {
       session.unblock = undefined
@@ -379,7 +378,7 @@ export class CommandDispatcher implements Context, JobHost {
     const cancel = pending.store.runBlocking(request, (reply) => {
       if (reply.kind === 'failed') return end(reply.detail.code === 'stopping' ? instead : failureReply(reply.detail))
       if (reply.hasOffers) this.#lanes.recordWakeUp(database, named[0])
-      end(programReply(reply.replies[0] as ByteString))
+      end(programReply(reply.replies[0]!))
     })
   }
 
@@ -530,7 +529,7 @@ export class CommandDispatcher implements Context, JobHost {
       messages[at]?.push({ publication, settle: (result) => (all[at] = publishReply(result)) })
     const actionIndexes = entries.flatMap((entry, at) => (typeof entry === 'function' ? [] : at))
     for (const message of pending.messages ?? []) {
-      const at = actionIndexes[message.command] as number
+      const at = actionIndexes[message.command]!
       messages[at]?.push(this.#publisher.admitScriptMessage(message))
     }
     if (pending.messages !== undefined) pending.keep(reply)

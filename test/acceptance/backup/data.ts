@@ -44,8 +44,7 @@ export async function fill(client: Client, count: number): Promise<void> {
   for (let index = 0; index < count; index++) {
     const { database, key } = itemOf(index)
     const name = `${database} ${bucketOf(Buffer.from(key), database)}`
-    if ((open.get(name)?.length ?? BATCH_KEY_COUNT) === BATCH_KEY_COUNT)
-      open.set(name, groups[groups.push([]) - 1] as number[])
+    if ((open.get(name)?.length ?? BATCH_KEY_COUNT) === BATCH_KEY_COUNT) open.set(name, groups[groups.push([]) - 1]!)
     open.get(name)?.push(index)
   }
   await each(groups, 16, (group) => setItems(client, group))

@@ -88,7 +88,7 @@ async function checkPointInTimeConsistency(path: string, acknowledged: readonly 
 /** Finds the index of the node that holds an export, from the member id within the export id in `path`. */
 async function findExportHolder(cluster: Cluster, path: string): Promise<number> {
   const memberId = Number(/\.(\d+)\.\d+&/.exec(path)?.[1])
-  const { members } = (await json(cluster.urls[0] as string, '/v1/cluster/map')) as {
+  const { members } = (await json(cluster.urls[0]!, '/v1/cluster/map')) as {
     members: Array<{ name: string; memberId: number }>
   }
   return Number(members.find((member) => member.memberId === memberId)?.name.slice('node'.length)) - 1
@@ -115,7 +115,7 @@ export function backUpThroughFaults(): Promise<string> {
     )
     const writers = keepRunning(createWriters(client))
     const lastRounds = (): Promise<number[]> =>
-      Promise.all(ROWS.map(async (row) => Number((await client.get(0, row.at(-1) as string))?.value.toString() ?? 0)))
+      Promise.all(ROWS.map(async (row) => Number((await client.get(0, row.at(-1)!))?.value.toString() ?? 0)))
     await eventually('each row was written', async () => Math.min(...(await lastRounds())) > 0)
     const acknowledged = await lastRounds()
     const killed = async (index: number): Promise<void> => {
@@ -129,7 +129,7 @@ export function backUpThroughFaults(): Promise<string> {
         await killed(await cluster.masterOf(0))
       },
       async () => {
-        expect.is((await new NodeProcess(['scale', '4', cluster.urls[2] as string]).exited).code, 0)
+        expect.is((await new NodeProcess(['scale', '4', cluster.urls[2]!]).exited).code, 0)
       },
       async (request) => {
         await cluster.kill(await findExportHolder(cluster, request))
@@ -200,7 +200,7 @@ export function restoreThroughFaults(): Promise<string> {
     }
     await fill(client, KEY_COUNT)
     expect.is((await run('backup', path)).exit?.code, 0)
-    await killARestore(path, cluster.urls[0] as string)
+    await killARestore(path, cluster.urls[0]!)
     expect.match((await run('backup', path)).err, 'a restore is running or was interrupted')
     expect.match((await run('restore', path)).err, 'has not ended')
     const master = await cluster.masterOf(0)

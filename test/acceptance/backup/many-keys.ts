@@ -34,7 +34,7 @@ function memoryOf(pid: number): number {
 async function runMeasured(args: readonly string[], cluster: Cluster | undefined, keyCount: number): Promise<string> {
   const startMs = performance.now()
   const command = new NodeProcess([...args, ...urlFlags(cluster?.urls.slice(-1) ?? [])])
-  const pids = [command.child.pid as number, ...(cluster?.pids ?? [])]
+  const pids = [command.child.pid!, ...(cluster?.pids ?? [])]
   const samples: number[][] = []
   const timer = setInterval(() => {
     samples.push(pids.map(memoryOf))

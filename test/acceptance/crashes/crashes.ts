@@ -118,11 +118,7 @@ async function writeUntil(
       const write = ledger.begin(key)
       if (write === undefined) continue
       keys.add(key)
-      const isAcknowledged = await setKey(
-        urls[writer % urls.length] as string,
-        nameOf(key),
-        ledger.valueOf(key, write)
-      ).then(
+      const isAcknowledged = await setKey(urls[writer % urls.length]!, nameOf(key), ledger.valueOf(key, write)).then(
         ({ status }) => status === 200,
         () => false
       )

@@ -84,8 +84,8 @@ export async function measureSetsDuringScrub(pairCount: number): Promise<string>
       (plain) => DamageTestCluster.with(1, (scrubbing) => measure(scrubbing, plain), tuning(PERIOD_MS)),
       tuning(0)
     )
-    busy.push(one as Sample)
-    idle.push(other as Sample)
+    busy.push(one!)
+    idle.push(other!)
   }
   showProgress()
   const rates = (samples: readonly Sample[]): string =>

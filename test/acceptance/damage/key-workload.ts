@@ -30,12 +30,12 @@ export async function requestWithRetry(
   let response: HttpResponse | undefined
   let turn = 0
   await eventually(`${method} ${path} gets a response`, async () => {
-    response = await sendHttp((through[turn++ % through.length] as RestartableNode).url, method, path, body, headers)
+    response = await sendHttp(through[turn++ % through.length]!.url, method, path, body, headers)
     if ([429, 503, 504].includes(response.status)) throw new Error(response.body)
     if (method !== 'GET' && response.status >= 300) throw new StopWaitingError(`${method} ${path}: ${response.body}`)
     return true
   })
-  return response as HttpResponse
+  return response!
 }
 
 /**

@@ -147,7 +147,7 @@ export async function checkCollectionImport(program: string, count: number): Pro
   try {
     await fillCollections(client, count)
     return await withCluster(4, async (cluster) => {
-      const survivor = new URL(cluster.urlsFrom(await cluster.masterOf(0))[1] as string)
+      const survivor = new URL(cluster.urlsFrom(await cluster.masterOf(0))[1]!)
       const { writtenCount, took } = await importWhileKilling(cluster, `redis://127.0.0.1:${port}`)
       expect.equal(
         await readCollections(new RespClient(Number(survivor.port)), count),

@@ -185,7 +185,7 @@ class ClosedLoopWorkload {
     await Promise.all(
       Array.from({ length: this.#case.connections }, async (_, client) => {
         while (performance.now() < begunMs + 1000 * this.#case.seconds) {
-          if (await attempt(urls[client % urls.length] as string)) responded++
+          if (await attempt(urls[client % urls.length]!)) responded++
           else {
             rejected++
             await pause(RETRY_AFTER_MS)

@@ -144,11 +144,11 @@ export class PipelinedLoadGenerator {
   /** @returns false if no connection has capacity */
   #send(): boolean {
     for (let tried = 0; tried < this.#lines.length; tried++) {
-      const line = this.#lines[this.#lineAt++ % this.#lines.length] as Line
+      const line = this.#lines[this.#lineAt++ % this.#lines.length]!
       if (line.depth + RUN_COUNT > DEPTH_MAX || line.socket.destroyed) continue
       line.depth += RUN_COUNT
       this.#inFlightCount += RUN_COUNT
-      line.socket.write(this.#runs[this.#runCount++ % this.#runs.length] as Buffer)
+      line.socket.write(this.#runs[this.#runCount++ % this.#runs.length]!)
       return true
     }
     return false

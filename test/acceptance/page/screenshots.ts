@@ -25,7 +25,7 @@ async function client(url: string): Promise<void> {
 }
 
 try {
-  const clients = Array.from({ length: CLIENT_COUNT }, (_, index) => client(cluster.urls[index % 2] as string))
+  const clients = Array.from({ length: CLIENT_COUNT }, (_, index) => client(cluster.urls[index % 2]!))
   const page = await browser.newPage({ viewport: { width: 1280, height: 890 }, colorScheme: 'light' })
   await page.goto(cluster.urls[0])
   await sleep(WARM_UP_MS / 2)

@@ -44,7 +44,7 @@ network:
     for (const port of nodes.ports) await nodes.#ready(port)
     await eventually(
       'the cluster writes',
-      async () => (await setKey(urlOf(nodes.ports[0] as number), 'first', 'value')).status === 200
+      async () => (await setKey(urlOf(nodes.ports[0]!), 'first', 'value')).status === 200
     )
     return nodes
   }

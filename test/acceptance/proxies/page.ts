@@ -15,7 +15,7 @@ export function configurationOnPage(language: string, port: number, nodePorts: r
   if (text === undefined) throw new Error(`${PAGE} has no configuration for ${language}`)
   const here = new Map([
     [PROXY_PORT, port],
-    ...NODE_PORTS.map((known, i) => [known, nodePorts[i % nodePorts.length] as number] as const)
+    ...NODE_PORTS.map((known, i) => [known, nodePorts[i % nodePorts.length]!] as const)
   ])
   return text.replace(/\b80\d\d\b/g, (known) => String(here.get(known) ?? known))
 }

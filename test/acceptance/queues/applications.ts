@@ -31,7 +31,7 @@ export function examplesUnder(heading: string, addresses: readonly string[]): st
   const section = sections.find((each) => each.startsWith(`${heading}\n`)) ?? ''
   const blocks = [...section.matchAll(/^```\w+\n(.*?)^```$/gms)].map(([, code = '']) =>
     code
-      .replaceAll('localhost:8080', addresses[0] as string)
+      .replaceAll('localhost:8080', addresses[0]!)
       .replace(/'10\.0\.0\.(\d)', port: 8080/g, (_, number: string) =>
         `'${addresses[Number(number) - 1]}`.replace(':', "', port: ")
       )
@@ -56,7 +56,7 @@ export async function runOnThreeNodes(
   --address HOST:PORT   uses this server, such as a Redis, which must be empty`
   const { address, words } = parseOptions({ address: option.text('--address') }, { allowWords: true })
   const [cluster] = await Promise.all([address === undefined ? Cluster.start(3, 4) : undefined, appsFolder()])
-  const checks = checksAt(cluster?.urls.map((url) => new URL(url).host) ?? Array<string>(3).fill(address as string))
+  const checks = checksAt(cluster?.urls.map((url) => new URL(url).host) ?? Array<string>(3).fill(address!))
   if (cluster !== undefined)
     checks['nodes'] = ['no node has ended by itself', () => cluster.stop().then(() => 'all three ran to the end')]
   return runChecks(usage, () => ({ checks, names: words }))

@@ -60,7 +60,7 @@ class JobQueueWorkload {
     const numbers = Array.from({ length: end - first }, (_, index) => first + index)
     return each(numbers, ADDS_AT_ONCE, async (number) => {
       const startMs = performance.now()
-      const queue = this.#queues[number % this.#queues.length] as Queue
+      const queue = this.#queues[number % this.#queues.length]!
       await queue.add('job', { number }, { jobId: `job-${number}` }).then(
         ({ id }) => this.acknowledged.add(id),
         () => this.rejectedCount++
@@ -71,7 +71,7 @@ class JobQueueWorkload {
 
   /** Waits until no job waits or is active, and reads what the system has recorded. */
   async finish(): Promise<{ readonly completed: ReadonlySet<string>; readonly failedCount: number }> {
-    const queue = this.#queues[0] as Queue
+    const queue = this.#queues[0]!
     const isEmpty = async (): Promise<boolean> => (await queue.getJobCountByTypes('waiting', 'active')) === 0
     await eventually('the queue is empty', isEmpty, TIMEOUT_MS, 500)
     const completed = new Set<string>()

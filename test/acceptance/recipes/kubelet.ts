@@ -75,7 +75,7 @@ export class FakeKubelet {
 
   /** A substitute for `kubectl exec`. */
   async exec(name: string, command: string): Promise<string> {
-    const { pod, machine } = this.#running.get(name) as Running
+    const { pod, machine } = this.#running.get(name)!
     return await machine.paste(this.#withVolumes(pod, command))
   }
 

@@ -19,7 +19,7 @@ export interface Check {
 }
 
 /** Picks an address round-robin. */
-export const addressAt = ({ addresses }: Target, index: number): string => addresses[index % addresses.length] as string
+export const addressAt = ({ addresses }: Target, index: number): string => addresses[index % addresses.length]!
 
 export function hostAndPort(address: string): [host: string, port: string] {
   const colon = address.lastIndexOf(':')

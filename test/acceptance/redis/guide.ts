@@ -103,7 +103,7 @@ async function sessions(code: string, target: Target): Promise<string> {
       cookie = response.headers.get('set-cookie')?.split(';')[0] ?? cookie
       expect.is(await response.text(), `visit ${index + 1}`)
     }
-    expect.is(await (await fetch(urls[0] as string)).text(), 'visit 1', 'another visitor has another session')
+    expect.is(await (await fetch(urls[0]!)).text(), 'visit 1', 'another visitor has another session')
   })
   return 'one session through three servers and nodes'
 }
@@ -147,6 +147,6 @@ export const GUIDE_CHECKS: readonly Check[] = [...TRIALS].map(([heading, trial])
     const examples = readExamples()
     expect.equal([...examples.keys()], [...TRIALS.keys()], 'each example has its trial')
     await withConnections(async (connections) => (await connections.ioredis(addressAt(target, 0))).flushall())
-    return trial(examples.get(heading) as string, target)
+    return trial(examples.get(heading)!, target)
   }
 }))

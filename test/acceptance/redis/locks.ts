@@ -68,7 +68,7 @@ async function holdAndLose(Redlock: Redlock, mine: IoRedis, theirs: IoRedis): Pr
 
 function useLocks(target: Target, name: string, exported: string): Promise<string> {
   return withConnections(async (connections) => {
-    const Redlock = (await load<Record<string, Redlock>>(name))[exported] as Redlock
+    const Redlock = (await load<Record<string, Redlock>>(name))[exported]!
     const clients = await Promise.all(
       upTo(CONTENDER_COUNT).map((number) => connections.ioredis(addressAt(target, number)))
     )

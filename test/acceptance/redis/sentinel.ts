@@ -141,7 +141,7 @@ const SCENARIOS: readonly Scenario[] = [
     claim: 'SIGSTOP of their node',
     twiceCountMax: () => 1,
     async run(cluster, waitForAllClients) {
-      const pid = cluster.pids[0] as number
+      const pid = cluster.pids[0]!
       process.kill(pid, 'SIGSTOP')
       await waitForAllClients().finally(() => process.kill(pid, 'SIGCONT'))
     }

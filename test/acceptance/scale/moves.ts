@@ -206,7 +206,7 @@ async function peak(nodes: JoinedCluster, ledger: WriteLedger): Promise<number> 
     async (at) => {
       for (let turn = at; performance.now() < endMs; turn += WIDTH) {
         const key = (turn * 7919) % ledger.keyCount
-        const base = urls[turn % urls.length] as string
+        const base = urls[turn % urls.length]!
         const write = turn % 2 === 0 ? ledger.begin(key) : undefined
         if (write === undefined) await getKey(base, nameOf(key))
         else {

@@ -85,10 +85,10 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
     })
     while (performance.now() < endMs) {
       const begunMs = performance.now()
-      const way = ways[losses % ways.length] as (typeof WAYS)[number]
+      const way = ways[losses % ways.length]!
       // The first node is never lost: it shows whether lost nodes leave memory or data behind. All others are lost in
       // turn.
-      const lost = nodes.names[1] as string
+      const lost = nodes.names[1]!
       const phase = load.begin(`${lost} is lost, ${way}`)
       await nodes.lose(lost)
       losses++
@@ -133,7 +133,7 @@ async function declareGone(nodes: JoinedCluster, name: string): Promise<void> {
   await eventually(
     `${name} is declared gone`,
     async () => {
-      const { status, body } = await sendHttp(nodes.urls[0] as string, 'POST', `/v1/cluster/leave?member=${name}`)
+      const { status, body } = await sendHttp(nodes.urls[0]!, 'POST', `/v1/cluster/leave?member=${name}`)
       if (status === 200) return true
       throw new Error(`${status} ${body}`)
     },
@@ -209,7 +209,7 @@ async function probeMemory(nodes: JoinedCluster, name: string): Promise<Retained
   const before = responses().length
   node.signal('SIGUSR2')
   await eventually(`${name} says what it holds`, () => responses().length > before)
-  return JSON.parse((responses().at(-1) as string).slice(PROBE_MARK.length)) as RetainedMemory
+  return JSON.parse(responses().at(-1)!.slice(PROBE_MARK.length)) as RetainedMemory
 }
 
 export const formatFigures = (figures: Figures): string =>

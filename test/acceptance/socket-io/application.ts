@@ -62,7 +62,7 @@ async function startInstance(redis: readonly RedisClient[], adapter: unknown): P
   const server = new Server(http, { adapter })
   const roomById = new Map<string, string>()
   server.on('connection', (socket) => {
-    const room = ROOMS[roomById.size % ROOMS.length] as string
+    const room = ROOMS[roomById.size % ROOMS.length]!
     roomById.set(socket.id, room)
     socket.join(room)
   })
@@ -77,7 +77,7 @@ async function startInstance(redis: readonly RedisClient[], adapter: unknown): P
     await new Promise((resolve) => {
       browser.once('connect', resolve)
     })
-    visitors.push({ id: browser.id, room: roomById.get(browser.id) as string, received })
+    visitors.push({ id: browser.id, room: roomById.get(browser.id)!, received })
   }
   await Promise.all(redis.map((each) => each.ping())) // waits for the subscriptions, which the adapter does not
   return { server, redis, visitors }

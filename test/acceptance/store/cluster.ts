@@ -75,7 +75,7 @@ export class Cluster {
     await eventually(
       'the cluster may lose a node',
       async () => {
-        return ((await json(cluster.urls[0] as string, '/status')) as { failureTolerance: number }).failureTolerance > 0
+        return ((await json(cluster.urls[0]!, '/status')) as { failureTolerance: number }).failureTolerance > 0
       },
       120_000,
       CHECK_EVERY_MS
@@ -85,7 +85,7 @@ export class Cluster {
 
   /** The process ids of the nodes. */
   get pids(): number[] {
-    return this.#nodes.map(({ child }) => child.pid as number)
+    return this.#nodes.map(({ child }) => child.pid!)
   }
 
   /** For a failed test: whether each node runs, and the end of its log. */
@@ -100,7 +100,7 @@ export class Cluster {
 
   /** All addresses, beginning with that of one node. */
   urlsFrom(index: number): string[] {
-    return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length] as string)
+    return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length]!)
   }
 
   /** A client with timeouts long enough for a busy machine. */
@@ -114,7 +114,7 @@ export class Cluster {
     await eventually(
       `partition ${partition} has a master`,
       async () => {
-        const { partitions } = (await json(this.urls[0] as string, '/v1/partitions')) as {
+        const { partitions } = (await json(this.urls[0]!, '/v1/partitions')) as {
           partitions: Array<{ master: string | null; masterState: string }>
         }
         master = partitions[partition]?.master
@@ -132,7 +132,7 @@ export class Cluster {
 
   /** Stops a node as a process manager does, and waits until it has exited. */
   async terminate(index: number): Promise<void> {
-    const node = this.#nodes[index] as NodeProcess
+    const node = this.#nodes[index]!
     node.signal('SIGTERM')
     const { code } = await node.exited
     if (code !== 0) throw new Error(`a stopped node ended with ${code}: ${node.err.slice(-3000)}`)

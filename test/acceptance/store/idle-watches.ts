@@ -57,7 +57,7 @@ async function measureIdleCosts(pids: readonly number[], seconds: number): Promi
   await pause(seconds * 1000)
   return pids.map((pid, index) => ({
     mib: anonymousMib(pid),
-    cpuPercent: (100 * (cpuMs(pid) - (before[index] as number))) / (performance.now() - startMs)
+    cpuPercent: (100 * (cpuMs(pid) - before[index]!)) / (performance.now() - startMs)
   }))
 }
 
@@ -97,10 +97,7 @@ export function measureIdleWatches({ watches, connections, partitions, seconds }
         'a watch gets a mark every ten seconds, and nothing else'
       )
       await each([...seen.keys()], AT_ONCE, async (connection) => {
-        await client.transact({
-          database: 0,
-          operations: [{ op: 'set', key: keysOf(connection).at(-1) as string, value: '1' }]
-        })
+        await client.transact({ database: 0, operations: [{ op: 'set', key: keysOf(connection).at(-1)!, value: '1' }] })
       })
       await eventually(
         'each watch still gets its changes',
@@ -113,7 +110,7 @@ export function measureIdleWatches({ watches, connections, partitions, seconds }
       // lower of two measurements without watches.
       for (const stop of stops) stop.abort()
       const again = await measureIdleCosts(cluster.pids, seconds)
-      const pairs = before.map((cost, index) => [lower(cost, again[index] as Cost), after[index] as Cost] as const)
+      const pairs = before.map((cost, index) => [lower(cost, again[index]!), after[index]!] as const)
       const figures = pairs
         .map(
           ([without, withThem], index) =>

@@ -77,7 +77,7 @@ function startWriters(cluster: Cluster): () => Promise<string[]> {
 
 /** Groups changes by key, keeping the order of each key's changes. */
 const byKey = (changes: readonly string[]): string[] =>
-  changes.toSorted((a, b) => (a.split(' ')[0] as string).localeCompare(b.split(' ')[0] as string))
+  changes.toSorted((a, b) => a.split(' ')[0]!.localeCompare(b.split(' ')[0]!))
 
 /**
  * `gokeydb watch` loses its connection repeatedly while keys change: alternately the connection is cut or its node is

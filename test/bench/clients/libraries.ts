@@ -48,7 +48,7 @@ export async function libraryLoad(system: System, operation: 'set' | 'get', conc
   const client = await connectTo(system)
   const values = range(keyCountOf(VALUE_BYTES)).map(() => randomBytes(0.75 * VALUE_BYTES).toString('base64'))
   const calls = {
-    set: async (key: number) => void (await client.set(`key-${key}`, values[key] as string)),
+    set: async (key: number) => void (await client.set(`key-${key}`, values[key]!)),
     get: async (key: number) => void (await client.get(`key-${key}`))
   }
   if (operation === 'get') await each(range(values.length), concurrency, calls.set)

@@ -75,7 +75,7 @@ class PubSubLoad {
     this.#pipeline = pipeline
     this.#subscribers = Array.from({ length: subscriberCount }, (_, at) => {
       const check = at < ports.length ? orderCheck() : undefined
-      return new Subscriber(ports[at % ports.length] as number, (bytes) => {
+      return new Subscriber(ports[at % ports.length]!, (bytes) => {
         check?.(bytes)
         this.#receivedBytes += bytes.length
         this.#publish()

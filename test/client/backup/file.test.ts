@@ -136,7 +136,7 @@ suite('a backup file', ({ test }) => {
     for (let bit = 0; bit < 8 * bytes.length; bit++) {
       const at = bit >> 3
       const changed = Buffer.from(bytes)
-      changed[at] = (bytes[at] as number) ^ (1 << (bit & 7))
+      changed[at] = bytes[at]! ^ (1 << (bit & 7))
       const message = await rejection(changed)
       const block = blocks.findLast((each) => each.at <= at)
       const end =

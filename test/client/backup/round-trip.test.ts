@@ -101,7 +101,7 @@ function commandsFor(shape: Shape): { writes: Words[]; reads: Words[] } {
     .flatMap(([count, size]) => Array.from({ length: Math.min(count, GROUP_BYTES_MAX / size) }, () => size))
     .map((size, at) => {
       const text = (at === 0 ? '' : String(at)).padStart(Math.min(size, VALUE_SIZE_BYTES_MAX), padding)
-      return COMMANDS[type](key, { text, number: at + 1, score: SCORES[hasScores ? at % SCORES.length : 0] as string })
+      return COMMANDS[type](key, { text, number: at + 1, score: SCORES[hasScores ? at % SCORES.length : 0]! })
     })
   return {
     writes: [
@@ -192,7 +192,7 @@ suite('a round trip through a backup, and through an export', ({ test, before, a
 
   test('keeps more small collections in one bucket than a block or a page holds', async () => {
     const all = Array.from({ length: 2001 }, (_, at) =>
-      COMMANDS[TYPES[at % TYPES.length] as CollectionType](`{a}${at}`, { text: String(at), number: 1, score: '1' })
+      COMMANDS[TYPES[at % TYPES.length]!](`{a}${at}`, { text: String(at), number: 1, score: '1' })
     )
     await expectRoundTrip({ writes: all.map(({ add }) => add), reads: all.map(({ read }) => read) })
   })

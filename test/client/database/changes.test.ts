@@ -61,7 +61,7 @@ suite('a watch of the client', ({ test }) => {
       events(change('a', 2, '2'), ended('unauthorized', '2'))
     ]
     expect.equal(await watched(replies), ['mark a2', '- 1 2'])
-    await withFakeNodes(1, [replies[0] as Reply, rejectWith(401, 'unauthorized')], async (urls) => {
+    await withFakeNodes(1, [replies[0]!, rejectWith(401, 'unauthorized')], async (urls) => {
       const watch = new Client({ urls }).watch({ database: 0 })
       await watch.next()
       expect.is(await watch.next().catch((error: unknown) => (error as Error).message), 'unauthorized')

@@ -15,7 +15,7 @@ const WAYS: Readonly<Record<string, () => Promise<Opened>>> = {
   'on disk': async () => ({ db: await open({ path: temporaryDirectory() }) }),
   async 'that is a member of three'() {
     const cluster = await startCluster({ nodes: 3 })
-    return { db: cluster.nodes[1] as Database, beside: cluster }
+    return { db: cluster.nodes[1]!, beside: cluster }
   },
   async 'that is connected'() {
     const node = await open({ port: 0, partitions: 4 })

@@ -93,7 +93,7 @@ class LabFixture {
   /** Sends a call to the lab through node `a`. */
   call(call: LabCall): LabResponse {
     this.lab.receive('a', { lab: 'call', id: ++this.#lastId, call })
-    return this.#response as LabResponse
+    return this.#response!
   }
 
   deliver(): void {

@@ -55,7 +55,7 @@ function randomFaults({ names }: Layout, random: Prng): Fault[] {
     const node = names[random.below(names.length)] ?? ''
     const index = faults.findIndex((each) => each.node === node && each.endedAtMs === null)
     if (index === -1) faults.push(fault(FAULT_KINDS[random.below(3)] ?? 'kill', node, nowMs, null))
-    else faults[index] = { ...(faults[index] as Fault), endedAtMs: nowMs }
+    else faults[index] = { ...faults[index]!, endedAtMs: nowMs }
   }
   return faults
 }
@@ -74,9 +74,7 @@ suite('the scenario of the lab', ({ test }) => {
       fault('cut', 'n1', 900_400, 2_000_000),
       fault('freeze', 'n3', 2_001_000, null)
     ]
-    const { nodes, partitions, groups, steps, about, durationUs } = read(
-      scenarioYaml(LAYOUTS[0] as Layout, faults, 2_008_000)
-    )
+    const { nodes, partitions, groups, steps, about, durationUs } = read(scenarioYaml(LAYOUTS[0]!, faults, 2_008_000))
     expect.equal([nodes, partitions, groups, durationUs], [3, 2, [['node2', 'node1', 'node3']], 52_500_000])
     expect.match(about, 'n3 is node1, n2 is node2, n1 is node3')
     expect.equal(
@@ -113,7 +111,7 @@ suite('the scenario of the lab', ({ test }) => {
   })
 
   const scenarioOf = (seed: number): { faults: Fault[]; yaml: string } => {
-    const layout = LAYOUTS[seed % LAYOUTS.length] as Layout
+    const layout = LAYOUTS[seed % LAYOUTS.length]!
     const faults = randomFaults(layout, new Prng(`lab ${seed}`))
     return { faults, yaml: scenarioYaml(layout, faults, 0) }
   }

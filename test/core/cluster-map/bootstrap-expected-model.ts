@@ -75,7 +75,7 @@ export function expectModel({
   const remembered = (node: Gatherer, event: number | string, react: () => Gatherer): Gatherer => {
     const reactions = (known[node.id] ??= new Map())
     if (!reactions.has(event)) reactions.set(event, react())
-    return reactions.get(event) as Gatherer
+    return reactions.get(event)!
   }
   const after = ({ number, wipes, state }: Omit<Gatherer, 'id'>, input: BootstrapInput): Gatherer =>
     gatherers.of({ number, wipes, state: stepBootstrap(setup({ number, wipes }), state, input, 0).state })

@@ -274,6 +274,6 @@ export class InternTable<Value extends { readonly id: number }> {
   }
 
   at(id: number): Value {
-    return this.#byId[id] as Value
+    return this.#byId[id]!
   }
 }

@@ -148,7 +148,7 @@ function findDeadEnds(complete: readonly boolean[], predecessors: ReadonlyArray<
   for (let at = waiting.pop(); at !== undefined; at = waiting.pop()) {
     if (reached.has(at)) continue
     reached.add(at)
-    for (const before of predecessors[at] as readonly number[]) waiting.push(before)
+    for (const before of predecessors[at]!) waiting.push(before)
   }
   return complete.flatMap((_, at) => (reached.has(at) ? [] : [at]))
 }

@@ -183,7 +183,7 @@ suite('a block', ({ test }) => {
         for (const [drawn, then] of steps) {
           const pairs = drawn.map(([kind, fields]): [LoggedWrite[], LoggedWrite[]] => {
             const all = fields.map((each) => saved(...each)).sort(compareSavedKeys)
-            const unique = all.filter((each, at) => at === 0 || compareSavedKeys(each, all[at - 1] as SavedKey) !== 0)
+            const unique = all.filter((each, at) => at === 0 || compareSavedKeys(each, all[at - 1]!) !== 0)
             const singles: LoggedWrite[] =
               kind === 0 ? [{ op: 'clear', database: 'all', buckets: RANGE }] : unique.map(single)
             return [kind < 4 ? singles : [{ op: 'block', block: blockOf(unique, { sequence: ++sequence }) }], singles]

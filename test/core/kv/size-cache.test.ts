@@ -56,7 +56,7 @@ suite('the cache of sizes', ({ test }) => {
         value: { value: key('12'), revision: toRevision(1) }
       })
       expect.is(writeBuffer.sizeOf('a'), 2)
-      change(write as UnflushedWrite)
+      change(write!)
       expect.is(writeBuffer.sizeOf('a'), undefined)
     }
   })

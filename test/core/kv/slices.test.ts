@@ -6,7 +6,7 @@ import { TestPartition, del, from, peerId, set, type PlainCommand } from './harn
 
 const BUCKETS = 8
 /** The first character of a key, `0` to `7`, is its bucket. */
-const bucketOf = (key: Uint8Array): Bucket => toBucket((key[0] as number) - 0x30)
+const bucketOf = (key: Uint8Array): Bucket => toBucket(key[0]! - 0x30)
 
 const unsplitPartition = (): TestPartition =>
   new TestPartition(

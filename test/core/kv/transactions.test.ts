@@ -433,7 +433,7 @@ suite('databases', ({ test }) => {
   test('record keys keep the order of any keys, and can be read back', () => {
     const anyKey = fc
       .uint8Array({ minLength: 1, maxLength: 3 })
-      .map((bytes) => Buffer.from(bytes.map((byte) => [0, 1, 2, 0xfe, 0xff][byte % 5] as number)))
+      .map((bytes) => Buffer.from(bytes.map((byte) => [0, 1, 2, 0xfe, 0xff][byte % 5]!)))
     fc.assert(
       fc.property(fc.nat(1), fc.nat(1), anyKey, anyKey, (database, generation, left, right) => {
         const record = valueRecordKey(database, generation, left)

@@ -69,7 +69,7 @@ suite('write buffer', ({ test }) => {
     expect.equal([first?.bucket, first?.value?.value.toString()], [3, '2'])
     writeBuffer.release(batch(9))
     expect.is(writeBuffer.count, 1)
-    writeBuffer.store([first as UnflushedWrite], batch(10))
+    writeBuffer.store([first!], batch(10))
     const again = write('3')
     expect.ok(again !== undefined, 'the batch contains the earlier value')
     writeBuffer.release(batch(10))
@@ -162,7 +162,7 @@ suite('write buffer, after a large batch has become durable', ({ test, beforeEac
     writeBuffer = new WriteBuffer(1024 * 1024)
     writeBuffer.cacheRead(key(LAST), value('outdated'))
     writeBuffer.store(
-      Array.from({ length: COUNT }, (_, number) => write(String(number), 'stored') as UnflushedWrite),
+      Array.from({ length: COUNT }, (_, number) => write(String(number), 'stored')!),
       batch(1)
     )
     writeBuffer.release(batch(1))
@@ -189,7 +189,7 @@ suite('write buffer, after a large batch has become durable', ({ test, beforeEac
   test('takes several turns too if the batch has the writes of several partitions', () => {
     for (const partition of ['a', 'b', 'c'])
       writeBuffer.store(
-        Array.from({ length: 300 }, (_, number) => write(partition + number, partition) as UnflushedWrite),
+        Array.from({ length: 300 }, (_, number) => write(partition + number, partition)!),
         batch(2)
       )
     writeBuffer.release(batch(2))

@@ -25,7 +25,7 @@ suite('membership: defects of other implementations', ({ test }) => {
     expect.is(loadBoot([{ key: nodeKey(), value }]).generation, 42)
     for (let place = 0; place < value.length; place++) {
       const damaged = Buffer.from(value)
-      damaged[place] = (damaged[place] as number) ^ 0x10
+      damaged[place] = damaged[place]! ^ 0x10
       expect.throws(
         () => loadBoot([{ key: nodeKey(), value: damaged }]),
         (error: unknown) =>

@@ -34,7 +34,7 @@ suite('membership: precedence', ({ test }) => {
           for (const order of ORDERS) {
             let stored = start
             for (const position of order) {
-              const next = apply(stored, three[position] as MemberRecord)
+              const next = apply(stored, three[position]!)
               const grows =
                 next.generation > stored.generation ||
                 (next.generation === stored.generation && next.incarnation >= stored.incarnation)

@@ -117,7 +117,7 @@ export class MembershipSimulation {
   /** A cluster in which all nodes have joined through the first. */
   cluster(count: number): SimulatedMember[] {
     const nodes = this.add(count)
-    for (const node of nodes.slice(1)) this.connect(node, nodes[0] as SimulatedMember)
+    for (const node of nodes.slice(1)) this.connect(node, nodes[0]!)
     this.runFor(8000)
     return nodes
   }

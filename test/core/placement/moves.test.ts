@@ -85,7 +85,7 @@ suite('moves', ({ test }) => {
           const cluster = new MoveSimulator(input, limits)
           let rounds = 0
           while (cluster.beginMoves().length > 0 || cluster.inFlight.size > 0) {
-            cluster.arrive(draws[rounds % draws.length] as number)
+            cluster.arrive(draws[rounds % draws.length]!)
             expect.ok(++rounds < 500, 'the moves do not end')
           }
           expect.equal(balance({ ...input, partitions: cluster.partitions }), cluster.partitions)
@@ -215,7 +215,7 @@ suite('moves', ({ test }) => {
     expect.is(changes.length, 2)
     expect.ok(changes.every(({ to }) => to[0] === 2 && to[1] === 1))
     const [first] = numbersOf(changes)
-    expect.is(nextMoves({ ...still, busy: new Set([first as number]) }).length, 1)
+    expect.is(nextMoves({ ...still, busy: new Set([first!]) }).length, 1)
     expect.equal(numbersOf(nextMoves({ ...still, partitions: [[1, 2], [1, 2], [1, 2], [1]], busy: new Set() })), [3])
   })
 

@@ -145,8 +145,8 @@ export function canBeCheaper({ members, given, allowed, free }: CostedAssignment
   for (let round = 0; round <= pool + 1; round++) {
     let isChanged = false
     for (const [from, to, cost] of edges) {
-      const reached = (costs[from] as number) + cost
-      if (reached >= (costs[to] as number)) continue
+      const reached = costs[from]! + cost
+      if (reached >= costs[to]!) continue
       costs[to] = reached
       isChanged = true
     }

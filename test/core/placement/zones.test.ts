@@ -101,7 +101,7 @@ suite('a placement in zones', ({ test }) => {
         fc.pre(choices.reduce((count, { length }) => count * length, 1) <= 1000)
         const costOf = (firsts: Placement): number =>
           100 * squares(preferredMasterCounts(input.members, firsts)) + firstChangeCount(input.partitions, firsts)
-        placement.forEach(([first], partition) => expect.ok(choices[partition]?.flat().includes(first as number)))
+        placement.forEach(([first], partition) => expect.ok(choices[partition]?.flat().includes(first!)))
         expect.is(costOf(placement), leastCost(choices, costOf))
       }),
       RUNS

@@ -16,7 +16,7 @@ function findCollision(prefix: string): readonly [string, string] {
 export function collidingTexts(exponent: number): string[] {
   let texts = ['']
   for (let round = 0; round < exponent; round++) {
-    const endings = findCollision(texts[0] as string)
+    const endings = findCollision(texts[0]!)
     texts = texts.flatMap((text) => endings.map((ending) => text + ending))
   }
   return texts

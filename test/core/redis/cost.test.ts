@@ -74,7 +74,7 @@ suite('the cost of commands', ({ test }) => {
       const [before, after] = [costs(small, commands), costs(large, commands)]
       const shown = commands.map((command, at) => `${command}: ${before[at]}, then ${after[at]}`)
       expect.equal(
-        shown.filter((_, at) => !isWithin(before[at] as number, after[at] as number)),
+        shown.filter((_, at) => !isWithin(before[at]!, after[at]!)),
         []
       )
     }

@@ -16,7 +16,7 @@ suite('a scan of a small collection', ({ test }) => {
     do {
       const lines = records.runCommand(['hscan', 'h', cursor, 'COUNT', String(count)]).split('\r\n')
       expect.is(lines[0], '*2')
-      cursor = lines[2] as string
+      cursor = lines[2]!
       pages.push(lines.filter((line) => line.startsWith('f')))
       between()
     } while (cursor !== '0')

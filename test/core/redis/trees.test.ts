@@ -10,7 +10,7 @@ suite('the trees of collections', ({ test }) => {
   test('follow random splices as an array does, also when steps are undone, and leave no record behind', () => {
     const [random, records, model] = [new Prng('splices'), new MemoryRecordStore(), [] as string[]]
     for (let round = 0; round < 400; round++) {
-      const rank = [0, model.length, random.between(0, model.length)][random.below(3)] as number
+      const rank = [0, model.length, random.between(0, model.length)][random.below(3)]!
       const count = random.between(0, Math.min(model.length - rank, random.chance(1, 20) ? 3000 : 10))
       const values = Array.from({ length: random.below(random.chance(1, 10) ? 600 : 5) }, (_, at) =>
         `${round} ${at}`.padEnd(random.below(random.chance(1, 20) ? 2000 : 300))
@@ -33,7 +33,7 @@ suite('the trees of collections', ({ test }) => {
 
   test('keep a sorted set in order, with members that differ only after a long prefix', () => {
     const [random, records, model] = [new Prng('scores'), new MemoryRecordStore(), new Map<string, number>()]
-    const member = (): string => String(random.below(600)).padStart([0, 121, 700][random.below(3)] as number)
+    const member = (): string => String(random.below(600)).padStart([0, 121, 700][random.below(3)]!)
     for (let round = 0; round < 150; round++)
       records.run((keys) => {
         const set = new SortedSet(keys.openOrCreate('k', 'zset'))

@@ -59,7 +59,7 @@ function drawTuning(random: Prng): Partial<GroupTuning> {
 }
 
 export function drawOptions(seed: string, random: Prng, fault: PlantedFault): ClusterOptions {
-  const voters = [3, 5, 3, 5, 3, 4, 2, 1][random.below(8)] as number
+  const voters = [3, 5, 3, 5, 3, 4, 2, 1][random.below(8)]!
   return {
     voters,
     spares: random.chance(1, 2) ? random.between(1, 3) : 0,
@@ -70,7 +70,7 @@ export function drawOptions(seed: string, random: Prng, fault: PlantedFault): Cl
     tuning: {
       ...drawTuning(random),
       clockDriftPercentMax: new Prng(`leases ${seed}`).chance(1, 2) ? 1 : 0,
-      thriftyDelayMs: [0, 1, 5, 10][new Prng(`thriftyQuorum ${seed}`).below(4)] as number
+      thriftyDelayMs: [0, 1, 5, 10][new Prng(`thriftyQuorum ${seed}`).below(4)]!
     },
     ...(random.chance(1, 3) ? { preferred: toMemberId(random.between(1, voters)) } : {}),
     links: drawLinks(random),

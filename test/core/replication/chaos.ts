@@ -234,7 +234,7 @@ class ChaosRunner {
   }
 
   #any(): VirtualRaftNode {
-    return this.cluster.nodes[this.#random.below(this.cluster.nodes.length)] as VirtualRaftNode
+    return this.cluster.nodes[this.#random.below(this.cluster.nodes.length)]!
   }
 
   #loadSoon(): void {

@@ -136,14 +136,14 @@ export class RaftInvariantChecker {
           `entry ${entry.index} of term ${entry.term} was committed with durable replicas at ${[...new Set([...this.configuration.voters, ...inForce.flatMap(({ voters }) => voters)])].filter(holds).join()}, of voters ${this.configuration.voters.join()}`
       )
       this.#committed.push(entry)
-      this.#hashes.push(mixHash(this.#hashes[entry.index - 1] as number, entry))
+      this.#hashes.push(mixHash(this.#hashes[entry.index - 1]!, entry))
     } else {
       check(
         known.term === entry.term && writeOf(known) === writeOf(entry),
         () => `state machine safety: member ${member} applied another entry ${entry.index}`
       )
     }
-    return { index: entry.index, term: entry.term, hash: this.#hashes[entry.index] as number }
+    return { index: entry.index, term: entry.term, hash: this.#hashes[entry.index]! }
   }
 
   checkMachine(member: MemberId, state: MachineState): void {

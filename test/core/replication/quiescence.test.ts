@@ -306,7 +306,7 @@ suite('a quiescent group', ({ test }) => {
     const { cluster, leader } = quiescentCluster('long rest')
     // The group gets no input in this time, so it has not noted the latest node heartbeats when the read begins.
     cluster.runFor(10_000)
-    cluster.read(cluster.nodes.find((node) => node !== leader) as VirtualRaftNode)
+    cluster.read(cluster.nodes.find((node) => node !== leader)!)
     cluster.runFor(3000)
     expect.is(cluster.leaderChanges, 1)
   })
@@ -346,7 +346,7 @@ suite('a quiescent group', ({ test }) => {
   test('has no leader on the side of a minority', () => {
     const { cluster, leader } = quiescentCluster('minority', 5)
     cluster.split(
-      [leader, cluster.nodes.find((node) => node !== leader) as VirtualRaftNode],
+      [leader, cluster.nodes.find((node) => node !== leader)!],
       cluster.nodes.filter((node) => node !== leader).slice(1)
     )
     cluster.runFor(2500)
@@ -356,7 +356,7 @@ suite('a quiescent group', ({ test }) => {
 
   test('notices a member that restarted without closing its connections', () => {
     const { cluster, leader } = quiescentCluster('restart')
-    const other = cluster.nodes.find((node) => node !== leader) as VirtualRaftNode
+    const other = cluster.nodes.find((node) => node !== leader)!
     cluster.crash(other)
     cluster.start(other)
     expect.ok(cluster.runFor(3000, () => other.up.leader === leader.member))

@@ -477,13 +477,10 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     const giveWay = readdirSync(threads).filter((thread) => niceness(thread) > main)
     expect.is(giveWay.length, 1)
     const writtenBytes = (thread: string): number => Number(/wchar: (\d+)/.exec(read(thread, 'io'))?.[1])
-    const before = writtenBytes(giveWay[0] as string)
-    await eventually('it writes a table', () => writtenBytes(giveWay[0] as string) > before, 110_000)
+    const before = writtenBytes(giveWay[0]!)
+    await eventually('it writes a table', () => writtenBytes(giveWay[0]!) > before, 110_000)
     const all = readdirSync(threads).reduce((sum, thread) => sum + writtenBytes(thread), 0)
-    expect.ok(
-      writtenBytes(giveWay[0] as string) < all / 8,
-      'tables of such values are small, and four others write the batches'
-    )
+    expect.ok(writtenBytes(giveWay[0]!) < all / 8, 'tables of such values are small, and four others write the batches')
     child.process.kill('SIGKILL')
     await child.ended
   })

@@ -30,7 +30,7 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
     const log = join(
       directory,
       'db',
-      readdirSync(join(directory, 'db')).find((file) => file.endsWith('.log')) as string
+      readdirSync(join(directory, 'db')).find((file) => file.endsWith('.log'))!
     )
     writeFileSync(log, harm(readFileSync(log)))
     return directory

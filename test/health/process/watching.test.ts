@@ -66,7 +66,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
    * master may not be the preferred one.
    */
   let [victim, second, third] = [1, 2, 3]
-  const urlOf = (number: number): string => urls[number - 1] as string
+  const urlOf = (number: number): string => urls[number - 1]!
   const mastersIn = ({ partitions }: ReceivedOverview): string =>
     partitions.map(({ master }) => master?.slice(-1) ?? '-').join('')
 
@@ -123,9 +123,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   })
 
   test('top follows the size of its terminal', async () => {
-    victim = Number(
-      mastersIn(await (readers[0] as OverviewStreamReader).until('a master', (seen) => /^\d/.test(mastersIn(seen))))[0]
-    )
+    victim = Number(mastersIn(await readers[0]!.until('a master', (seen) => /^\d/.test(mastersIn(seen))))[0])
     second = victim === 1 ? 2 : 1
     third = 6 - victim - second
     if (!hasTerminals()) return skipped('script from util-linux is not installed')

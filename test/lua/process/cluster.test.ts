@@ -10,7 +10,7 @@ suite('scripts on three real nodes', ({ test }) => {
   test('cause no election however many run too long, and outlive their master', async () => {
     const cluster = await startCluster({ port: 0, partitions: 1 })
     try {
-      const connect = (at: number): RespClient => new RespClient(Number(new URL(cluster.urls[at % 3] as string).port))
+      const connect = (at: number): RespClient => new RespClient(Number(new URL(cluster.urls[at % 3]!).port))
       const metrics = (): Promise<string[]> =>
         Promise.all(cluster.urls.map(async (url) => (await fetch(`${url}/metrics`)).text()))
       const terms = async (): Promise<unknown> =>

@@ -19,7 +19,7 @@ suite('a host name', ({ test, after }) => {
   test('that now resolves to another machine is dialled again, although the node that responded before is still connected', async () => {
     const node = await startTestNode()
     const first = await startTestNode({ listen: ['/ip4/127.0.0.2/tcp/0'] })
-    const port = addressOf(first).split('/')[4] as string
+    const port = addressOf(first).split('/')[4]!
     const second = await startTestNode({ listen: [`/ip4/127.0.0.3/tcp/${port}`] })
     const dial = async (): Promise<void> => {
       const before = node.of('peer-connected').length

@@ -39,7 +39,7 @@ suite('a peer with several addresses', ({ test }) => {
     const dial = async (dialled: readonly Libp2pMultiaddr[]): Promise<void> => {
       dials.push(dialled.map((address) => address.toString().split('.')[2]).join(' '))
       connection = new FakeOutboundConnection(
-        dialled.find((address) => address.toString().startsWith(`/ip4/10.0.${reachable}.`)) as Libp2pMultiaddr
+        dialled.find((address) => address.toString().startsWith(`/ip4/10.0.${reachable}.`))!
       )
       link.add(connection as unknown as Connection)
     }

@@ -185,7 +185,7 @@ suite('relays', ({ test, afterEach }) => {
     const { relay, source, destination, ofSource, ofDestination } = await rawPeers()
     for (const { peer } of [source, destination]) relay.transport.trust(peer)
     await requestReservation(ofDestination)
-    const circuit = (await requestCircuit(ofSource, destination)) as Stream
+    const circuit = (await requestCircuit(ofSource, destination))!
     await ofDestination.close()
     await until('the destination is gone', () => !relay.transport.isConnected(destination.peer))
     const chunk = new Uint8Array(1024 * 1024)
@@ -204,7 +204,7 @@ suite('relays', ({ test, afterEach }) => {
     const { relay, source, destination, ofSource, ofDestination, accepted } = await rawPeers()
     for (const { peer } of [source, destination]) relay.transport.trust(peer)
     await requestReservation(ofDestination)
-    const circuit = (await requestCircuit(ofSource, destination)) as Stream
+    const circuit = (await requestCircuit(ofSource, destination))!
     const chunk = new Uint8Array(64 * 1024)
     const totalBytes = 16 * 1024 * 1024
     let sentBytes = 0

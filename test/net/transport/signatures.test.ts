@@ -22,7 +22,7 @@ suite('signatures', ({ test }) => {
     expect.not(ofB.verify(a.peer, new Uint8Array(statement).fill(0, 3, 4), signature))
     for (const place of [0, 31, 32, 63]) {
       const damaged = new Uint8Array(signature)
-      damaged[place] = (damaged[place] as number) ^ 1
+      damaged[place] = damaged[place]! ^ 1
       expect.not(ofB.verify(a.peer, statement, damaged), `byte ${place}`)
     }
   })

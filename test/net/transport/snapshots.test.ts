@@ -41,7 +41,7 @@ async function nextInput(node: TestNode, stream: number): Promise<Input<'snapsho
   node.transport.snapshotNext(stream)
   expect.is(mine().length, before, 'the result never comes during the call')
   await until('a response to snapshotNext', () => mine().length > before)
-  return mine().at(-1) as Input<'snapshot-frame'> | Input<'snapshot-closed'>
+  return mine().at(-1)!
 }
 
 async function pair(limits = {}): Promise<[TestNode, TestNode]> {

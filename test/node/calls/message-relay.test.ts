@@ -55,7 +55,7 @@ class RelayTestNetwork {
   }
 
   send(from: number, to: readonly number[]): boolean {
-    return (this.#nodes.get(from) as MessageRelay).send(
+    return this.#nodes.get(from)!.send(
       to.map((each) => peerOf(each)),
       REQUEST
     )

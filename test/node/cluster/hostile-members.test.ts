@@ -147,9 +147,9 @@ class ByzantineMember {
 
   /** Builds a forged append that either extends the victim's log or conflicts with its last entries. */
   #append(): Append {
-    const last = this.#appends.get(this.#pick(this.partitions)) as Append
+    const last = this.#appends.get(this.#pick(this.partitions))!
     const log = [{ index: last.prevIndex, term: last.prevTerm }, ...last.entries]
-    const prev = this.#random.chance(1, 3) ? this.#pick(log) : (log.at(-1) as (typeof log)[0])
+    const prev = this.#random.chance(1, 3) ? this.#pick(log) : log.at(-1)!
     const term = toTerm(last.term + this.#random.below(2))
     const entries: LogEntry[] = []
     for (let count = this.#random.below(4); count > 0; count--) {
@@ -222,7 +222,7 @@ class ByzantineMember {
 
   /** Claims to lead a partition in the next term, and appends and commits one entry. @returns the entry's position */
   command(partition: PartitionId, command: SliceCommand): Pick<LogEntry, 'index' | 'term'> {
-    const last = this.#appends.get(partition) as Append
+    const last = this.#appends.get(partition)!
     const { index, term: prevTerm } = last.entries.at(-1) ?? { index: last.prevIndex, term: last.prevTerm }
     const position = { index: toLogIndex(index + 1), term: toTerm(last.term + 1) }
     const entries: LogEntry[] = [{ ...position, kind: 'slice', payload: encodeSliceCommand(command) }]
@@ -237,7 +237,7 @@ class ByzantineMember {
 
   /** Sends a snapshot without keys, as of a position near the end of the victim's log. */
   sendSnapshot(): void {
-    const { partition, term, prevIndex } = this.#appends.get(this.#pick(this.partitions)) as Append
+    const { partition, term, prevIndex } = this.#appends.get(this.#pick(this.partitions))!
     const map = mapOn(this.#world, this.#victim)
     const range = map.partitions.find(({ id }) => id === partition)?.range
     const header = {
@@ -266,10 +266,7 @@ class ByzantineMember {
       if (this.#random.chance(1, 2))
         for (let count = 0; count < 20; count++) ({ map } = applyMapCommand(map, this.#sample(mapCommand)))
       else {
-        const { admission: _, ...other } = fc.sample(clusterMap, {
-          seed: this.#random.below(2 ** 31),
-          numRuns: 1
-        })[0] as ClusterMap
+        const { admission: _, ...other } = fc.sample(clusterMap, { seed: this.#random.below(2 ** 31), numRuns: 1 })[0]!
         map = {
           ...other,
           clusterId: map.clusterId,
@@ -321,7 +318,7 @@ suite('a member that sends what no correct member sends', ({ test }) => {
     const liar = new ByzantineMember(world, victim?.name === 'b' ? 'c' : 'b', victim?.name ?? '', 'wrong splits')
     await writeKeys(world, 40)
     await world.run(1000)
-    const master: MemberId = map.members[0]?.id as MemberId
+    const master: MemberId = map.members[0]?.id!
     const [first, second, third] = map.partitions.filter(({ id }) => liar.partitions.includes(id))
     if (first === undefined || second === undefined || third === undefined)
       throw new Error('the node is a slave of three partitions')

@@ -261,7 +261,7 @@ suite('a revoked node', ({ test }) => {
 
 async function underFaults(seed: string): Promise<void> {
   const random = new Prng(seed)
-  const pick = (names: readonly string[]): string => names[random.below(names.length)] as string
+  const pick = (names: readonly string[]): string => names[random.below(names.length)]!
   const world = await startGrownCluster(seed, 'abcd', 2)
   const victim = pick([...'abcd'])
   const others = [...'abcd'.replace(victim, '')]

@@ -74,7 +74,7 @@ async function watch(world: World, at: string, after: number, timeoutMs = 3000):
     response = given
   })
   expect.ok(await world.until(() => response !== undefined, timeoutMs + 100), 'in time')
-  return response as MapResponse
+  return response!
 }
 
 const epochsOf = (response: MapResponse): number[] | string =>

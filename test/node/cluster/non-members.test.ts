@@ -277,7 +277,7 @@ suite("a member's rejection of a disk", ({ test }) => {
       const [frame] = encodeClusterFrames([
         { kind: 'refuse', code: 'disk_rolled_back', reason: 'it is an old one', clusterId: greeted[0]?.clusterId, mark }
       ])
-      world.network.forge(world.node('a').address, world.node('b').address, 'cluster', frame as Buffer)
+      world.network.forge(world.node('a').address, world.node('b').address, 'cluster', frame!)
     }
     reject(7)
     await world.run(2000)

@@ -3,7 +3,6 @@
  * signatures count as valid here.
  */
 import { SYSTEM_PARTITION, toClusterId, toEpoch, toNodeName } from '../../../src/base/index.js'
-import type { MemberId } from '../../../src/base/index.js'
 import { applyMapCommand, memberByPeer } from '../../../src/core/cluster-map/index.js'
 import { PeerAuthorizer } from '../../../src/node/cluster/peer-authorizer.js'
 import type { Hello } from '../../../src/node/connections/link.js'
@@ -106,7 +105,7 @@ suite('the rules of a closed cluster', ({ test, before }) => {
       for (const partition of [SYSTEM_PARTITION, ...three.partitions.map(({ id }) => id)]) {
         reports.take(
           { partition, voters, ...(partition === group ? { unavailable } : {}) } as unknown as GroupPlacement,
-          voters[0] as MemberId,
+          voters[0]!,
           0
         )
       }

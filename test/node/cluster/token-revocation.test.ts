@@ -95,7 +95,7 @@ async function outcomes(world: World, at: string, calls: readonly Call[], token?
       found.set(index, failure?.code ?? 'done')
     })
   expect.ok(await world.until(() => found.size === calls.length, 10_000), 'there are responses')
-  return calls.map((_call, index) => found.get(index) as string)
+  return calls.map((_call, index) => found.get(index)!)
 }
 
 /**

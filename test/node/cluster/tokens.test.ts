@@ -101,7 +101,7 @@ suite('tokens in the cluster map', ({ test }) => {
 
 async function underFaults(seed: string): Promise<void> {
   const random = new Prng(seed)
-  const pick = (names: string): string => names[random.below(names.length)] as string
+  const pick = (names: string): string => names[random.below(names.length)]!
   const world = await startGrownCluster(seed, 'abcd', 2)
   /** Whether each token must exist in the end. One with an unknown outcome is left out. */
   const expected = new Map<string, boolean>()

@@ -1,7 +1,7 @@
 import { SYSTEM_PARTITION, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
 import type { MemberId } from '../../../src/base/index.js'
 import { applyMapCommand, rolesOf } from '../../../src/core/cluster-map/index.js'
-import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
+import type { MapCommand } from '../../../protocols/cluster/index.js'
 import { nodeName, peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from '../coordinator-fixture.js'
@@ -114,7 +114,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
       const newMembers = (): readonly MemberId[] =>
         fixture.map.partitions[0]?.replicas.filter((id) => !voters.includes(id)) ?? []
       for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += 500) {
-        const { id, range } = fixture.map.partitions[0] as ClusterMap['partitions'][number]
+        const { id, range } = fixture.map.partitions[0]!
         const silent = newMembers().filter((member) => fixture.silent.has(member))
         fixture.report([id])
         fixture.coordinator.report(
@@ -130,20 +130,20 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
               slice: { range, keyCount: 0, sizeBytes: 0, seal: undefined }
             }
           ],
-          voters[0] as MemberId
+          voters[0]!
         )
         fixture.commands(nowMs)
       }
       return newMembers()[0]
     }
-    const first = successorAfter(2 * REPLACE_AFTER_MS) as number
+    const first = successorAfter(2 * REPLACE_AFTER_MS)!
     expect.ok(first > 0)
     fixture.goneSince.set(first, nowMs)
     successorAfter(1000)
     fixture.goneSince.delete(first)
     fixture.silent.add(first)
     expect.is(successorAfter(REPLACE_AFTER_MS / 2), first)
-    const next = successorAfter(REPLACE_AFTER_MS) as number
+    const next = successorAfter(REPLACE_AFTER_MS)!
     expect.ok(next > 0 && next !== first, `${first}, then ${next}`)
   })
 
@@ -169,7 +169,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
               slice: { range, keyCount: 0, sizeBytes: 0, seal: undefined }
             }
           ],
-          master as MemberId
+          master!
         )
       }
       fixture.commands(nowMs)

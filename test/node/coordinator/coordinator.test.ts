@@ -1,5 +1,4 @@
 import { SYSTEM_PARTITION, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
-import type { MemberId } from '../../../src/base/index.js'
 import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
 import type { MapPartition } from '../../../protocols/cluster/index.js'
 import { nodeName, peerOf } from '../../core/cluster-map/harness.js'
@@ -200,7 +199,7 @@ suite('the coordinator', ({ test }) => {
     fixture.commands(50_000)
     fixture.isCoordinator = true
     fixture.goneSince.set(2, 20_000)
-    const held = fixture.load[1] as number
+    const held = fixture.load[1]!
     expect.ok(held > 0)
     // This member would get replicas if the load were balanced now.
     fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(6), peer: peerOf(6) }).map
@@ -255,7 +254,7 @@ suite('the coordinator', ({ test }) => {
     const fixture = new CoordinatorFixture(4, 4)
     let nowMs = fixture.settle(0)
     leave(fixture, 1)
-    for (let i = 0; i < 20 && (fixture.load[0] as number) > 0; i++, nowMs += 500) {
+    for (let i = 0; i < 20 && fixture.load[0]! > 0; i++, nowMs += 500) {
       expect.not(fixture.commands(nowMs).some(({ kind }) => kind === 'remove'))
       fixture.report([2]) // the master of partition 2 sends no report
     }
@@ -275,7 +274,7 @@ suite('the coordinator', ({ test }) => {
     const fixture = new CoordinatorFixture(4, 2)
     let nowMs = fixture.settle(0)
     const [{ id: partition, replicas }] = fixture.map.partitions as [MapPartition]
-    const leaver = fixture.map.members.map(({ id }) => id).find((member) => !replicas.includes(member)) as MemberId
+    const leaver = fixture.map.members.map(({ id }) => id).find((member) => !replicas.includes(member))!
     const there = [...replicas.slice(0, 2), leaver]
     fixture.map = applyMapCommand(fixture.map, { kind: 'place', partition, from: replicas, to: there }).map
     leave(fixture, leaver)
@@ -293,7 +292,7 @@ suite('the coordinator', ({ test }) => {
     const fixture = new CoordinatorFixture(4, 2)
     let nowMs = fixture.settle(0)
     const [{ id: partition, replicas }] = fixture.map.partitions as [MapPartition]
-    const leaver = fixture.map.members.map(({ id }) => id).find((member) => !replicas.includes(member)) as MemberId
+    const leaver = fixture.map.members.map(({ id }) => id).find((member) => !replicas.includes(member))!
     leave(fixture, leaver)
     for (let i = 0; i < 20; i++, nowMs += 500) {
       fixture.report([partition])
@@ -327,7 +326,7 @@ suite('the coordinator', ({ test }) => {
     const [, ...lost] = fixture.map.partitions[0]?.replicas ?? []
     const leaver = fixture.map.members
       .map(({ id }) => id)
-      .find((member) => fixture.map.partitions[0]?.replicas.includes(member) === false) as MemberId
+      .find((member) => fixture.map.partitions[0]?.replicas.includes(member) === false)!
     for (const member of [...lost, leaver]) fixture.goneSince.set(member, nowMs)
     leave(fixture, leaver)
     let atMs = nowMs
@@ -463,7 +462,7 @@ suite('the coordinator', ({ test }) => {
     fixture.goneSince.set(4, nowMs)
     fixture.map = applyMapCommand(fixture.map, { kind: 'lose', member: toMemberId(4) }).map
     fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(5), peer: peerOf(5) }).map
-    const moving = fixture.map.partitions.find(({ replicas }) => !replicas.includes(toMemberId(4))) as MapPartition
+    const moving = fixture.map.partitions.find(({ replicas }) => !replicas.includes(toMemberId(4)))!
     const { id, range, replicas } = moving
     fixture.map = applyMapCommand(fixture.map, {
       kind: 'place',

@@ -20,8 +20,8 @@ async function separated(
   readonly other: string
 }> {
   const world = await startGrownCluster(seed, NAMES, 4)
-  const coordinator = world.node('a').driver?.status().coordinator as string
-  const other = [...NAMES].findLast((name) => name !== coordinator) as string
+  const coordinator = world.node('a').driver?.status().coordinator!
+  const other = [...NAMES].findLast((name) => name !== coordinator)!
   world.partition([coordinator], [other])
   await world.run(forMs)
   return { world, coordinator, other }
@@ -42,7 +42,7 @@ async function separatedVoters(
   const world = await startGrownCluster(seed, 'abcde', 1, { tuning: { replaceAfterMs: 10_000 } })
   const voters = (): number => mapOn(world, 'c').systemVoters.length
   expect.ok(await world.until(() => voters() === 5, 30_000))
-  const coordinator = world.node('a').driver?.status().coordinator as string
+  const coordinator = world.node('a').driver?.status().coordinator!
   world.partition([coordinator], [...'abcde'].filter((name) => name !== coordinator).slice(-count))
   return { world, coordinator, voters }
 }
@@ -75,12 +75,9 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
     await world.run(120_000)
     expect.equal([mapOn(world, 'c').epoch, mapOn(world, 'c').systemVoters.length], [epoch, 5])
     const others = [...'abcde'].filter((name) => name !== coordinator)
-    for (const name of [coordinator, others[0] as string]) world.crash(name)
+    for (const name of [coordinator, others[0]!]) world.crash(name)
     expect.ok(
-      await world.until(
-        () => others.includes(world.node(others[3] as string).driver?.status().coordinator ?? ''),
-        20_000
-      ),
+      await world.until(() => others.includes(world.node(others[3]!).driver?.status().coordinator ?? ''), 20_000),
       'the other three can lose both'
     )
   })
@@ -121,7 +118,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
 
   test('does not keep a new node from joining', async () => {
     const world = await startGrownCluster('newcomer', 'abc', 4)
-    const coordinator = world.node('a').driver?.status().coordinator as string
+    const coordinator = world.node('a').driver?.status().coordinator!
     const others = [...'abc'].filter((name) => name !== coordinator)
     world.add(
       'new',

@@ -122,10 +122,10 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
 suite('a machine that has lost its power', ({ test }) => {
   test('can be declared lost by an operator half a second later, although its connections are still open', async () => {
     const world = await startGrownCluster('power', 'abc', 1, { network: { ...calmLink, cutNoticedUs: 60_000_000 } })
-    const lost = [...'abc'].findLast((name) => name !== world.node('a').driver?.status().coordinator) as string
+    const lost = [...'abc'].findLast((name) => name !== world.node('a').driver?.status().coordinator)!
     const others = [...'abc'].filter((name) => name !== lost)
     world.partition([lost], others)
     await world.run(500)
-    expect.is(await leave(world, others[0] as string, lost), undefined)
+    expect.is(await leave(world, others[0]!, lost), undefined)
   })
 })

@@ -93,7 +93,7 @@ class MapChangeCluster {
 
   deliver(nowMs: number): void {
     for (const { from, to, message } of this.sent.splice(0)) {
-      const target = this.at([1, 2, 3, 4].find((number) => peerOf(number) === to) as number)
+      const target = this.at([1, 2, 3, 4].find((number) => peerOf(number) === to)!)
       this.calls.get(target)?.step(peerOf(from), message, nowMs)
     }
   }

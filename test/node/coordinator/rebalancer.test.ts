@@ -15,7 +15,7 @@ async function startGrownCluster(
   const world = new World({ seed, ...rest })
   for (const [i, name] of names.entries()) {
     if (i === 0) world.add(name, { kind: 'lone', partitions, replicas })
-    else world.add(name, { kind: 'joiner' }, [world.node(names[0] as string).address])
+    else world.add(name, { kind: 'joiner' }, [world.node(names[0]!).address])
     world.start(name)
     expect.ok(
       await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000),

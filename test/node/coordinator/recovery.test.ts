@@ -210,7 +210,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
     world.crash('a', 'nothing')
     for (let i = 0; i < 100; i++)
       expect.is((await world.set('b', `large ${i}`, 'x'.repeat(20_000), 20_000)).kind, 'set')
-    const master = world.node('b').driver?.partitions()[0]?.master as string
+    const master = world.node('b').driver?.partitions()[0]?.master!
     const slave = master === 'b' ? 'c' : 'b'
     const { disk } = world.node(slave)
     disk.failReads(new DiskError('read_failed', 'a simulated read error'))
@@ -248,8 +248,8 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
     for (const name of lost) world.crash(name)
     await world.run(8000)
     const left = world.running().map(({ name }) => name)
-    world.node(left[0] as string).driver?.recover(lost, { timeoutMs: 30_000 }, () => {})
-    expect.is(await recover(world, left.at(-1) as string, lost), undefined)
+    world.node(left[0]!).driver?.recover(lost, { timeoutMs: 30_000 }, () => {})
+    expect.is(await recover(world, left.at(-1)!, lost), undefined)
     await world.run(100)
     for (const name of left) world.crash(name, 'nothing') // the recovered partitions must already be on the disks
     for (const name of left) world.start(name)
@@ -366,9 +366,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
     expect.ok(
       await world.until(
         () =>
-          [0, 4, 4].every(
-            (count, place) => world.node('abc'[place] as string).driver?.status().partitions.replicas === count
-          ),
+          [0, 4, 4].every((count, place) => world.node('abc'[place]!).driver?.status().partitions.replicas === count),
         60_000
       ),
       'as the file says'

@@ -17,8 +17,7 @@ import type {
   ClusterShape,
   GroupPlacement,
   MapCommand,
-  PlanStep,
-  ScalePlan
+  PlanStep
 } from '../../../protocols/cluster/index.js'
 import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
@@ -149,7 +148,7 @@ suite('a plan that waits', ({ test }) => {
       },
       10_000
     )
-    const commandsAt = (nowMs: number): readonly MapCommand[] => scaling.nextCommands(map, map.plan as ScalePlan, nowMs)
+    const commandsAt = (nowMs: number): readonly MapCommand[] => scaling.nextCommands(map, map.plan!, nowMs)
     for (let nowMs = 0; nowMs < 10_000; nowMs += 500) expect.equal(commandsAt(nowMs), [])
     expect.is(scaling.view(map, 9500).waitingFor, 'partition 0 has no quorum')
     expect.equal(commandsAt(10_000), [
@@ -301,7 +300,7 @@ suite('a merge', ({ test }) => {
         },
         1000
       )
-      return scaling.nextCommands(scalingMap, scalingMap.plan as ScalePlan, 0).some(({ kind }) => kind === 'merged')
+      return scaling.nextCommands(scalingMap, scalingMap.plan!, 0).some(({ kind }) => kind === 'merged')
     }
     expect.equal([3, 5].map(merged), [false, true])
   })

@@ -71,9 +71,9 @@ suite(
           world,
           'a',
           world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'master')?.name ?? ''
-        )[0] as string
+        )[0]!
         world.crash(late, 'nothing')
-        const at = [...'abcdefgh'].find((name) => name !== late) as string
+        const at = [...'abcdefgh'].find((name) => name !== late)!
         await world.run(20_000)
         expect.is(await requestScaling(world, at, 4), undefined)
         expect.ok(
@@ -90,7 +90,7 @@ suite(
         )
         expect.ok(lostPartition, `a partition that shares ${sharedCount} members with the first one`)
         const lost = members.filter(({ id }) => lostPartition.replicas.includes(id)).map(({ name }): string => name)
-        const survivor = [...'abcdefgh'].find((name) => name !== late && !lost.includes(name)) as string
+        const survivor = [...'abcdefgh'].find((name) => name !== late && !lost.includes(name))!
         for (const name of lost) world.crash(name, 'nothing')
         await world.run(5000)
         world.start(late)
@@ -123,7 +123,7 @@ suite(
       const late = [slaveOf(left, right), slaveOf(right, left)]
       expect.not(late.includes(''), 'a slave of each half that has no replica of the other one')
       for (const name of late) world.crash(name, 'nothing')
-      const at = [...'abcdefg'].find((name) => !late.includes(name)) as string
+      const at = [...'abcdefg'].find((name) => !late.includes(name))!
       await world.run(20_000)
       expect.is(await requestScaling(world, at, 1), undefined)
       expect.ok(
@@ -134,7 +134,7 @@ suite(
       const lost = mapOn(world, at)
         .members.filter(({ id }) => mapOn(world, at).partitions[0]?.replicas.includes(id) === true)
         .map(({ name }): string => name)
-      const survivor = [...'abcdefg'].find((name) => !late.includes(name) && !lost.includes(name)) as string
+      const survivor = [...'abcdefg'].find((name) => !late.includes(name) && !lost.includes(name))!
       for (const name of lost) world.crash(name, 'nothing')
       await world.run(10_000)
       for (const name of late) world.start(name)

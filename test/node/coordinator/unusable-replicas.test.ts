@@ -59,9 +59,7 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
     const write = (): void => {
       if (!isLoaded) return
       const key = Buffer.from(`key ${count++}`)
-      world
-        .node(names[count % names.length] as string)
-        .write({ op: 'set', key, value: key }, { timeoutMs: 5000 }, () => {})
+      world.node(names[count % names.length]!).write({ op: 'set', key, value: key }, { timeoutMs: 5000 }, () => {})
       world.events.after(50_000, write)
     }
     write()
@@ -104,7 +102,7 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
     const leaver = members.find(
       ({ id, name }) => partitions[place]?.replicas.includes(id) === true && !isBarred(place, name)
     )?.name as string
-    const through = [...'abcd'].find((name) => name !== leaver) as string
+    const through = [...'abcd'].find((name) => name !== leaver)!
     expect.match(
       JSON.stringify(await leave(world, through, leaver)),
       /cannot be moved, since too few other members can use one/

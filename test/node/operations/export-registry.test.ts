@@ -127,7 +127,7 @@ suite('the export of a backup', ({ test }) => {
     changed[2] = 1 // corrupts the highest byte of the cursor's count
     expect.match(await read(world, id, changed), 'the cursor is not one of this export')
 
-    const lost = keys[0] as Buffer
+    const lost = keys[0]!
     world.node('b').disk.write([{ kind: 'delete', key: dataKey(bucketOf(lost), lost) }], () => {})
     await world.run(1000)
     expect.match(await read(world, ...(await firstPage())), 'has 3 of the 4 keys of bucket')

@@ -29,7 +29,7 @@ const KEYS = [0, 1, 2].reduce(
   ],
   [Buffer.alloc(0)]
 )
-const anyKey = (random: Prng): Buffer => KEYS[random.below(KEYS.length)] as Buffer
+const anyKey = (random: Prng): Buffer => KEYS[random.below(KEYS.length)]!
 const sometimes = <Value>(random: Prng, value: Value): Value | undefined => (random.below(3) === 0 ? value : undefined)
 
 suite('spans of keys', ({ test }) => {
@@ -196,7 +196,7 @@ suite('ListingCache', ({ test }) => {
       const model = new Map<Buffer, number | undefined>()
       const change = (count: number): void => {
         for (let left = count; left > 0; left--) {
-          const [key, revision] = [KEYS[1 + random.below(KEYS.length - 1)] as Buffer, sometimes(random, left)]
+          const [key, revision] = [KEYS[1 + random.below(KEYS.length - 1)]!, sometimes(random, left)]
           model.set(key, revision)
           write(writeBuffer, key, revision)
           write(writeBuffer, key, 9999, 2)

@@ -108,14 +108,14 @@ suite('RangeReader', ({ test }) => {
       for (const key of ['a', 'a\0', 'aa', 'b', 'c', 'd', 'e', 'f', 'g', 'h']) {
         bench.store(key, 'other', toBucket(BUCKET + 1))
         bench.apply(key, 'other', toBucket(BUCKET - 1))
-        if (random.below(2) === 0) bench.store(key, model.set(key, 'old').get(key) as string)
+        if (random.below(2) === 0) bench.store(key, model.set(key, 'old').get(key)!)
         const change = random.below(3)
         if (change === 0) bench.apply(key, model.set(key, 'new').get(key))
         if (change === 1) bench.apply(key, void model.delete(key))
       }
       random.shuffle(bench.unflushed)
       const [from, to, reverse] = [
-        ['', 'a', 'aa', 'c'][random.below(4)] as string,
+        ['', 'a', 'aa', 'c'][random.below(4)]!,
         'cgz'.charAt(random.below(3)),
         random.below(2) === 0
       ]

@@ -31,7 +31,7 @@ function begun(writes: number, logs: readonly FakeLog[] = [new FakeLog()]): { de
     log.append()
     delay.proposed(log)
   }
-  return { delay, log: logs[0] as FakeLog }
+  return { delay, log: logs[0]! }
 }
 
 suite('the commit delay', ({ test }) => {

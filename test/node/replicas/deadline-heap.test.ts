@@ -27,7 +27,7 @@ suite('a heap of deadlines', ({ test }) => {
     const items = Array.from({ length: 50 }, () => new DeadlineItem(Infinity))
     let taken = 0
     for (let nowMs = 0; nowMs < 5000; nowMs++) {
-      const item = items[random.below(items.length)] as DeadlineItem
+      const item = items[random.below(items.length)]!
       item.nextDeadlineMs = random.chance(1, 5) ? Infinity : nowMs + random.between(1, 300)
       list.plan(item)
       const expected = items.filter(({ nextDeadlineMs }) => nextDeadlineMs <= nowMs)

@@ -1,7 +1,6 @@
 import { emptySlice, silentLogger, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
 import type { MemberId } from '../../../src/base/index.js'
 import type { KvState } from '../../../src/core/kv/index.js'
-import type { MapPartition } from '../../../protocols/cluster/index.js'
 import type { KeysBoot } from '../../../src/node/persistence/boot.js'
 import type { GroupCommit } from '../../../src/node/persistence/group-commit.js'
 import { BucketOwnerTable } from '../../../src/node/replicas/bucket-owner-table.js'
@@ -14,7 +13,7 @@ import { expect, suite } from '../../harness.js'
 import { fake, fakeContext } from '../fake-context.js'
 
 const MAP = createTestMap({ nodeCount: 1, partitionCount: 2, replicaCount: 1 })
-const RIGHT = MAP.partitions[1] as MapPartition
+const RIGHT = MAP.partitions[1]!
 
 /**
  * Applies a partition split on a member that has already had a replica of the split's right half.
@@ -53,7 +52,7 @@ function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
 
 suite('a split whose right half has had a replica on this node', ({ test }) => {
   test('keeps the keys as a stale replica, with the earlier term and vote floor', () => {
-    const started = splitOn(RIGHT.replicas[0] as MemberId)
+    const started = splitOn(RIGHT.replicas[0]!)
     expect.equal(
       started?.map(({ revision, group }) => [revision, group.installing, group.hardState.term, group.voteFloor]),
       [[1, true, 4, 17]]
@@ -61,7 +60,7 @@ suite('a split whose right half has had a replica on this node', ({ test }) => {
   })
 
   test('is not applied while that replica is being deleted', () => {
-    expect.is(splitOn(RIGHT.replicas[0] as MemberId, false), undefined)
+    expect.is(splitOn(RIGHT.replicas[0]!, false), undefined)
   })
 
   test('keeps them also if the map places them elsewhere, because the group may not have removed this node yet', () => {

@@ -31,7 +31,7 @@ async function admitted(world: World, count: number, call: Call): Promise<number
     for (let made = 0; made < count; made++) {
       call(world.node('a').driver as NodeApi, options, ({ detail }) => {
         openCount--
-        if (detail === undefined) counts[at] = (counts[at] as number) + 1
+        if (detail === undefined) counts[at] = counts[at]! + 1
         else expect.is(detail.code, 'overloaded')
       })
     }

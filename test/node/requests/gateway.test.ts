@@ -186,7 +186,7 @@ suite('a gateway', ({ test }) => {
     })
     fixture.route()
     expect.equal(fixture.targets, [OTHER, MASTER])
-    const again = fixture.requests[1] as KvRequestMessage
+    const again = fixture.requests[1]!
     fixture.gateway.response(MASTER, { kind: 'result', id: again.id, result: { kind: 'set', revision: toRevision(7) } })
     expect.is(responses[0]?.kind, 'set')
   })
@@ -209,11 +209,7 @@ suite('a gateway', ({ test }) => {
     fixture.route(0)
     fixture.route(4900)
     expect.equal(sent(), [5, 1, 2])
-    gateway.response(OTHER, {
-      kind: 'result',
-      id: requests[1]?.id as number,
-      result: { kind: 'set', revision: toRevision(7) }
-    })
+    gateway.response(OTHER, { kind: 'result', id: requests[1]?.id!, result: { kind: 'set', revision: toRevision(7) } })
     fixture.route(4900)
     expect.equal(sent(), [5, 1, 2, 3])
     fixture.route(5000)
@@ -309,7 +305,7 @@ suite('a gateway', ({ test }) => {
     fixture.route()
     gateway.onDialFailed(MASTER)
     fixture.route(30)
-    reject(requests.at(-1) as KvRequestMessage)
+    reject(requests.at(-1)!)
     fixture.route(30)
     expect.equal(targets, [OTHER, MASTER, OTHER, OTHER])
     expect.equal(
@@ -323,7 +319,7 @@ suite('a gateway', ({ test }) => {
     )
     gateway.response(OTHER, {
       kind: 'result',
-      id: requests.at(-1)?.id as number,
+      id: requests.at(-1)?.id!,
       result: { kind: 'set', revision: toRevision(7) }
     })
     expect.equal(
@@ -348,7 +344,7 @@ suite('a gateway', ({ test }) => {
     fixture.route(1000)
     gateway.response(OTHER, {
       kind: 'result',
-      id: requests.at(-1)?.id as number,
+      id: requests.at(-1)?.id!,
       result: { kind: 'set', revision: toRevision(7) }
     })
     set(1000)
@@ -356,7 +352,7 @@ suite('a gateway', ({ test }) => {
     expect.equal(targets, [OTHER, OTHER])
     gateway.response(OTHER, {
       kind: 'failed',
-      id: requests.at(-1)?.id as number,
+      id: requests.at(-1)?.id!,
       code: 'not_master',
       master: undefined,
       reason: 'an election is in progress'

@@ -20,7 +20,7 @@ async function traced(world: World, at: string, operation: Operation, timeoutMs 
     store.transact({ database: 0, checks: [], operations: [operation], onFailure: 'abort' }, options, callback)
   })
   expect.is(traces.length, 1)
-  return traces[0] as RequestTrace
+  return traces[0]!
 }
 
 function masterOf(world: World): { readonly name: string; readonly term: number | undefined } {

@@ -15,7 +15,7 @@ suite('sequence window', ({ test }) => {
         open.add(item.sequence)
       } else {
         const all = [...open]
-        const sequence = all[random.below(Math.min(all.length, 50))] as number
+        const sequence = all[random.below(Math.min(all.length, 50))]!
         expect.is(window.find(sequence)?.sequence, sequence, `seed ${seed}`)
         window.close(sequence)
         open.delete(sequence)
@@ -72,7 +72,7 @@ suite('deadlines', ({ test }) => {
     const added: Item[] = []
     let waiting: Item[] = []
     for (let nowMs = 0; nowMs < 2000; nowMs++) {
-      const timeoutMs = [1, 5, 50][random.below(3)] as number
+      const timeoutMs = [1, 5, 50][random.below(3)]!
       const item = { deadlineMs: nowMs + timeoutMs, timeoutMs, earlier: undefined, later: undefined }
       added.push(item)
       waiting.push(item)

@@ -230,7 +230,7 @@ async function revisionsOfNewWatch(other: string, lowHead: number): Promise<numb
   const watches = new WatchManager(
     {
       pulls: fake({
-        start: (wanted, done) => [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1) as ChangeHistoryPull,
+        start: (wanted, done) => [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1)!,
         cancel: (pull) => pulls.delete(pull)
       }),
       readHead: (bucket, done) => {
@@ -305,7 +305,7 @@ suite('the live feed', ({ test }) => {
     const pulls = new Set<ChangeHistoryPull>()
     const arrived: string[] = []
     const start = (wanted: PullTarget, done: ChangeHistoryPull['done']): ChangeHistoryPull =>
-      [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1) as ChangeHistoryPull
+      [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1)!
     const feed: LiveFeed = new LiveFeed(fake({ start, cancel: (pull) => pulls.delete(pull) }), {
       markWatched: () => {},
       onInterrupted: () => {},
@@ -317,7 +317,7 @@ suite('the live feed', ({ test }) => {
     const wanted = (): string[] =>
       [...pulls].map(({ wanted: { range, after } }) => `${range.first}-${range.last} after ${after}`)
     const serveNewest = (first: number, last: number, upTo: number): void => {
-      const pull = [...pulls].at(-1) as ChangeHistoryPull
+      const pull = [...pulls].at(-1)!
       pulls.delete(pull)
       pull.done({
         kind: 'span',
@@ -347,7 +347,7 @@ suite('a watch after a reset', ({ test }) => {
     const watches = new WatchManager(
       {
         pulls: fake({
-          start: (wanted, done) => [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1) as ChangeHistoryPull,
+          start: (wanted, done) => [...pulls.add(new ChangeHistoryPull(wanted, done))].at(-1)!,
           cancel: (pull) => pulls.delete(pull)
         }),
         store: {

@@ -103,7 +103,7 @@ export async function withAuth(
       revoke: (name) => {
         tokens = tokens.filter((token) => token.name !== name)
       },
-      connect: () => clients[clients.push(new RespClient(port)) - 1] as RespClient,
+      connect: () => clients[clients.push(new RespClient(port)) - 1]!,
       send: async (request, token, text, headers = {}) => {
         const [method = '', path] = request.split(' ')
         const response = await fetch(`http://127.0.0.1:${port}${path}`, {

@@ -317,7 +317,7 @@ suite('a connection that waits for time slices', ({ test }) => {
         .send(request)
         .readResponse()
         .finally(() => unsubscribe('net.server.socket', note))
-      const socket = accepted.find(({ localPort }) => localPort === port) as Socket
+      const socket = accepted.find(({ localPort }) => localPort === port)!
       const calm = crowd(limits.slice)
       try {
         // The rest arrives while a small chunk waits, so that the stream holds two chunks.

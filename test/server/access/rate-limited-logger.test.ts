@@ -87,6 +87,6 @@ suite('log lines that clients cause', ({ test }) => {
         ...times(20, () => 'FLUSHALL'),
         'GET a'
       ])
-      expect.match(replies.at(-1) as string, /^-BUSY/)
+      expect.match(replies.at(-1)!, /^-BUSY/)
     }))
 })

@@ -191,7 +191,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
         revoke('web')
         client.socket.resume()
         const replies = await client.replies(before.length + 1 + 64 + after.length)
-        expect.match(replies[before.length + 64] as string, /^-NOAUTH/)
+        expect.match(replies[before.length + 64]!, /^-NOAUTH/)
         expect.ok(replies.filter(({ length }) => length > KIB).length < 32)
       }
     }))

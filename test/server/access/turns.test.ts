@@ -242,10 +242,7 @@ async function withScene(body: (scene: Scene) => Promise<void>): Promise<void> {
           node.advance(10)
           const after = spent.map((count) => count())
           for (const [at, count] of after.entries())
-            expect.ok(
-              count - (before[at] as number) <= PER_TURN_MAX,
-              `${what}: ${count - (before[at] as number)} in one turn`
-            )
+            expect.ok(count - before[at]! <= PER_TURN_MAX, `${what}: ${count - before[at]!} in one turn`)
           before = after
           expect.ok(
             turn < WRITE_TURNS_MAX || node.calls.get('mine') !== writtenCount,

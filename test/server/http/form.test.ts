@@ -46,7 +46,7 @@ suite('form parser', ({ test }) => {
     )
     fc.assert(
       fc.property(arbitrary, ([key, value, choices]) => {
-        const choose = (at: number): number => choices[at % choices.length] as number
+        const choose = (at: number): number => choices[at % choices.length]!
         const form = Buffer.concat([
           Buffer.from('value='),
           encode(value, choose),

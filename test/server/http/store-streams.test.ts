@@ -72,7 +72,7 @@ suite('scans and clears over HTTP', ({ test }) => {
         ['c2', page(undefined, one, 'ä')]
       ])
       node.scripted.onCall = (call) => {
-        if (call.call === 'scan') call.respond(pages.get(call.request.cursor) as ScanResponse)
+        if (call.call === 'scan') call.respond(pages.get(call.request.cursor)!)
       }
       expect.is(
         await (await fetch(`${url}/v1/kv`, NDJSON)).text(),

@@ -12,7 +12,7 @@ async function activityAt(world: World, name: string, withinMs: number): Promise
     report = given
   })
   expect.ok(await world.until(() => report !== undefined, withinMs), `there is a report within ${withinMs} ms`)
-  return report as ActivityReport
+  return report!
 }
 
 /**

@@ -101,7 +101,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
     withRedis({}, async ({ connect, node }) => {
       const rejections: KvErrorDetail[] = [OVERLOADED, { code: 'not_ready', reason: '' }]
       node.onCall = (call) => {
-        if (rejections.length > 0) call.fail(rejections.pop() as KvErrorDetail)
+        if (rejections.length > 0) call.fail(rejections.pop()!)
         else call.pass()
       }
       expect.is(await connect().call('INCR a'), '1')

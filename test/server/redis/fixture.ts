@@ -58,7 +58,7 @@ export async function startRedis(options: Partial<RedisOptions> = {}, given?: In
   const { port } = await http.listen('127.0.0.1', 0)
   const ownPort = await redis.listen('127.0.0.1', 0)
   const clients: RespClient[] = []
-  const connect = (to = port): RespClient => clients[clients.push(new RespClient(to)) - 1] as RespClient
+  const connect = (to = port): RespClient => clients[clients.push(new RespClient(to)) - 1]!
   const stop = async (): Promise<void> => {
     node.release()
     for (const client of clients) client.socket.destroy()

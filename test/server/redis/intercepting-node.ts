@@ -80,7 +80,7 @@ export class InterceptingNode implements RedisNode {
   /** Waits for a held call, and removes it from `held`. */
   async nextHeld(): Promise<StoreCall> {
     await until('the store is called', () => this.held.length > 0)
-    return this.held.shift() as StoreCall
+    return this.held.shift()!
   }
 
   /** Holds the next call to `getNearby`. The test must complete it. */

@@ -28,7 +28,7 @@ function read(
   const reader = new CommandReader(budget)
   const found: Array<string | string[]> = []
   for (let [at, chunk] = [0, 0]; at < input.length; chunk++) {
-    reader.push(Buffer.from(input.subarray(at, (at += sizes[chunk % sizes.length] as number))))
+    reader.push(Buffer.from(input.subarray(at, (at += sizes[chunk % sizes.length]!))))
     for (let next = reader.next(); next !== undefined; next = reader.next()) {
       found.push(
         next.kind === 'command' ? next.args.map((arg) => arg.toString('latin1')) : `${next.kind}: ${next.reason}`

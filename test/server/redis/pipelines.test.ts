@@ -90,7 +90,7 @@ suite('random pipelines', ({ test, before, after }) => {
           calls.pipelined += node.callCount
           client.socket.destroy()
           const at = replies.findIndex(
-            (reply, index) => index > 2 && !isSameReply(withoutHint(reply), withoutHint(expected[index] as string))
+            (reply, index) => index > 2 && !isSameReply(withoutHint(reply), withoutHint(expected[index]!))
           )
           const history = commands
             .slice(0, at + 1)

@@ -180,7 +180,7 @@ export class RandomCommandGenerator {
       ['NOSUCH', ...this.#some(0, 3, () => this.#pick(['', 'a\r\n', 'x'.repeat(60), 'x'.repeat(200)]))],
       // No AUTH: after a rejected one the connection has no permissions here, while Redis leaves it as it was.
       ['EVALSHA', 'f'.repeat(40), this.#value()],
-      ['KEYS', this.#mix.keys[0] as string],
+      ['KEYS', this.#mix.keys[0]!],
       ['KEYS', `*${this.#pick(['a', '[a]', '[^b-z\n]', '\\a', '[a-a', '[\\a]', '[]', '\\', '[a-]'])}`]
     ])
     return command[0] === 'CLIENT' ? command : this.#mutate(command)

@@ -13,7 +13,7 @@ import type { RespClient } from './resp-client.js'
 /** Another key in the bucket of `a`. Without the fast path, `SET`s of the two would share one transaction. */
 const NEIGHBOUR = Array.from({ length: 10_000 }, (_, at) => `n${at}`).find(
   (key) => bucketOf(Buffer.from(key)) === bucketOf(Buffer.from('a'))
-) as string
+)!
 
 /**
  * Connects a client and runs one command, since only an admitted client gets the `SET` fast path. Then holds back all

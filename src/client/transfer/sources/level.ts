@@ -116,7 +116,7 @@ async function* readBatches(copy: string, options: SourceOptions): Batches {
         options.note(
           `gokeydb/level looks for the key 0x${key.toString('hex')} under one more zero byte; if you use it, put that key again`
         )
-      const [last] = found.at(-1) as [Buffer, Buffer]
+      const [last] = found.at(-1)!
       batch.share = (await level.approximateSize(prefix, last)) / Math.max(1, sizeBytes)
       yield batch
     }

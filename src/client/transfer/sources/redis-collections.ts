@@ -150,7 +150,7 @@ async function readSmall(found: readonly Found[], reading: ReadContext): Promise
   const groups = found.map((each) => [READERS[each.type].readAll(wordOf(each.key)), ...closingCommands(each, reading)])
   const replies = await reading.connection.send(groups.flat())
   for (const [index, each] of found.entries()) {
-    const commands = groups[index] as Command[]
+    const commands = groups[index]!
     const [items, ...closing] = replies.splice(0, commands.length)
     if (isWrongType(items)) rejectChanged(each.key, batch, reading)
     else
@@ -249,7 +249,7 @@ function addPage(
       ? undefined
       : parseHistory(key, expectSuccess(info, 'XINFO STREAM') as Replies, takenCount + elements.length, reading)
   const [newestId = '0-0'] = elements.at(-1) ?? lastTaken ?? []
-  if (history !== undefined && idNumber(history[0] as string) < idNumber(newestId)) {
+  if (history !== undefined && idNumber(history[0]!) < idNumber(newestId)) {
     rejectChanged(key, batch, reading, 'the stream has begun again with lower ids while it was read; retry the import')
     return false
   }

@@ -52,12 +52,7 @@ export class ReplyReader {
         return
       }
       if (bytes[end - 1] !== CR) throw new Error(NOT_REDIS)
-      at = this.#begin(
-        String.fromCharCode(bytes[at] as number),
-        bytes.toString('latin1', at + 1, end - 1),
-        bytes,
-        end + 1
-      )
+      at = this.#begin(String.fromCharCode(bytes[at]!), bytes.toString('latin1', at + 1, end - 1), bytes, end + 1)
     }
   }
 

@@ -48,7 +48,7 @@ export function bigint(arg: ByteString | undefined, error = NOT_AN_INTEGER): big
 export function parsePairs(args: Args, command: string): Map<ByteString, ByteString> {
   if (args.length % 2 !== 0) throw new CommandError(wrongArity(command))
   const pairs = new Map<ByteString, ByteString>()
-  for (let at = 0; at < args.length; at += 2) pairs.set(args[at] as ByteString, args[at + 1] as ByteString)
+  for (let at = 0; at < args.length; at += 2) pairs.set(args[at]!, args[at + 1]!)
   return pairs
 }
 
@@ -77,7 +77,7 @@ export function parseDouble(text: ByteString): number | undefined {
 }
 
 /** Truncates at the first NUL, because Redis parses some numbers as C strings. */
-export const untilNul = (text: ByteString): ByteString => text.split('\0', 1)[0] as ByteString
+export const untilNul = (text: ByteString): ByteString => text.split('\0', 1)[0]!
 
 /**
  * Parses a float leniently, as Redis does with the C library: it may have leading spaces, exceed a double's range, or

@@ -150,7 +150,7 @@ export const writeCommand = row(true)
  * Ends a blocking command that has found nothing: it waits if it may, and otherwise gives this reply.
  * @param words the command to retry with, if it differs from the original
  */
-export function blockOrReply({ mayBlock, step }: Context, otherwise: Reply, words = step.commands[0] as Words): Reply {
+export function blockOrReply({ mayBlock, step }: Context, otherwise: Reply, words = step.commands[0]!): Reply {
   if (mayBlock) throw new StepInterruption({ kind: 'blocked', words })
   return otherwise
 }

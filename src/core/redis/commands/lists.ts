@@ -45,7 +45,7 @@ function definePop(name: string, isLast: boolean): Command {
     if (args.length > 2) throw new CommandError(wrongArity(name.toLowerCase()))
     const wanted = args.length === 2 ? count(args[1]) : undefined
     const list = listAt(key, context)
-    if (wanted === undefined) return list === undefined ? null : (pop(list, isLast, 1)[0] as ByteString)
+    if (wanted === undefined) return list === undefined ? null : pop(list, isLast, 1)[0]!
     return list === undefined ? NO_ARRAY : pop(list, isLast, wanted)
   })
 }
@@ -172,8 +172,8 @@ function remove(key: ByteString, [, amount, element]: Args, context: Context): R
   const found = search(list, required(element), wanted < 0, Math.abs(wanted) || Infinity).sort((a, b) => a - b)
   // Remove from the end, so that the other ranks stay valid. Adjacent elements are removed together.
   for (let end = found.length, start = end - 1; end > 0; end = start--) {
-    while (found[start - 1] === (found[start] as number) - 1) start--
-    list.splice(found[start] as number, end - start)
+    while (found[start - 1] === found[start]! - 1) start--
+    list.splice(found[start]!, end - start)
   }
   return found.length
 }

@@ -75,7 +75,7 @@ function pickKey(context: Context): Reply {
     const page = runAtOrigin(['scan', cursor, 'count', '1000'], context)
     if (isError(page)) return page
     const [next, found] = page as Page
-    if (found.length > 0) return found[context.host.random.below(found.length)] as ByteString
+    if (found.length > 0) return found[context.host.random.below(found.length)]!
     if (next === '0') return null
     cursor = next
   }

@@ -40,7 +40,7 @@ function checkPermissions(
   permissions: ScriptPermissions | undefined
 ): Reply | undefined {
   if (permissions === undefined) return undefined
-  const isChannel = isPublish(words[0] as string)
+  const isChannel = isPublish(words[0]!)
   const right = isChannel || command?.isWrite === true ? 'write' : 'read'
   let names: Args
   try {
@@ -63,7 +63,7 @@ function checkPermissions(
 
 /** Executes a command that a script calls. @param words the command, with its name in lower case */
 function call(words: Words, context: Context, isReadOnly: boolean): Reply {
-  const name = words[0] as string
+  const name = words[0]!
   const command = context.commands.get(name)
   if (command !== undefined && SCRIPT_COMMANDS.includes(command))
     return errorReply('ERR This Redis command is not allowed from script')

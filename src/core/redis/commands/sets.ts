@@ -46,7 +46,7 @@ const union = (sets: readonly HashTable[]): ByteString[] => [...new Set(sets.fla
 
 function difference([first, ...rest]: readonly HashTable[]): ByteString[] {
   const others = rest.filter(({ size }) => size > 0)
-  return membersOf(first as HashTable).filter((member) => !others.some((other) => has(other, member)))
+  return membersOf(first!).filter((member) => !others.some((other) => has(other, member)))
 }
 
 /** Declares a command that combines sets, and its `STORE` variant. */

@@ -112,7 +112,7 @@ function intersection({ inputs, aggregate, limit }: Operands): Scored[] {
 }
 
 function difference({ inputs }: Operands): Scored[] {
-  const first = inputs[0] as Input
+  const first = inputs[0]!
   const others = inputs.slice(1).filter(({ size }) => size > 0)
   const members: Scored[] = []
   for (let rank = 0; rank < first.size; rank++) {

@@ -17,7 +17,7 @@ const scratch = Buffer.alloc(2 * PART_BYTES)
 export function parseStreamId(text: ByteString | undefined, sequence = 0n): StreamId {
   const found = ID.exec(untilNul(text ?? ''))
   if (found === null) throw new CommandError(INVALID)
-  for (const [at, part] of [BigInt(found[1] as string), BigInt(found[2] ?? sequence)].entries()) {
+  for (const [at, part] of [BigInt(found[1]!), BigInt(found[2] ?? sequence)].entries()) {
     if (part > PART_MAX) throw new CommandError(INVALID)
     scratch.writeBigUInt64BE(part, at * PART_BYTES)
   }

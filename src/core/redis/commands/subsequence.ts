@@ -22,7 +22,7 @@ function findCommonRuns(left: ByteString, right: ByteString, work: WorkMeter): R
   // The dynamic programming table: the length of the longest common subsequence of the first `row` bytes of `left` and
   // the first `column` bytes of `right`.
   const lengths = new Uint16Array((left.length + 1) * width)
-  const lengthAt = (row: number, column: number): number => lengths[row * width + column] as number
+  const lengthAt = (row: number, column: number): number => lengths[row * width + column]!
   for (let row = 0; row < left.length; row++)
     for (let column = 0; column < right.length; column++)
       lengths[(row + 1) * width + column + 1] =

@@ -42,7 +42,7 @@ export class Collection implements TreeOwner {
   }
 
   get elements(): CountedBTree {
-    return this.trees[0] as CountedBTree
+    return this.trees[0]!
   }
 
   get root(): Root {

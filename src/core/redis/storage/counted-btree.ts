@@ -124,7 +124,7 @@ export class CountedBTree {
         rank += node.countBefore(at)
       } else {
         const { counts } = node
-        while (at < counts.length - 1 && target >= rank + (counts[at] as number)) rank += counts[at++] as number
+        while (at < counts.length - 1 && target >= rank + counts[at]!) rank += counts[at++]!
       }
       path = { parent: path, branch: node, at, childId: node.idAt(at) }
       node = this.#child(node, at, path.childId)
@@ -238,7 +238,7 @@ export class CountedBTree {
    */
   insertAll(items: ReadonlyArray<Item & { readonly rank: number }>): void {
     for (let end = items.length, start = end - 1; end > 0; end = start--) {
-      const { rank } = items[start] as (typeof items)[number]
+      const { rank } = items[start]!
       while (items[start - 1]?.rank === rank) start--
       this.splice(rank, 0, items.slice(start, end))
     }

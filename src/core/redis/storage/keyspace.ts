@@ -209,7 +209,7 @@ export class Keyspace {
   setExpiry(key: ByteString, expiresAtMs: number | undefined): void {
     this.endCommand()
     if (this.#isPast(expiresAtMs)) return void this.delete(key)
-    const entry = this.find(key) as Entry
+    const entry = this.find(key)!
     if (entry.expiresAtMs === expiresAtMs) return
     entry.content.text(this.work) // replicas write the value again, so it must be readable
     this.#keys.set(key, { ...entry, expiresAtMs })
@@ -218,7 +218,7 @@ export class Keyspace {
   /** Moves a key that exists, with its expiry, over another one. It costs the same for a collection of any size. */
   rename(from: ByteString, to: ByteString): void {
     this.endCommand()
-    const entry = this.find(from) as Entry
+    const entry = this.find(from)!
     this.find(to)
     const content = RecordContent.of(entry.content.text(this.work))
     this.#replace(to, { ...entry, content, revision: this.#trees.revision })

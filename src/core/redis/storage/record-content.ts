@@ -114,7 +114,7 @@ export class RecordContent {
   }
 
   #diffText(old: ByteString): Patch {
-    const text = this.#loadedText() as ByteString
+    const text = this.#loadedText()!
     const shorter = Math.min(old.length, text.length)
     if (shorter >= KEPT_BYTES_MIN) {
       const keptStart = longest(shorter, (from, to) => old.slice(from, to) === text.slice(from, to))

@@ -32,7 +32,7 @@ export function diffRootCounts(root: Root, before: Root, visit: (offset: number,
   let start = 0
   const visitInRoot = (offset: number, byte: number): void => visit(start + offset, byte)
   for (const [at, node] of root.nodes.entries()) {
-    if (!node.diffCounts(before.nodes[at] as TreeNode, visitInRoot)) return false
+    if (!node.diffCounts(before.nodes[at]!, visitInRoot)) return false
     start += node.sizeBytes
   }
   return true

@@ -79,7 +79,7 @@ export class TreeNode {
     if (this.#counts !== undefined) return this.#counts
     const counts = this.offsets.slice(1)
     for (let at = 0; at < counts.length; at++)
-      counts[at] = readFixedUint(this.#base, (counts[at] as number) - COUNT_BYTES, COUNT_BYTES)
+      counts[at] = readFixedUint(this.#base, counts[at]! - COUNT_BYTES, COUNT_BYTES)
     return (this.#counts = counts)
   }
 
@@ -100,7 +100,7 @@ export class TreeNode {
   }
 
   keyAt(at: number): ByteString {
-    return this.#base.slice((this.offsets[at] as number) + HEAD_BYTES, this.#valueStart(at))
+    return this.#base.slice(this.offsets[at]! + HEAD_BYTES, this.#valueStart(at))
   }
 
   valueAt(at: number): ByteString {
@@ -108,7 +108,7 @@ export class TreeNode {
   }
 
   isReferenceAt(at: number): boolean {
-    return this.#base.charCodeAt((this.offsets[at] as number) + 1) >= REFERENCE
+    return this.#base.charCodeAt(this.offsets[at]! + 1) >= REFERENCE
   }
 
   /** The record id in item `at`: that of a child, or of an element with its own record. */
@@ -119,20 +119,20 @@ export class TreeNode {
 
   /** The number of elements below a child. */
   countAt(at: number): number {
-    return this.counts[at] as number
+    return this.counts[at]!
   }
 
   /** The total number of elements in the subtrees of the first `end` children. */
   countBefore(end: number): number {
     const { counts } = this
     let sum = 0
-    for (let at = 0; at < end; at++) sum += counts[at] as number
+    for (let at = 0; at < end; at++) sum += counts[at]!
     return sum
   }
 
   /** The size in bytes of element `at`, which must be one that is stored outside the leaf. */
   referencedBytesAt(at: number): number {
-    return readFixedUint(this.text, (this.offsets[at + 1] as number) - LENGTH_BYTES, LENGTH_BYTES)
+    return readFixedUint(this.text, this.offsets[at + 1]! - LENGTH_BYTES, LENGTH_BYTES)
   }
 
   /** The number of items whose key sorts before `key`. */
@@ -141,7 +141,7 @@ export class TreeNode {
     let low = 0
     for (let high = this.length; low < high;) {
       const middle = (low + high) >>> 1
-      if (isKeyBelow(this.#base, offsets[middle] as number, key)) low = middle + 1
+      if (isKeyBelow(this.#base, offsets[middle]!, key)) low = middle + 1
       else high = middle
     }
     return low
@@ -207,9 +207,9 @@ export class TreeNode {
     const { counts, offsets } = this
     const oldCounts = before.counts
     for (let at = 0; at < counts.length; at++) {
-      let count = counts[at] as number
-      for (let old = oldCounts[at] as number, back = 1; count !== old; back++) {
-        visit((offsets[at + 1] as number) - back, count % 256)
+      let count = counts[at]!
+      for (let old = oldCounts[at]!, back = 1; count !== old; back++) {
+        visit(offsets[at + 1]! - back, count % 256)
         count = Math.floor(count / 256)
         old = Math.floor(old / 256)
       }
@@ -219,11 +219,11 @@ export class TreeNode {
 
   /** The offset of item `at`. Needs no parsing at the two ends, where lists and streams grow. */
   #offsetAt(at: number): number {
-    return at === 0 ? 0 : at === this.length ? this.sizeBytes : (this.offsets[at] as number)
+    return at === 0 ? 0 : at === this.length ? this.sizeBytes : this.offsets[at]!
   }
 
   #valueStart(at: number): number {
-    const start = this.offsets[at] as number
+    const start = this.offsets[at]!
     return start + HEAD_BYTES + this.#base.charCodeAt(start)
   }
 }

@@ -27,8 +27,8 @@ export function decodeScore(text: ByteString): number {
 }
 
 function flip(isNegative: boolean): void {
-  if (isNegative) for (let at = 0; at < SCORE_BYTES; at++) scratch[at] = ~(scratch[at] as number)
-  else scratch[0] = (scratch[0] as number) ^ 0x80
+  if (isNegative) for (let at = 0; at < SCORE_BYTES; at++) scratch[at] = ~scratch[at]!
+  else scratch[0] = scratch[0]! ^ 0x80
 }
 
 const itemOf = (score: ByteString, member: ByteString): Item => ({
@@ -43,7 +43,7 @@ export class SortedSet {
 
   constructor(collection: Collection) {
     this.#table = new HashTable(collection)
-    this.#order = collection.trees[1] as CountedBTree
+    this.#order = collection.trees[1]!
   }
 
   get size(): number {

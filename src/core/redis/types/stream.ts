@@ -42,7 +42,7 @@ export class Stream {
 
   constructor(collection: Collection) {
     this.entries = collection.elements
-    this.#history = collection.trees[1] as CountedBTree
+    this.#history = collection.trees[1]!
   }
 
   get history(): StreamHistory {

@@ -9,7 +9,7 @@ import {
 } from '../../../core/kv/index.js'
 import type { WatchedKeys } from '../../../../protocols/cluster/index.js'
 import type { Removal } from '../../../../protocols/kv/index.js'
-import type { BucketRead, BucketResult } from '../../persistence/range-reader.js'
+import type { BucketRead } from '../../persistence/range-reader.js'
 import type { KvMachine } from '../../replicas/state-machine/kv-machine.js'
 import { WatchedExpiryFinder } from './watched-expiry-finder.js'
 import type { Round } from './watched-expiry-finder.js'
@@ -141,7 +141,7 @@ export class DeadRecordFinder {
         const removals: Removal[] = []
         let bytes = 0
         for (const [at, { records, rest }] of results.entries()) {
-          const { bucket } = reads[at] as BucketRead
+          const { bucket } = reads[at]!
           const cursor = this.#cursor(bucket)
           const stop = records.find(({ key, stored }) => {
             const parsed = parseRecordKey(key)
@@ -188,7 +188,7 @@ export class DeadRecordFinder {
       reads: chosen,
       removals: (results) =>
         chosen.flatMap(({ id, bucket }, at) => {
-          const { records, rest } = results[at] as BucketResult
+          const { records, rest } = results[at]!
           if (rest === undefined) this.#cleared.delete(id)
           else this.#cleared.set(id, rest.from)
           return records.map(({ key }) => ({ bucket, record: key }))

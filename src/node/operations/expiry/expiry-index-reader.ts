@@ -92,7 +92,7 @@ export class ExpiryIndexReader {
         }
         reportDamage(queue.replica, reads, outcome.results)
         try {
-          take(reads.flatMap(({ bucket }, at) => partOf(bucket, outcome.results[at] as BucketResult)))
+          take(reads.flatMap(({ bucket }, at) => partOf(bucket, outcome.results[at]!)))
           this.#waiting.add(queue)
         } catch (error) {
           if (!(error instanceof DecodeError)) throw error

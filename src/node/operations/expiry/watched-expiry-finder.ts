@@ -97,7 +97,7 @@ export class WatchedExpiryFinder {
       removals: (results) => {
         const removals: Removal[] = []
         for (const [at, { records, rest }] of results.entries()) {
-          const range = ranges[at] as Range
+          const range = ranges[at]!
           const expired = records.filter(({ stored }) => hasExpired(stored, this.#machine.counts.timeMs))
           const taken = expired.splice(0, countMax - removals.length)
           for (const { key } of taken) removals.push({ bucket: range.bucket, record: key })

@@ -338,13 +338,13 @@ function collect(
     return buildPage(keys, end)
   }
   for (const [at, { records, rest }] of results.entries()) {
-    const { bucket } = reads[at] as BucketRead
+    const { bucket } = reads[at]!
     let passedCount = bucket === place.bucket ? place.passedCount : 0
     for (const { key: record, stored: read, damage } of records) {
       if (sizeBytes >= PAGE_BYTES_MAX || (damage !== undefined && fetched.length === 0))
         return endInside({ bucket, passedCount, from: record })
       passedCount++
-      const stored = damage === undefined ? read : toReplacement(damage, fetched.shift() as FetchResult)
+      const stored = damage === undefined ? read : toReplacement(damage, fetched.shift()!)
       if (typeof stored === 'string') return gone(stored)
       const parsed = parseRecordKey(record)
       if (

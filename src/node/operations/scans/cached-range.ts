@@ -245,7 +245,7 @@ export class CachedRange {
   }
 
   #at(at: number): FoundKey {
-    const kept = this.#keys[at] as FoundKey | number
+    const kept = this.#keys[at]!
     return typeof kept === 'number' ? unpack(this.#packed, kept) : kept
   }
 
@@ -264,12 +264,12 @@ export class CachedRange {
 
   /** Compares the cached key at index `at` with `key`, without allocating a buffer view. */
   #compareAt(at: number, key: Uint8Array): number {
-    const kept = this.#keys[at] as FoundKey | number
+    const kept = this.#keys[at]!
     if (typeof kept !== 'number') return compareKeys(kept.key, key)
     const packed = this.#packed
     const keyBytes = packed.readUInt16LE(kept)
     for (let index = 0, count = Math.min(keyBytes, key.length); index < count; index++) {
-      const difference = (packed[kept + HEAD_BYTES + index] as number) - (key[index] as number)
+      const difference = packed[kept + HEAD_BYTES + index]! - key[index]!
       if (difference !== 0) return difference
     }
     return keyBytes - key.length
@@ -293,7 +293,7 @@ function unpack(packed: Buffer, at: number): FoundKey {
   const { buffer } = packed
   const key = viewOf(buffer, at + HEAD_BYTES, packed.readUInt16LE(at))
   const valueBytes = packed.readUInt32LE(at + 2)
-  const form = packed[at + 6] as number
+  const form = packed[at + 6]!
   const revision = packed.readDoubleLE(at + 7) as Revision
   const expiry = packed.readDoubleLE(at + 15)
   const expiresAtMs = Number.isNaN(expiry) ? undefined : expiry

@@ -8,7 +8,7 @@ const NO_BYTES = new Uint8Array(0)
 export function compareKeys(one: Uint8Array, other: Uint8Array): number {
   const length = Math.min(one.length, other.length)
   for (let at = 0; at < length; at++) {
-    const difference = (one[at] as number) - (other[at] as number)
+    const difference = one[at]! - other[at]!
     if (difference !== 0) return difference
   }
   return one.length - other.length
@@ -30,7 +30,7 @@ function endOfPrefix(prefix: Uint8Array): Uint8Array | undefined {
   const at = prefix.findLastIndex((byte) => byte !== 0xff)
   if (at === -1) return undefined
   const end = Buffer.from(prefix.subarray(0, at + 1))
-  end[at] = (prefix[at] as number) + 1
+  end[at] = prefix[at]! + 1
   return end
 }
 

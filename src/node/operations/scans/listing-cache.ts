@@ -92,7 +92,7 @@ export class ListingCache implements WriteBufferObserver {
     const start = startOf(span, reverse)
     let best: CachedRange | undefined
     for (let at = cachedRanges.length - 1; at >= 0 && (best === undefined || choice === 'farthest'); at--) {
-      const cachedRange = cachedRanges[at] as CachedRange
+      const cachedRange = cachedRanges[at]!
       if (!matchesScope(cachedRange, subject) || compareEdges(startOf(cachedRange.span, reverse), start, reverse) > 0)
         continue
       if (compareEdges(endOf(cachedRange.span, reverse), best ? endOf(best.span, reverse) : start, reverse) >= 0)
@@ -131,7 +131,7 @@ export class ListingCache implements WriteBufferObserver {
     this.#byBucket.set(subject.bucket, cachedRanges)
     this.#cachedRanges.add(cachedRange)
     this.#sizeBytes += cachedRange.sizeBytes
-    if (cachedRanges.push(cachedRange) > BUCKET_RANGES_MAX) this.drop(cachedRanges[0] as CachedRange)
+    if (cachedRanges.push(cachedRange) > BUCKET_RANGES_MAX) this.drop(cachedRanges[0]!)
     return cachedRange
   }
 
@@ -163,7 +163,7 @@ export class ListingCache implements WriteBufferObserver {
     this.#ahead.delete(cachedRange)
     this.#sizeBytes -= cachedRange.sizeBytes
     const { bucket } = cachedRange.subject
-    const cachedRanges = this.#byBucket.get(bucket) as CachedRange[]
+    const cachedRanges = this.#byBucket.get(bucket)!
     cachedRanges.splice(cachedRanges.indexOf(cachedRange), 1)
     if (cachedRanges.length === 0) this.#byBucket.delete(bucket)
   }

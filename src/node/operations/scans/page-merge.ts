@@ -147,7 +147,7 @@ export class PageMerge<Source> {
     let [low, high] = [0, this.#keys.length]
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (this.#compare((this.#keys[middle] as FoundKey).key, key) <= 0) low = middle + 1
+      if (this.#compare(this.#keys[middle]!.key, key) <= 0) low = middle + 1
       else high = middle
     }
     return low
@@ -156,7 +156,7 @@ export class PageMerge<Source> {
 
 /** Merges one or more sorted lists, and returns the first `countMax` keys. */
 function mergeAll(lists: ReadonlyArray<readonly FoundKey[]>, reverse: boolean, countMax: number): readonly FoundKey[] {
-  if (lists.length === 1) return lists[0] as readonly FoundKey[]
+  if (lists.length === 1) return lists[0]!
   const half = lists.length >> 1
   const [one, other] = [lists.slice(0, half), lists.slice(half)]
   return mergeTwo(mergeAll(one, reverse, countMax), mergeAll(other, reverse, countMax), reverse, countMax)
@@ -173,11 +173,11 @@ function mergeTwo(
   let oneAt = 0
   let otherAt = 0
   while (oneAt < one.length && otherAt < other.length && keys.length < countMax) {
-    const isOne = compareKeys((one[oneAt] as FoundKey).key, (other[otherAt] as FoundKey).key) < 0 !== reverse
-    keys.push((isOne ? one[oneAt++] : other[otherAt++]) as FoundKey)
+    const isOne = compareKeys(one[oneAt]!.key, other[otherAt]!.key) < 0 !== reverse
+    keys.push((isOne ? one[oneAt++] : other[otherAt++])!)
   }
-  while (oneAt < one.length && keys.length < countMax) keys.push(one[oneAt++] as FoundKey)
-  while (otherAt < other.length && keys.length < countMax) keys.push(other[otherAt++] as FoundKey)
+  while (oneAt < one.length && keys.length < countMax) keys.push(one[oneAt++]!)
+  while (otherAt < other.length && keys.length < countMax) keys.push(other[otherAt++]!)
   return keys
 }
 
@@ -189,7 +189,7 @@ export function countOfFullPage(
   let count = 0
   let sizeBytes = 0
   while (count < keys.length) {
-    sizeBytes += foundBytes(keys[count] as FoundKey)
+    sizeBytes += foundBytes(keys[count]!)
     if (++count === countMax || sizeBytes > bytesMax) return count
   }
   return undefined

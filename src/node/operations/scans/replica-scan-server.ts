@@ -249,7 +249,7 @@ class ReplicaScan {
       (outcome) => {
         const onDisk = planned.filter(({ disk }) => disk !== undefined)
         const results = new Map<PlannedRead, BucketResult>(
-          outcome.kind === 'read' ? outcome.results.map((result, at) => [onDisk[at] as PlannedRead, result]) : []
+          outcome.kind === 'read' ? outcome.results.map((result, at) => [onDisk[at]!, result]) : []
         )
         const needed: DamagedRecord[] = []
         for (const [{ request }, { records }] of results)

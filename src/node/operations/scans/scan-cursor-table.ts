@@ -66,7 +66,7 @@ class CursorKeyCache {
   add(place: number, kept: Kept): void {
     this.#byPlace.set(place, kept)
     this.#byClient.add(kept.client, place)
-    if (this.#byPlace.size > this.#countMax) this.delete(this.#byClient.oldestOfLongest() as number)
+    if (this.#byPlace.size > this.#countMax) this.delete(this.#byClient.oldestOfLongest()!)
   }
 
   delete(place: number): boolean {

@@ -210,7 +210,7 @@ export class ProgramQueue {
     }
     for (const work of batch.unserved) waiters.foundNothing(work)
     for (const work of batch.lateClaims) {
-      waiters.renewOffer(work, programOf(work).ticket as number, () => this.#proposer.proposed.has(work), nowMs)
+      waiters.renewOffer(work, programOf(work).ticket!, () => this.#proposer.proposed.has(work), nowMs)
       claimed.add(work.bucket)
     }
     if (nowMs >= this.#mastership.gathersUntilMs)

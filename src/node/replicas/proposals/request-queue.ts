@@ -356,9 +356,9 @@ export class RequestQueue implements ReplicaListener {
   /** Removes and returns the reads that wait for the read index `id`. There are none if they have timed out. */
   #takeReads(id: number): readonly PendingRead[] {
     const pending = this.#pendingReads
-    if (pending[0]?.id === id) return (pending.shift() as ReadBatch).reads
+    if (pending[0]?.id === id) return pending.shift()!.reads
     const at = pending.findIndex((each) => each.id === id)
-    return at < 0 ? [] : (pending.splice(at, 1)[0] as ReadBatch).reads
+    return at < 0 ? [] : pending.splice(at, 1)[0]!.reads
   }
 
   mastershipLost(): void {

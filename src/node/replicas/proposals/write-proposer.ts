@@ -106,11 +106,11 @@ export class WriteProposer implements ProgramProposer {
     let keyCount = 0
     let last: PendingWrite | undefined
     while (this.#blocks.length > 0 && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
-      const { block } = (this.#blocks[0] as PendingWrite).operation as PendingWrite['operation'] & { op: 'block' }
+      const { block } = this.#blocks[0]!.operation as PendingWrite['operation'] & { op: 'block' }
       const count = blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
       // Stop at the throttle's key limit. Only a block that is too large for any step may exceed it.
       if (keyCount + count > freeCount && (keyCount > 0 || freeCount < backgroundThrottle.keyCountMax)) break
-      last = this.#blocks.shift() as PendingWrite
+      last = this.#blocks.shift()!
       bytes += block.keys.length
       keyCount += count
       this.#writes.push(last)

@@ -49,7 +49,7 @@ export class DeadlineHeap<Item extends Due> {
    */
   take(nowMs: number): Item[] {
     const due: Item[] = []
-    while (this.nextDeadlineMs <= nowMs) due.push((this.#pop() as Entry<Item>).item)
+    while (this.nextDeadlineMs <= nowMs) due.push(this.#pop()!.item)
     return due
   }
 

@@ -21,7 +21,7 @@ const FORGET_MS = 60 * 60_000
 
 /** Decides when a replica that cannot read its state may get a new one. The delay grows with each failure. */
 export class ResyncBackoff {
-  readonly #backoff = new Backoff((count) => DELAYS_MS[Math.min(count, DELAYS_MS.length) - 1] as number)
+  readonly #backoff = new Backoff((count) => DELAYS_MS[Math.min(count, DELAYS_MS.length) - 1]!)
   #failedMs = -Infinity
   #repaired = { text: '', atMs: -Infinity }
 

@@ -62,7 +62,7 @@ export class WriteBack {
   encode(bytesMax: number): number {
     let bytes = 0
     while (bytes < bytesMax && !this.isEncoded) {
-      const { bucket, key, value, sizeBytes } = this.#writes[this.#encoded.length] as UnflushedWrite
+      const { bucket, key, value, sizeBytes } = this.#writes[this.#encoded.length]!
       this.#encoded.push(encodeWrite(this.#parts.sides, bucket, key, value))
       bytes += DIRTY_OVERHEAD_BYTES + sizeBytes
     }

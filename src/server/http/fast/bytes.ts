@@ -40,7 +40,7 @@ export function isNameByte(byte: number): boolean {
  */
 export function isPlainHost(bytes: Buffer, start: number, end: number): boolean {
   let at = start
-  while (at < end && (bytes[at] === DOT || isNameByte(bytes[at] as number))) at++
+  while (at < end && (bytes[at] === DOT || isNameByte(bytes[at]!))) at++
   return at === end || (bytes[at] === COLON && readLength(bytes, at + 1, end) >= 0)
 }
 
@@ -49,7 +49,7 @@ export function readLength(bytes: Buffer, start: number, end: number): number {
   if (end - start > LENGTH_DIGITS_MAX) return -1
   let length = 0
   for (let at = start; at < end; at++) {
-    const digit = (bytes[at] as number) - ZERO
+    const digit = bytes[at]! - ZERO
     if (digit < 0 || digit > 9) return -1
     length = length * 10 + digit
   }
@@ -68,7 +68,6 @@ export function match(bytes: Buffer, start: number, expected: Buffer): ParseResu
  * with `isNameByte`.
  */
 export function isNameAt(bytes: Buffer, start: number, lowerCase: Buffer): boolean {
-  for (let at = 0; at < lowerCase.length; at++)
-    if (((bytes[start + at] as number) | LOWER_CASE) !== lowerCase[at]) return false
+  for (let at = 0; at < lowerCase.length; at++) if ((bytes[start + at]! | LOWER_CASE) !== lowerCase[at]) return false
   return true
 }

@@ -163,7 +163,7 @@ const usualValues = ['application/x-www-form-urlencoded', 'application/json', '*
 /** Parses the heads (request line and headers) of requests, one after another. The fields describe the last head. */
 export class HeadReader {
   readonly #sizeBytesMax: number
-  route = ROUTES[0] as FastRoute
+  route = ROUTES[0]!
   /** Whether the request has a conditional, `Idempotency-Key` or `X-Timing` header (`TERM_HEADERS`). */
   hasTerms = false
   /** Whether the request has one of `PROXY_HEADERS`. */
@@ -199,9 +199,9 @@ export class HeadReader {
   /** The value of a header in the last head, or undefined if the head does not have it. */
   header(name: HeaderName): string | undefined {
     const index = indexes[name]
-    const end = this.#ends[index] as number
+    const end = this.#ends[index]!
     if (end === 0) return undefined
-    const start = this.#starts[index] as number
+    const start = this.#starts[index]!
     for (const { text, bytes } of usualValues)
       if (bytes.length === end - start && match(this.#bytes, start, bytes) === 'plain') return text
     return this.#bytes.toString('latin1', start, end)
@@ -257,13 +257,12 @@ export class HeadReader {
     let at = start + this.route.pathEnd
     this.keyStart = at
     if (this.route.path === KEY_PATH)
-      while (at < bytes.length && bytes[at] !== SPACE && bytes[at] !== QUESTION_MARK && isTextByte(bytes[at] as number))
-        at++
+      while (at < bytes.length && bytes[at] !== SPACE && bytes[at] !== QUESTION_MARK && isTextByte(bytes[at]!)) at++
     this.keyEnd = at
     if (bytes[at] === QUESTION_MARK) at++
     else if (at < bytes.length && bytes[at] !== SPACE) return 'unsupported'
     this.queryStart = at
-    while (at < bytes.length && bytes[at] !== SPACE && isTextByte(bytes[at] as number)) at++
+    while (at < bytes.length && bytes[at] !== SPACE && isTextByte(bytes[at]!)) at++
     this.queryEnd = at
     const version = match(bytes, at, VERSION)
     if (version !== 'plain') return version
@@ -281,14 +280,14 @@ export class HeadReader {
         return bytes[at + 1] === LF ? 'plain' : 'unsupported'
       }
       const name = at
-      while (at < size && isNameByte(bytes[at] as number)) at++
+      while (at < size && isNameByte(bytes[at]!)) at++
       const nameSize = at - name
       if (at === size) break
       if (bytes[at] !== COLON || nameSize === 0) return 'unsupported'
       at++
       if (bytes[at] === SPACE) at++
       const value = at
-      while (at < size && isTextByte(bytes[at] as number)) at++
+      while (at < size && isTextByte(bytes[at]!)) at++
       if (at + 1 >= size) break
       if (bytes[at] !== CR || bytes[at + 1] !== LF) return 'unsupported'
       const known = knownByLength[nameSize]
@@ -320,7 +319,7 @@ export class HeadReader {
         case 'host':
           return isPlainHost(bytes, start, end)
         case 'type':
-          return ((bytes[start] as number) | LOWER_CASE) !== M // a type that starts with "m" may be multipart/form-data
+          return (bytes[start]! | LOWER_CASE) !== M // a type that starts with "m" may be multipart/form-data
         case 'connection': {
           this.#connection = parseConnectionOption(bytes.toString('latin1', start, end).toLowerCase())
           return this.#connection !== undefined

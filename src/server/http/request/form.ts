@@ -71,7 +71,7 @@ export function parseForm(
       return badRequest(form.toString('utf8', start, Math.min(end, start + 256)), 'has no "="')
     const index = findField(form, start, equals, fields)
     if (index instanceof RequestError) return index
-    const name = fields.names[index] as string
+    const name = fields.names[index]!
     if (values[index] !== undefined) return badRequest(name, 'comes twice')
     const raw = viewOf((memory ??= form.buffer), form.byteOffset + equals + 1, end - equals - 1)
     const value = plainEnd === end ? raw : unescapeForm(raw, name)
@@ -88,7 +88,7 @@ export function parseForm(
 function endOfPlain(form: Buffer, start: number): number {
   const end = Math.min(form.length, start + PLAIN_BYTES_MAX)
   let at = start
-  while (at < end && (form[at] as number) > PLUS) at++ // `+` has the highest code of `&`, `%` and `+`
+  while (at < end && form[at]! > PLUS) at++ // `+` has the highest code of `&`, `%` and `+`
   return at
 }
 
@@ -108,7 +108,7 @@ export function fieldIndex(name: string, { names }: FormFields): number | Reques
 
 function indexOfName(bytes: Buffer, start: number, end: number, fields: FormFields): number {
   for (let index = 0; index < fields.nameBytes.length; index++) {
-    if (isAt(bytes, start, end, fields.nameBytes[index] as Buffer)) return index
+    if (isAt(bytes, start, end, fields.nameBytes[index]!)) return index
   }
   return -1
 }
@@ -133,10 +133,10 @@ function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer | Reques
   const decoded = Buffer.allocUnsafe(Math.max(0, size - percents * 2))
   let length = 0
   for (let at = 0; at < size; at++) {
-    const byte = raw[at] as number
+    const byte = raw[at]!
     if (byte === PERCENT) {
-      const high = at + 2 < size ? (hexDigits[raw[at + 1] as number] as number) : NO_DIGIT
-      const low = at + 2 < size ? (hexDigits[raw[at + 2] as number] as number) : NO_DIGIT
+      const high = at + 2 < size ? hexDigits[raw[at + 1]!]! : NO_DIGIT
+      const low = at + 2 < size ? hexDigits[raw[at + 2]!]! : NO_DIGIT
       if (high === NO_DIGIT || low === NO_DIGIT) {
         return badRequest(field, `malformed escape "${raw.toString('latin1', at, at + 3)}" at byte ${at}`)
       }

@@ -10,8 +10,7 @@ const NOT_ASCII = 0xff
  * For each byte, 0 if a JSON string has it as it is, `NOT_ASCII`, or else the letter after the backslash of its escape.
  */
 const escapes = new Uint8Array(256).fill('u'.charCodeAt(0), 0, 0x20).fill(NOT_ASCII, 0x80)
-for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
-  escapes[(byte as string).charCodeAt(0)] = (letter as string).charCodeAt(0)
+for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt']) escapes[byte!.charCodeAt(0)] = letter!.charCodeAt(0)
 
 /**
  * Longer keys and values are copied in one call, and then checked four bytes at a time. For shorter ones, a loop is
@@ -175,7 +174,7 @@ export class JsonWriter {
       buffer.set(bytes, start)
       needsCare = isPlain(this.#view ?? this.#newView(), start, length) ? 0 : 1
     } else {
-      for (let at = 0; at < length; at++) needsCare |= escapes[(buffer[start + at] = bytes[at] as number)] as number
+      for (let at = 0; at < length; at++) needsCare |= escapes[(buffer[start + at] = bytes[at]!)]!
     }
     if (needsCare !== 0) return this.#escaped(bytes, encodingField)
     buffer[start - 1] = QUOTE
@@ -195,8 +194,8 @@ export class JsonWriter {
     let isText = false
     buffer[size++] = QUOTE
     for (let at = 0; at < length; at++) {
-      const byte = bytes[at] as number
-      const escape = escapes[byte] as number
+      const byte = bytes[at]!
+      const escape = escapes[byte]!
       if (escape === 0 || (escape === NOT_ASCII && (isText ||= isUtf8(bytes)))) buffer[size++] = byte
       else if (escape === NOT_ASCII) return this.#base64(bytes, encodingField)
       else {

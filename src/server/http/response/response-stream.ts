@@ -37,7 +37,7 @@ export class SharedChunk {
   }
 
   release(responses: ResourceBudget): void {
-    if (--this.#holderCount === 0) responses.release(this.#client as ClientUsage, this.content.length)
+    if (--this.#holderCount === 0) responses.release(this.#client!, this.content.length)
   }
 }
 

@@ -171,7 +171,7 @@ function runEach(exchange: BaseExchange, { database, operations }: Batch, option
     const transaction: Transaction = {
       database,
       checks: [],
-      operations: indexes.map((index) => operations[index] as Operation),
+      operations: indexes.map((index) => operations[index]!),
       onFailure: 'continue'
     }
     exchange.api.store.transact(

@@ -119,7 +119,7 @@ function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBloc
   }
   const step = (): void => {
     for (let bytes = 0; bytes < STEP_BYTES && nextIndex < blocks.length; nextIndex++) {
-      const block = blocks[nextIndex] as SentBlock
+      const block = blocks[nextIndex]!
       bytes += Math.max(BLOCK_BYTES_MIN, block.keys.length)
       begin(nextIndex, block)
     }

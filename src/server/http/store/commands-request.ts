@@ -78,7 +78,7 @@ function parseArgument(field: string, given: unknown): ByteString | RequestError
   const text = isText ? given : fieldOf(given, 'base64')
   if (text === undefined || (!isText && checkObject(field, given, ['base64']) instanceof RequestError))
     return badRequest(field, 'must be a string, a number or {"base64":…}')
-  const bytes = encodedBytes(field, text, field, isText ? undefined : 'base64') as Buffer | RequestError
+  const bytes = encodedBytes(field, text, field, isText ? undefined : 'base64')!
   return bytes instanceof RequestError ? bytes : bytes.toString('latin1')
 }
 

@@ -60,7 +60,7 @@ export function parseConditions(exchange: BaseExchange, key: Uint8Array): Check[
   const match = parseRevisions(exchange, 'If-Match')
   if (match instanceof RequestError) return match
   if (match === '*') checks.push({ kind: 'present', key })
-  else if (match !== undefined && match.length === 1) checks.push(revisionCheck(key, match[0] as number))
+  else if (match !== undefined && match.length === 1) checks.push(revisionCheck(key, match[0]!))
   else if (match !== undefined) return badValue('If-Match', 'one revision in a write', exchange.header('if-match'))
   const noneMatch = exchange.header('if-none-match')
   if (noneMatch === '*') checks.push({ kind: 'absent', key })

@@ -17,7 +17,7 @@ export function respondToSet(reply: Responder, key: Buffer, response: KvResponse
 /** A key as a JSON string. Most keys are short and need no escapes, and so no call into C++ either. */
 function quotedKey(key: Buffer): string {
   for (let at = 0; at < key.length; at++) {
-    const byte = key[at] as number
+    const byte = key[at]!
     if (byte <= QUOTE || byte === BACKSLASH || byte > ASCII_MAX) return JSON.stringify(key.toString())
   }
   return `"${keyText(key)}"`

@@ -111,20 +111,20 @@ function writePage(
   ).ascii(PAGE_START)
   const starts = new Uint32Array(keys.length + 1)
   for (let at = 0, oldAt = 0; at < keys.length;) {
-    const found = keys[at] as ScannedKey
+    const found = keys[at]!
     const first = before === undefined ? -1 : indexNear(before.keys, found, oldAt)
     if (before === undefined || first === -1) {
       starts[at++] = json.size
       writeKey(json, found, END_OF_ITEM)
       continue
     }
-    const from = before.starts[first] as number
+    const from = before.starts[first]!
     const shift = json.size - from
     for (oldAt = first; at < keys.length && keys[at] === before.keys[oldAt];)
-      starts[at++] = (before.starts[oldAt++] as number) + shift
+      starts[at++] = before.starts[oldAt++]! + shift
     // Copies the cached JSON without its last byte, and appends a comma, because that byte may be the old page's
     // closing bracket.
-    json.copy(before.bytes.subarray(from, (before.starts[oldAt] as number) - 1)).ascii(',')
+    json.copy(before.bytes.subarray(from, before.starts[oldAt]! - 1)).ascii(',')
   }
   starts[keys.length] = json.size
   return {

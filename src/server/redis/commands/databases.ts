@@ -92,7 +92,7 @@ function match(
   const proceed = (): void => {
     for (let nowMs = performance.now(); at < keys.length; nowMs = slice.spend(nowMs)) {
       if (slice.isOver) return session.permit.awaitSlice(proceed, 'wait')
-      const { key, expiresAtMs = 0 } = keys[at++] as ScannedKey
+      const { key, expiresAtMs = 0 } = keys[at++]!
       if (!glob.matches(key)) continue
       found.push(Buffer.from(key))
       expiries.push(expiresAtMs)
@@ -194,7 +194,7 @@ function randomKey(_args: Args, command: ExclusiveContext): void {
 function randomKeyBetween(lowest: Uint8Array, highest: Uint8Array): Uint8Array {
   const at = highest.findIndex((byte, index) => byte !== lowest[index])
   if (at < 0) return lowest
-  const [from, to] = [lowest[at] ?? 0, highest[at] as number]
+  const [from, to] = [lowest[at] ?? 0, highest[at]!]
   return Uint8Array.of(...highest.subarray(0, at), randomInt(Math.min(from, to), to + 1))
 }
 

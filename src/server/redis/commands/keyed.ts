@@ -21,13 +21,13 @@ const onKey = (key: Buffer, isWrite: boolean, command: Words): Action => ({ keys
 
 /** Describes how to split a multi-key command into one action per key. Undefined if it cannot be split. */
 function planFanOut(name: string, args: Args, words: Words, keyCount: number): FanOut | undefined {
-  const arg = (at: number): Buffer => args[at] as Buffer
+  const arg = (at: number): Buffer => args[at]!
   switch (name) {
     case 'mget':
       return { part: (at) => plainAction({ op: 'get', key: arg(at) }), merge: (values) => values }
     case 'exists':
     case 'touch':
-      return { part: (at) => onKey(arg(at), false, ['exists', words[at] as string]), merge: sum }
+      return { part: (at) => onKey(arg(at), false, ['exists', words[at]!]), merge: sum }
     case 'del':
     case 'unlink':
       return { part: (at) => deleteAction(arg(at)), merge: sum }
@@ -48,9 +48,9 @@ function planFanOut(name: string, args: Args, words: Words, keyCount: number): F
 
 function toAction(row: Row, args: Args): Action {
   const { name, isWrite } = row
-  const key = args[0] as Buffer
+  const key = args[0]!
   if (name === 'get') return plainAction({ op: 'get', key })
-  if (name === 'set' && args.length === 2) return setAction(key, args[1] as Buffer)
+  if (name === 'set' && args.length === 2) return setAction(key, args[1]!)
   if ((name === 'del' || name === 'unlink') && args.length === 1) return deleteAction(key)
   const words = args.map(latin1)
   const keys = row.keys(words).map(bytesOf)

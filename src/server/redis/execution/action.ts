@@ -44,7 +44,7 @@ const WRITES_THAT_FETCH = /pop|move$|^(?:get|eval|sort)/
 /** Whether the command may return stored data, and so a large reply. That includes `SET` with the `GET` option. */
 export function fetches({ isWrite, command }: Action): boolean {
   if (!isWrite || isPlain(command)) return !isWrite
-  const name = command[0] as string
+  const name = command[0]!
   return name === 'set' ? command.some((word) => /^get$/i.test(word)) : WRITES_THAT_FETCH.test(name)
 }
 

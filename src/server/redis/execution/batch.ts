@@ -86,7 +86,7 @@ export function runBatch(
   isOrdered: boolean,
   done: (attempt: Attempt) => void
 ): void {
-  const { store, protocol } = jobs[0] as Job
+  const { store, protocol } = jobs[0]!
   const end = (outcome: Outcome): void => {
     done({ outcome, fetchedBytes: outcome.kind === 'replies' ? replyBytes(outcome.replies) : undefined })
   }
@@ -102,7 +102,7 @@ export function runBatch(
     { database, protocol, steps, scripts, permissions: scripts[0]?.permissions, isOrdered, hasMessages },
     (reply) => {
       if (reply.kind === 'ran')
-        for (const message of reply.messages) ((jobs[message.step] as Job).messages ??= []).push(message)
+        for (const message of reply.messages) (jobs[message.step]!.messages ??= []).push(message)
       end(toProgramOutcome(jobs.length, reply))
     }
   )
@@ -122,10 +122,10 @@ function collectScripts(jobs: readonly Job[]): ReadonlyArray<NonNullable<Action[
  * reads, or all are plain writes.
  */
 function plainOperations(jobs: readonly Job[]): Plain[] | undefined {
-  const writes = isWrite(jobs[0] as Job)
+  const writes = isWrite(jobs[0]!)
   const operations: Plain[] = []
   for (const { watched, actions } of jobs) {
-    const action = actions[0] as Action
+    const action = actions[0]!
     if (watched !== undefined || !isPlain(action.command) || action.isWrite !== writes) return undefined
     operations.push(action.command)
   }

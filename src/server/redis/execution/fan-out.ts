@@ -61,7 +61,7 @@ export function fanOutJobs(
  */
 function errorOf(replies: readonly Reply[], keyCount: number, isWrite: boolean): ErrorReply {
   const errors = replies.filter(isError)
-  const first = errors[0] as ErrorReply
+  const first = errors[0]!
   if (!isWrite || (errors.length === replies.length && !errors.some(mayHaveChanged))) return first
   const cause = first.text.replace(/^\S+ |; nothing was changed.*$/g, '')
   return errorReply(

@@ -82,7 +82,7 @@ export class GetBurst<Get extends Job> {
     for (const [at, get] of this.divide().entries()) {
       const found = values[at]
       fits &&= this.#host.budget.admits(get.order, found?.value.length ?? 0)
-      if (found === undefined || !fits) this.#host.fallBack(get, this.#keys[at] as Buffer, this.#database)
+      if (found === undefined || !fits) this.#host.fallBack(get, this.#keys[at]!, this.#database)
       else get.done(found === null ? null : found.value)
     }
   }

@@ -1,7 +1,6 @@
 import { BUCKET_COUNT } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { fetches, findCrossTagKey } from './action.js'
-import type { Action } from './action.js'
 import { isWrite } from './batch.js'
 import type { Attempt } from './batch.js'
 import { CommandLane } from './lane.js'
@@ -49,9 +48,9 @@ export class LaneScheduler implements LaneHost {
    * batch.
    */
   add(database: number, job: CompositeJob): void {
-    const action = job.watched === undefined ? (job.actions[0] as Action) : undefined
+    const action = job.watched === undefined ? job.actions[0]! : undefined
     const keys = action?.keys ?? keysOf(job)
-    const first = keys[0] as Uint8Array
+    const first = keys[0]!
     const stray = database === 0 ? findCrossTagKey(keys) : undefined
     const fanOut = action?.fanOut
     const isTooMany = keys.length > WINDOW_KEY_COUNT && (database === 0 || fanOut?.isOnlyForDatabase0 !== true)
@@ -119,7 +118,7 @@ export class LaneScheduler implements LaneHost {
   }
 
   holdsBack(lane: CommandLane, jobs: readonly CompositeJob[]): boolean {
-    if (!this.#budget.isReserved(lane) && !this.keeps(lane, (jobs[0] as CompositeJob).order, 0)) return true
+    if (!this.#budget.isReserved(lane) && !this.keeps(lane, jobs[0]!.order, 0)) return true
     const writes = jobs.some(isWrite)
     if (writes && !this.#writes.admits(lane)) return true
     if (jobs.some(({ actions }) => actions.some(fetches)) && !this.#window.tryEnter(lane)) return true

@@ -163,7 +163,7 @@ export class CommandLane {
   #deliverReplies(jobs: readonly CompositeJob[], { replies, stop }: Outcome & { readonly kind: 'replies' }): void {
     const canBePutOff = !jobs.some(isWrite)
     for (let at = 0; at < replies.length; at++) {
-      const [job, reply] = [jobs[at] as CompositeJob, replies[at] as Reply]
+      const [job, reply] = [jobs[at]!, replies[at] as Reply]
       if (canBePutOff && isError(reply) && this.#tryFanOut(at)) return this.resume(at)
       if (canBePutOff && !this.#host.keeps(this, job.order, replyBytes(reply))) {
         this.#jobs.splice(0, at)
@@ -175,7 +175,7 @@ export class CommandLane {
     if (stop !== undefined) {
       this.#jobs.splice(0, replies.length)
       this.#countMax = Math.max(1, replies.length)
-      return this.#onProgramStopped(this.#jobs[0] as CompositeJob, stop)
+      return this.#onProgramStopped(this.#jobs[0]!, stop)
     }
     if (jobs.length >= this.#countMax || (canBePutOff && replyBytes(replies) <= SMALL_REPLIES_BYTES))
       this.#countMax = Math.min(TRANSACTION_OPERATION_COUNT_MAX, 2 * this.#countMax)
@@ -217,7 +217,7 @@ export class CommandLane {
    * queue them all at once.
    */
   #tryFanOut(at: number): boolean {
-    const job = this.#jobs[at] as CompositeJob
+    const job = this.#jobs[at]!
     const action = job.watched === undefined ? job.actions[0] : undefined
     if (action?.fanOut === undefined) return false
     fanOutJobs(job, action, action.fanOut, (parts) => {

@@ -24,7 +24,7 @@ export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefine
     const bucket = bucketOf(key)
     const other = buckets.indexOf(bucket)
     // A third key in one bucket is rare. Bailing out then avoids comparing all pairs of keys.
-    if (other >= 0 && (buckets.includes(bucket, other + 1) || shareTag(key, keys[other] as Buffer))) return undefined
+    if (other >= 0 && (buckets.includes(bucket, other + 1) || shareTag(key, keys[other]!))) return undefined
     buckets.push(bucket)
   }
   return buckets
@@ -57,10 +57,10 @@ export class SetBurst {
 
   /** Starts the `SET`s. All three lists are in the same order as the constructor's `buckets`. */
   begin(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly Job[]): void {
-    const { store } = jobs[0] as Job
+    const { store } = jobs[0]!
     for (let at = 0; at < jobs.length; at++) {
-      store.write({ op: 'set', key: keys[at] as Buffer, value: values[at] as Buffer }, (reply) => {
-        this.#onWriteResult(at, jobs[at] as Job, reply)
+      store.write({ op: 'set', key: keys[at]!, value: values[at]! }, (reply) => {
+        this.#onWriteResult(at, jobs[at]!, reply)
       })
     }
   }
@@ -76,7 +76,7 @@ export class SetBurst {
   }
 
   #onWriteResult(at: number, job: Job, reply: KvResponse): void {
-    const bucket = this.#buckets[at] as number
+    const bucket = this.#buckets[at]!
     const failure = reply.kind === 'failed' ? failureReply(reply.detail) : undefined
     this.#buckets[at] = REPLIED
     if (failure !== undefined && (this.#failure === undefined || isTransient(failure))) this.#failure = failure

@@ -144,7 +144,7 @@ export class Publisher {
 
   #publishNext(committed: Committed): void {
     const { pending, messages } = committed
-    const message = messages.at(-1) as CommittedMessage
+    const message = messages.at(-1)!
     this.#isThrottled = true
     this.#server.node.pubsub.publish(message.publication, this.#optionsOf(pending), (result) => {
       if (result.kind === 'failed' && result.detail.code === 'overloaded') {

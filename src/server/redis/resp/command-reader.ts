@@ -184,7 +184,7 @@ export class CommandReader {
     const [args, { buffer }] = [this.#args, this.#bytes]
     let [from, bytes] = [args.length, 0]
     while (args[from - 1]?.buffer === buffer && bytes < buffer.byteLength / 4)
-      bytes += (args[--from] as Buffer).length + ARGUMENT_OVERHEAD_BYTES
+      bytes += args[--from]!.length + ARGUMENT_OVERHEAD_BYTES
     if (bytes > 0 && bytes < buffer.byteLength / 4) args.push(...copyBuffers(args.splice(from)))
   }
 
@@ -209,7 +209,7 @@ export class CommandReader {
     const first = this.#at + (isNegative ? 2 : 1)
     let number = 0
     for (let at = first; at < bytes.length; at++) {
-      const digit = (bytes[at] as number) - ZERO
+      const digit = bytes[at]! - ZERO
       if (digit >= 0 && digit <= 9 && at - this.#at < HEADER_BYTES_MAX) number = number * 10 + digit
       else if (bytes[at] !== CR || at === first) return NaN
       else if (at + 1 < bytes.length) {
@@ -223,7 +223,7 @@ export class CommandReader {
   #readBulk(): Input | undefined {
     const bytes = this.#bytes
     const from = this.#at
-    const type = bytes[from] as number
+    const type = bytes[from]!
     if (type !== DOLLAR) return broken(`expected '$', got '${String.fromCharCode(type)}'`)
     const size = this.#readNumber()
     if (size === undefined) return undefined
@@ -299,7 +299,7 @@ export class CommandReader {
 
   #readInline(): Input | undefined {
     const bytes = this.#bytes
-    const first = bytes[this.#at] as number
+    const first = bytes[this.#at]!
     // Rejects input that begins with a non-text byte. It may be a TLS handshake, whose later bytes a web page can
     // influence.
     if (this.#line === '' && (first >= DELETE || (first < SPACE && first !== CR && first !== LF && first !== TAB)))

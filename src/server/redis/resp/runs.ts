@@ -29,7 +29,7 @@ const [OTHER, INCOMPLETE] = [-1, -2]
 function scanHead(bytes: Buffer, from: number, head: Buffer): number {
   for (let place = 0; place < head.length; place++) {
     if (from + place === bytes.length) return INCOMPLETE
-    if (((bytes[from + place] as number) | (CASE_BITS[place] as number)) !== head[place]) return OTHER
+    if ((bytes[from + place]! | CASE_BITS[place]!) !== head[place]) return OTHER
   }
   return from + head.length
 }
@@ -59,7 +59,7 @@ class BulkScanner {
     let at = from + 1
     let size = 0
     for (; at < end && bytes[at] !== CR; at++) {
-      const digit = (bytes[at] as number) - ZERO
+      const digit = bytes[at]! - ZERO
       size = size * 10 + digit
       if (digit < 0 || digit > 9 || size === 0 || size > sizeMax) return OTHER
     }

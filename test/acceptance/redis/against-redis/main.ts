@@ -83,7 +83,7 @@ const shownKinds = new Set<string>()
 
 /** Shows the first difference of a round with the commands that led to it, unless one like it was shown. */
 function report(number: number, exchanges: readonly Exchange[], at: number): void {
-  const { words, ours, theirs } = exchanges[at] as Exchange
+  const { words, ours, theirs } = exchanges[at]!
   const kind = `${words[0]?.toLowerCase()} ${ours.slice(0, 20)} ${theirs.slice(0, 20)}`.replace(/\d+/g, '')
   if (shownKinds.has(kind)) return
   shownKinds.add(kind)
@@ -112,11 +112,11 @@ async function runRound(number: number): Promise<void> {
   const round = generateRound(number)
   const [theirs, ours] = await Promise.all([
     collectReplies(redis.port, number, round),
-    collectReplies(ports[number % ports.length] as number, number, round)
+    collectReplies(ports[number % ports.length]!, number, round)
   ])
   commandCount += theirs.length
   const exchanges = unpackTransactions(
-    round.batches.flat().map((words, at) => ({ words, ours: ours[at] as string, theirs: theirs[at] as string }))
+    round.batches.flat().map((words, at) => ({ words, ours: ours[at]!, theirs: theirs[at]! }))
   )
   const at = exchanges.findIndex((exchange, index) => !round.agrees(exchange, exchanges[index - 1]))
   if (at < 0) return

@@ -102,7 +102,7 @@ export class CollectionCommandGenerator {
     ...Object.fromEntries(TYPES.map((type) => [type, () => this.#key(type)])),
     key: () => this.#key(this.#pick(TYPES)),
     it: () => this.#lastKey,
-    sameType: () => this.#key(TYPES.find((type) => this.#lastKey.startsWith(TAG + type)) as Type),
+    sameType: () => this.#key(TYPES.find((type) => this.#lastKey.startsWith(TAG + type))!),
     words: () => WORDS_KEY,
     scratch: () => SCRATCH_KEY,
     lookup: () => TAG + this.#pick(['string*', 'hash*->1', 'hash*->', 'list*']),

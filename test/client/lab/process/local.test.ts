@@ -52,7 +52,7 @@ suite('the lab of a real "gokeydb local"', ({ test }) => {
       urls: [first, second = '', third = ''],
       supervisor
     } = await startLocal(3, 2)
-    const check = async (): Promise<CheckReport> => (await lab(second, 'GET')).check as CheckReport
+    const check = async (): Promise<CheckReport> => (await lab(second, 'GET')).check!
     const waitForProgress = async (): Promise<void> => {
       const before = (await check()).acknowledged
       await eventually('writes are acknowledged', async () => (await check()).acknowledged > before + 10)

@@ -86,7 +86,7 @@ for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const)
 
     test('outlasts the addition of an authority, but not the removal of its own', () =>
       withTls({ ca: CA.cert }, async (fixture) => {
-        const ca = fixture.paths.ca as string
+        const ca = fixture.paths.ca!
         const [named, nameless] = [
           await visit(fixture, { ...client(), maxVersion }),
           await visit(fixture, { maxVersion })
@@ -138,7 +138,7 @@ suite('the certified name', ({ test }) => {
     test(`ends with its authority if ${how}`, () =>
       withTls({ ca: CA.cert }, async (fixture) => {
         const { accepted, session } = await visit(fixture, client())
-        writeFileSync(fixture.paths.ca as string, text)
+        writeFileSync(fixture.paths.ca!, text)
         await until('the connection is closed', () => accepted.destroyed)
         expect.is((await visit(fixture, { ...client(), session })).name, undefined)
         expect.is((await visit(fixture, client({ issuer: OTHER_CA }))).name, text === '' ? undefined : 'web')
@@ -186,7 +186,7 @@ suite('the certified name', ({ test }) => {
       const socket = plain()
       socket.write(await clientHello())
       await once(socket, 'data')
-      writeFileSync(paths.ca as string, OTHER_CA.cert)
+      writeFileSync(paths.ca!, OTHER_CA.cert)
       await until('the connection is closed', () => socket.destroyed)
     }))
 

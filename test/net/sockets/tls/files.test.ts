@@ -161,7 +161,7 @@ suite('changed files', ({ test }) => {
     writeFiles({ cert: NEXT.cert, key: OWN.key }, NEXT.cert, dirname(before.paths.cert))
     expect.equal(after(), ['CN=node', [new X509Certificate(NEXT.cert).fingerprint256], ['key']])
     writeFileSync(before.paths.key, NEXT.key)
-    rmSync(before.paths.ca as string)
+    rmSync(before.paths.ca!)
     expect.equal(after(), ['CN=next', before.authorities, ['ca']])
   })
 

@@ -34,7 +34,7 @@ suite('a client with a certificate', ({ test, before, after }) => {
       '--tls-key',
       nodeFiles.key,
       '--tls-ca',
-      nodeFiles.ca as string,
+      nodeFiles.ca!,
       '--partitions',
       '1'
     )
@@ -68,7 +68,7 @@ suite('a client with a certificate', ({ test, before, after }) => {
       )
     )
     const expected = [/^0 /, /^1 .*web/, /^0 .*node1/s, /^1 .*web/, /^1 .*web/s]
-    for (const [at, text] of texts.entries()) expect.match(text, expected[at] as RegExp)
+    for (const [at, text] of texts.entries()) expect.match(text, expected[at]!)
   })
 
   test('has those permissions with gokeydb/level', async () => {

@@ -30,7 +30,7 @@ async function start(): Promise<Cluster> {
         '--name',
         `node${index}`,
         '--data',
-        directories[index] as string,
+        directories[index]!,
         '--port',
         '0',
         '--listen',

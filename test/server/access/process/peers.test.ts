@@ -92,7 +92,7 @@ suite('intruders on the peer port of a real cluster', ({ test, after }) => {
     expectKeptOut({ GOKEYDB_CLUSTER_SECRET: SECRET }, /admits only invited nodes/))
 
   test('a used invite is rejected', async () => {
-    await expectRejected((await cluster()).invites[0] as string, 1, /has been used already/)
+    await expectRejected((await cluster()).invites[0]!, 1, /has been used already/)
   })
 
   test('an expired invite is rejected', async () => {
@@ -141,11 +141,11 @@ suite('intruders on the peer port of a real cluster', ({ test, after }) => {
 
   test('an invited node starts again without its invite, which no log, command line or other user sees', async () => {
     const { nodes, directories, invites } = await cluster()
-    const [node, invite] = [nodes[1] as NodeProcess, invites[0] as string]
+    const [node, invite] = [nodes[1]!, invites[0]!]
     if (process.platform === 'linux') expect.not.match(readFileSync(`/proc/${node.child.pid}/cmdline`, 'utf8'), 'gkdb_')
     for (const each of nodes) expect.not(each.err.includes(SECRET) || each.err.includes(invite.slice(-60, -20)))
     const directory = join(
-      directories[0] as string,
+      directories[0]!,
       'data',
       `invited-${(parseInvite(invite) as Invite).certificate.key.slice(-8)}`
     )
@@ -156,13 +156,13 @@ suite('intruders on the peer port of a real cluster', ({ test, after }) => {
 
   test('a revoked node is shut out and exits, its key is no administrator, and its replicas are placed elsewhere', async () => {
     const { url, nodes, directories, invites } = await cluster()
-    const invite = invites[2] as string
+    const invite = invites[2]!
     const directory = join(
-      directories[2] as string,
+      directories[2]!,
       'data',
       `invited-${(parseInvite(invite) as Invite).certificate.key.slice(-8)}`
     )
-    const stolen = nodes[3] as NodeProcess
+    const stolen = nodes[3]!
     expect.is((await run('invite', 'list', url, '--data', directory)).code, 0)
     await eventually('the revocation is taken', async () =>
       (await run('revoke', 'node3', url)).stdout.startsWith('node3 is revoked')

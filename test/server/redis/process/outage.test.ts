@@ -8,7 +8,7 @@ suite('Redis clients of three real nodes', ({ test }) => {
   test('are listed by every node, and wait longer than HTTP clients while their node is isolated', async () => {
     const cluster = await startCluster({ port: 0, partitions: 1 })
     try {
-      const connect = (at: number): RespClient => new RespClient(Number(new URL(cluster.urls[at] as string).port))
+      const connect = (at: number): RespClient => new RespClient(Number(new URL(cluster.urls[at]!).port))
       const [waiter, other] = [connect(0), connect(1)]
       await waiter.pipeline(['SELECT 2', 'CLIENT SETNAME worker', 'SET count 1'])
       expect.match(await other.call('CLIENT LIST'), /id=\d{13} \S+ name=worker .* db=2 .* node=node0\n/)
@@ -16,7 +16,7 @@ suite('Redis clients of three real nodes', ({ test }) => {
       await cluster.cut(0)
       waiter.send('INCR count')
       expect.not.match(await other.call('CLIENT LIST'), /name=worker/)
-      expect.ok((await getKey(cluster.urls[0] as string, 'key')).status >= 503)
+      expect.ok((await getKey(cluster.urls[0]!, 'key')).status >= 503)
       const leaver = connect(0)
       leaver.socket.end(encodeCommands('SET key old'))
       expect.match(await leaver.reply(), /^-TRYAGAIN /)
@@ -33,10 +33,10 @@ suite('Redis clients of three real nodes', ({ test }) => {
   test('get no error and lose no element while the master of a queue is killed', async () => {
     const cluster = await startCluster({ port: 0, partitions: 1 })
     try {
-      const report = (await json(cluster.urls[0] as string, '/v1/partitions')) as { partitions: [{ master: string }] }
+      const report = (await json(cluster.urls[0]!, '/v1/partitions')) as { partitions: [{ master: string }] }
       const master = Number(report.partitions[0].master.slice('node'.length))
       const connect = (after: number): RespClient =>
-        new RespClient(Number(new URL(cluster.urls[(master + after) % 3] as string).port))
+        new RespClient(Number(new URL(cluster.urls[(master + after) % 3]!).port))
       const [producer, worker] = [connect(1), connect(2)]
       const add = "local id = redis.call('incr', '{q}id') redis.call('rpush', KEYS[1], id) return id"
       const sum = (await producer.call(['SCRIPT', 'LOAD', add])).slice(1, -1)
