@@ -1,6 +1,5 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { AppendOperation, CasOperation } from '../../sim/linearizability/index.js'
 
 /** One line of a history file, with Jepsen's field names. The lines are in chronological order. */
@@ -15,28 +14,13 @@ export interface HistoryEvent {
 
 export type KeyedAppend = AppendOperation & { readonly key: string }
 
-/** The expected result for one file of `historiesFolder`. */
+/** The expected result for one file in the folder `HISTORIES`. */
 export interface KnownVerdict {
   readonly file: string
   readonly model: string
   readonly expected: 'ok' | 'illegal'
   readonly ops: number
   readonly unknown: number
-}
-
-/**
- * Searches for `shared/histories` upwards from the working directory, then from this module's directory. Returns
- * undefined if there is none.
- */
-export function historiesFolder(): string | undefined {
-  for (const start of [process.cwd(), dirname(fileURLToPath(import.meta.url))]) {
-    for (let folder = start; ; folder = dirname(folder)) {
-      const candidate = join(folder, 'shared', 'histories')
-      if (existsSync(join(candidate, 'verdicts.json'))) return candidate
-      if (dirname(folder) === folder) break
-    }
-  }
-  return undefined
 }
 
 export function knownVerdicts(folder: string): KnownVerdict[] {

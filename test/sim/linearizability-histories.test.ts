@@ -9,14 +9,7 @@ import {
 } from '../../sim/linearizability/index.js'
 import type { CasOperation, Interval, KeysResult, Model } from '../../sim/linearizability/index.js'
 import { expect, skipped, suite } from '../harness.js'
-import {
-  byKey,
-  historiesFolder,
-  knownVerdicts,
-  readEvents,
-  toAppendOperations,
-  toCasOperations
-} from './linearizability-formats.js'
+import { byKey, knownVerdicts, readEvents, toAppendOperations, toCasOperations } from './linearizability-formats.js'
 import type { HistoryEvent, KeyedAppend, KnownVerdict } from './linearizability-formats.js'
 import { validateLinearization } from './linearizability-support.js'
 
@@ -69,10 +62,10 @@ function wholeMapModel(keys: readonly string[]): Model<number, KeyedAppend> {
 }
 
 suite('histories of other systems with known verdicts', ({ test }) => {
-  const found = historiesFolder()
+  const found = process.env['HISTORIES']
   if (found === undefined) {
     test('are not available here', () => {
-      skipped('there is no ../shared/histories beside the checkout')
+      skipped('set HISTORIES to a folder with the histories of Porcupine and their verdicts.json')
     })
     return
   }
