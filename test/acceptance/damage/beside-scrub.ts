@@ -23,11 +23,11 @@ type Sample = [sets: number, ms: number]
 class LoadedCluster {
   /** Resolves when the load has ended. */
   readonly ended: Promise<void>
-  readonly #trio: DamageTestCluster
+  readonly #cluster: DamageTestCluster
   #generator: ChildProcess | undefined
 
   constructor(cluster: DamageTestCluster, seconds: number) {
-    this.#trio = cluster
+    this.#cluster = cluster
     const base = cluster.members[0].url
     const set = { base, method: 'POST', path: '/set', body: 'key={key}&value={value}' } as const
     const onStart = (generator: ChildProcess): void => void (this.#generator = generator)
@@ -37,13 +37,15 @@ class LoadedCluster {
   }
 
   async setCount(): Promise<number> {
-    const status = (await json(this.#trio.members[0].url, '/status')) as { routes: Record<string, { '2xx': number }> }
+    const status = (await json(this.#cluster.members[0].url, '/status')) as {
+      routes: Record<string, { '2xx': number }>
+    }
     return status.routes['/set']?.['2xx'] ?? 0
   }
 
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#generator?.kill(signal)
-    for (const { process } of this.#trio.members) process.signal(signal)
+    for (const { process } of this.#cluster.members) process.signal(signal)
   }
 }
 

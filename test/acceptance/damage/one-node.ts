@@ -15,7 +15,7 @@ export async function classifyOutcome(
   if (exits.includes('crash')) return 'crash'
   if (exits.includes('remedy')) return 'new node'
   const { repaired, corrected, snapshotsReceived } = await member.counts()
-  if (snapshotsReceived > before.snapshotsReceived) return 'refill'
+  if (snapshotsReceived > before.snapshotsReceived) return 'resync'
   if (repaired > before.repaired) return 'by value'
   if (corrected > before.corrected) return 'corrected'
   return exits.length > 0 ? 'restart' : 'no loss'

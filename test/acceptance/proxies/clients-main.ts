@@ -63,25 +63,26 @@ async function main(all: boolean, words: readonly string[]): Promise<number> {
   const nodes = await BackendCluster.start(1, ['--insecure'])
   const proxies: Proxy[] = []
   try {
-    const ways = new Map([['directly', `http://127.0.0.1:${nodes.ports[0]}`]])
+    const routes = new Map([['directly', `http://127.0.0.1:${nodes.ports[0]}`]])
     for (const kind of ALL_PROXIES) {
       if (isInstalled(kind.program)) {
         const proxy = await startProxy(kind, nodes.ports)
         proxies.push(proxy)
-        ways.set(kind.name, proxy.url)
+        routes.set(kind.name, proxy.url)
       } else missing.push(`${kind.name}: apt-get install ${kind.debianPackage}`)
     }
-    console.log(`${''.padEnd(WIDTH)}${[...ways.keys()].map((way) => way.padEnd(10)).join('')}`)
+    console.log(`${''.padEnd(WIDTH)}${[...routes.keys()].map((route) => route.padEnd(10)).join('')}`)
     for (const client of clients) {
       if (!client.isThere()) {
         missing.push(`${client.name}: ${client.origin}`)
         continue
       }
-      const verdicts = await runClient(client, values, ways)
+      const verdicts = await runClient(client, values, routes)
       console.log(
         `${client.name.padEnd(WIDTH)}${[...verdicts.values()].map((verdict) => (verdict === 'ok' ? 'ok' : 'FAIL').padEnd(10)).join('')}`
       )
-      for (const [way, verdict] of verdicts) if (verdict !== 'ok') failures.push(`${client.name}, ${way}: ${verdict}`)
+      for (const [route, verdict] of verdicts)
+        if (verdict !== 'ok') failures.push(`${client.name}, ${route}: ${verdict}`)
     }
   } finally {
     for (const proxy of proxies) await proxy.stop()

@@ -140,15 +140,15 @@ function hasPackages(directory: string): boolean {
 }
 
 /**
- * Runs a client, which sends its requests through each proxy in `ways` (URLs by name).
+ * Runs a client, which sends its requests through each proxy in `routes` (URLs by name).
  * @returns for each proxy, `ok` or the error
  */
 export async function runClient(
   { command: [program, ...args] }: Client,
   values: string,
-  ways: ReadonlyMap<string, string>
+  routes: ReadonlyMap<string, string>
 ): Promise<ReadonlyMap<string, string>> {
-  const child = spawn(program, [...args, values, ...[...ways].map(([way, url]) => `${way}=${url}`)], {
+  const child = spawn(program, [...args, values, ...[...routes].map(([route, url]) => `${route}=${url}`)], {
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: LIMIT_MS
   })
@@ -165,5 +165,5 @@ export async function runClient(
     child.on('close', resolve)
   })
   const verdicts = new Map(out.split('\n').map((line) => line.split('\t') as [string, string]))
-  return new Map([...ways.keys()].map((way) => [way, verdicts.get(way) ?? `it said nothing; ${err}`]))
+  return new Map([...routes.keys()].map((route) => [route, verdicts.get(route) ?? `it said nothing; ${err}`]))
 }

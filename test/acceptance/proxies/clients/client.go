@@ -10,16 +10,16 @@ import (
 	"strings"
 )
 
-func read(answer *http.Response, err error) (int, string) {
+func read(response *http.Response, err error) (int, string) {
 	if err != nil {
 		return 0, err.Error()
 	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
 	if err != nil {
 		return 0, err.Error()
 	}
-	return answer.StatusCode, string(body)
+	return response.StatusCode, string(body)
 }
 
 func attempt(base, key, directory string) string {
@@ -42,7 +42,7 @@ func attempt(base, key, directory string) string {
 
 func main() {
 	for _, each := range os.Args[3:] {
-		way, base, _ := strings.Cut(each, "=")
-		fmt.Printf("%s\t%s\n", way, attempt(base, "go."+way+".", os.Args[2]))
+		route, base, _ := strings.Cut(each, "=")
+		fmt.Printf("%s\t%s\n", route, attempt(base, "go."+route+".", os.Args[2]))
 	}
 }

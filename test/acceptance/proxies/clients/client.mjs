@@ -4,17 +4,17 @@ import http from 'node:http'
 
 /** Each client returns status and text; a form is an object of names and values. */
 const clients = {
-  fetch: () => askByFetch(fetch),
-  'node-fetch': async () => askByFetch((await import('node-fetch')).default),
+  fetch: () => sendByFetch(fetch),
+  'node-fetch': async () => sendByFetch((await import('node-fetch')).default),
   http: () => {
     const agent = new http.Agent({ keepAlive: true })
     return (method, url, form) =>
       new Promise((resolve, reject) => {
         const headers = form === undefined ? {} : { 'Content-Type': 'application/x-www-form-urlencoded' }
         http
-          .request(url, { method, agent, headers }, async (answer) => {
-            const chunks = await answer.toArray()
-            resolve({ status: answer.statusCode, text: Buffer.concat(chunks).toString() })
+          .request(url, { method, agent, headers }, async (response) => {
+            const chunks = await response.toArray()
+            resolve({ status: response.statusCode, text: Buffer.concat(chunks).toString() })
           })
           .on('error', reject)
           .end(form === undefined ? undefined : new URLSearchParams(form).toString())
@@ -74,34 +74,34 @@ const clients = {
   },
   ky: async () => {
     const { default: ky } = await import('ky')
-    return askByFetch((url, options) => ky(url, { ...options, throwHttpErrors: false }))
+    return sendByFetch((url, options) => ky(url, { ...options, throwHttpErrors: false }))
   }
 }
 
-const askByFetch = (fetch) => async (method, url, form) => {
-  const answer = await fetch(url, { method, ...(form === undefined ? {} : { body: new URLSearchParams(form) }) })
-  return { status: answer.status, text: await answer.text() }
+const sendByFetch = (fetch) => async (method, url, form) => {
+  const response = await fetch(url, { method, ...(form === undefined ? {} : { body: new URLSearchParams(form) }) })
+  return { status: response.status, text: await response.text() }
 }
 
-async function attempt(ask, base, key, values) {
+async function attempt(send, base, key, values) {
   const show = (text) => JSON.stringify(text)?.slice(0, 200)
   for (const [name, value] of Object.entries(values)) {
-    const set = await ask('POST', `${base}/set`, { key: `${key}${name}`, value })
+    const set = await send('POST', `${base}/set`, { key: `${key}${name}`, value })
     if (set.status !== 200) return `set of ${name}: ${set.status} ${show(set.text)}`
-    const got = await ask('GET', `${base}/get?key=${key}${name}`)
+    const got = await send('GET', `${base}/get?key=${key}${name}`)
     if (got.status !== 200 || got.text !== value) return `get of ${name}: ${got.status} ${show(got.text)}`
   }
-  const { status, text } = await ask('GET', `${base}/get?key=${key}missing`)
+  const { status, text } = await send('GET', `${base}/get?key=${key}missing`)
   return status === 404 ? 'ok' : `missing key: ${status} ${show(text)}`
 }
 
-const [client, directory, ...ways] = process.argv.slice(2)
+const [client, directory, ...routes] = process.argv.slice(2)
 const values = Object.fromEntries(
   ['plain', 'umlaut', 'large'].map((name) => [name, readFileSync(`${directory}/${name}`, 'utf8')])
 )
-const ask = await clients[client]()
-for (const each of ways) {
-  const [way, base] = each.split('=')
-  console.log(`${way}\t${await attempt(ask, base, `${client}.${way}.`, values).catch(String)}`)
+const send = await clients[client]()
+for (const each of routes) {
+  const [route, base] = each.split('=')
+  console.log(`${route}\t${await attempt(send, base, `${client}.${route}.`, values).catch(String)}`)
 }
 process.exit()

@@ -1,5 +1,5 @@
 <?php // PHP's HTTP clients; README.md says what they do.
-function ask(string $client, string $method, string $url, ?array $form): array {
+function send(string $client, string $method, string $url, ?array $form): array {
     if ($client === 'curl') {
         $curl = curl_init($url);
         curl_setopt($curl, CURLOPT_RETURNTRANSFER, true);
@@ -16,17 +16,17 @@ function ask(string $client, string $method, string $url, ?array $form): array {
 function attempt(string $client, string $base, string $key, string $directory): string {
     foreach (['plain', 'umlaut', 'large'] as $name) {
         $value = file_get_contents("$directory/$name");
-        [$status, $body] = ask($client, 'POST', "$base/set", ['key' => $key . $name, 'value' => $value]);
+        [$status, $body] = send($client, 'POST', "$base/set", ['key' => $key . $name, 'value' => $value]);
         if ($status !== 200) return "set of $name: $status " . substr($body, 0, 200);
-        [$status, $body] = ask($client, 'GET', "$base/get?key=$key$name", null);
+        [$status, $body] = send($client, 'GET', "$base/get?key=$key$name", null);
         if ($status !== 200 || $body !== $value) return "get of $name: $status " . substr($body, 0, 200);
     }
-    [$status, $body] = ask($client, 'GET', "$base/get?key={$key}missing", null);
+    [$status, $body] = send($client, 'GET', "$base/get?key={$key}missing", null);
     return $status === 404 ? 'ok' : "missing key: $status " . substr($body, 0, 200);
 }
 
 [, $client, $directory] = $argv;
 foreach (array_slice($argv, 3) as $each) {
-    [$way, $base] = explode('=', $each, 2);
-    echo $way, "\t", attempt($client, $base, "php-$client.$way.", $directory), "\n";
+    [$route, $base] = explode('=', $each, 2);
+    echo $route, "\t", attempt($client, $base, "php-$client.$route.", $directory), "\n";
 }

@@ -8,10 +8,10 @@ FORM = {'Content-Type': 'application/x-www-form-urlencoded'}
 def with_urllib(method, url, form):
     from urllib import error, request
     try:
-        answer = request.urlopen(request.Request(url, urlencode(form).encode() if form else None, method=method))
-    except error.HTTPError as refusal:
-        answer = refusal
-    return answer.status, answer.read()
+        response = request.urlopen(request.Request(url, urlencode(form).encode() if form else None, method=method))
+    except error.HTTPError as rejection:
+        response = rejection
+    return response.status, response.read()
 
 
 def with_http_client(method, url, form):
@@ -19,42 +19,42 @@ def with_http_client(method, url, form):
     host, _, path = url.removeprefix('http://').partition('/')
     connection = HTTPConnection(host)
     connection.request(method, '/' + path, urlencode(form) if form else None, FORM if form else {})
-    answer = connection.getresponse()
-    return answer.status, answer.read()
+    response = connection.getresponse()
+    return response.status, response.read()
 
 
 def with_requests(method, url, form):
     global session
     import requests
     session = globals().get('session') or requests.Session()
-    answer = session.request(method, url, data=form)
+    response = session.request(method, url, data=form)
     # most people read .text
-    return answer.status_code, answer.text.encode()
+    return response.status_code, response.text.encode()
 
 
 def with_httpx(method, url, form):
     global session
     import httpx
     session = globals().get('session') or httpx.Client()
-    answer = session.request(method, url, data=form)
-    return answer.status_code, answer.text.encode()
+    response = session.request(method, url, data=form)
+    return response.status_code, response.text.encode()
 
 
 def with_urllib3(method, url, form):
     global session
     import urllib3
     session = globals().get('session') or urllib3.PoolManager()
-    answer = session.request(method, url, fields=form)  # multipart
-    return answer.status, answer.data
+    response = session.request(method, url, fields=form)  # multipart
+    return response.status, response.data
 
 
 def with_aiohttp(method, url, form):
     import aiohttp
 
-    async def ask():
-        async with aiohttp.ClientSession() as session, session.request(method, url, data=form) as answer:
-            return answer.status, (await answer.text()).encode()
-    return asyncio.run(ask())
+    async def send():
+        async with aiohttp.ClientSession() as session, session.request(method, url, data=form) as response:
+            return response.status, (await response.text()).encode()
+    return asyncio.run(send())
 
 
 def with_pycurl(method, url, form):
@@ -68,23 +68,23 @@ def with_pycurl(method, url, form):
     return curl.getinfo(pycurl.RESPONSE_CODE), body.getvalue()
 
 
-def attempt(ask, base, key, values):
+def attempt(send, base, key, values):
     for name, value in values.items():
-        status, body = ask('POST', base + '/set', {'key': key + name, 'value': value})
+        status, body = send('POST', base + '/set', {'key': key + name, 'value': value})
         if status != 200:
             return f'set of {name}: {status} {body[:200]}'
-        status, body = ask('GET', f'{base}/get?key={key}{name}', None)
+        status, body = send('GET', f'{base}/get?key={key}{name}', None)
         if (status, body) != (200, value.encode()):
             return f'get of {name}: {status}, {len(body)} bytes: {body[:100]}'
-    status, body = ask('GET', f'{base}/get?key={key}missing', None)
+    status, body = send('GET', f'{base}/get?key={key}missing', None)
     return 'ok' if status == 404 else f'missing key: {status} {body[:200]}'
 
 
-client, directory, *ways = sys.argv[1:]
+client, directory, *routes = sys.argv[1:]
 values = {name: open(f'{directory}/{name}', encoding='utf8', newline='').read() for name in ('plain', 'umlaut', 'large')}
-for way, base in (each.split('=', 1) for each in ways):
+for route, base in (each.split('=', 1) for each in routes):
     try:
-        verdict = attempt(globals()['with_' + client], base, f'{client}.{way}.', values)
+        verdict = attempt(globals()['with_' + client], base, f'{client}.{route}.', values)
     except Exception as error:
         verdict = repr(error)
-    print(way, verdict, sep='\t', flush=True)
+    print(route, verdict, sep='\t', flush=True)

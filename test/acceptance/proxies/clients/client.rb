@@ -4,18 +4,18 @@ require 'net/http'
 def attempt(base, key, directory)
   %w[plain umlaut large].each do |name|
     value = File.binread("#{directory}/#{name}")
-    answer = Net::HTTP.post_form(URI("#{base}/set"), 'key' => key + name, 'value' => value)
-    return "set of #{name}: #{answer.code} #{answer.body[0, 200]}" unless answer.code == '200'
-    answer = Net::HTTP.get_response(URI("#{base}/get?key=#{key}#{name}"))
-    return "get of #{name}: #{answer.code} #{answer.body[0, 200]}" unless answer.code == '200' && answer.body.b == value
+    response = Net::HTTP.post_form(URI("#{base}/set"), 'key' => key + name, 'value' => value)
+    return "set of #{name}: #{response.code} #{response.body[0, 200]}" unless response.code == '200'
+    response = Net::HTTP.get_response(URI("#{base}/get?key=#{key}#{name}"))
+    return "get of #{name}: #{response.code} #{response.body[0, 200]}" unless response.code == '200' && response.body.b == value
   end
-  answer = Net::HTTP.get_response(URI("#{base}/get?key=#{key}missing"))
-  answer.code == '404' ? 'ok' : "missing key: #{answer.code} #{answer.body[0, 200]}"
+  response = Net::HTTP.get_response(URI("#{base}/get?key=#{key}missing"))
+  response.code == '404' ? 'ok' : "missing key: #{response.code} #{response.body[0, 200]}"
 end
 
-client, directory, *ways = ARGV
-ways.each do |each|
-  way, base = each.split('=', 2)
-  verdict = begin attempt(base, "#{client}.#{way}.", directory) rescue $!.inspect end
-  puts "#{way}\t#{verdict}"
+client, directory, *routes = ARGV
+routes.each do |each|
+  route, base = each.split('=', 2)
+  verdict = begin attempt(base, "#{client}.#{route}.", directory) rescue $!.inspect end
+  puts "#{route}\t#{verdict}"
 end

@@ -11,7 +11,7 @@ as_browser=()
 form() { printf 'key=%s&value=' "$1"; cat "$directory/$2.form"; }
 curl_get() { curl -sS "${as_browser[@]}" -o "$out" -w '%{http_code}' "$1/get?key=$2" 2>&1; }
 # Load generators read no body: curl looks whether the value is there, and what they complain of counts unless it is not.
-judged() { local status; status=$(curl_get "$2" "$3"); [ "$status" = 200 ] && [ -n "$1" ] && echo "$1" || echo "$status"; }
+check_run() { local status; status=$(curl_get "$2" "$3"); [ "$status" = 200 ] && [ -n "$1" ] && echo "$1" || echo "$status"; }
 
 # set_… BASE KEY NAME and get_… BASE KEY print the status; get_… leaves the body in $out.
 set_curl() { curl -sS "${as_browser[@]}" -o "$out" -w '%{http_code}' --data-urlencode "key=$2" --data-urlencode "value@$directory/$3" "$1/set" 2>&1; }
@@ -27,17 +27,17 @@ http_status() { http --ignore-stdin --check-status --body "$@" > "$out" 2> "$bod
 set_httpie() { http_status --form POST "$1/set" "key=$2" "value=@$directory/$3"; }
 get_httpie() { http_status GET "$1/get?key=$2"; }
 
-ab_complaint() { ab -q -l -n 20 -c 4 "$@" 2>&1 | awk '/^Complete requests:/ { n = $3 } /^(Failed requests|Non-2xx responses):/ { bad += $3 } END { if (n != 20 || bad > 0) print n + 0 " answers, " bad + 0 " bad" }'; }
-set_ab() { form "$2" "$3" > "$body"; judged "$(ab_complaint -p "$body" -T application/x-www-form-urlencoded "$1/set")" "$1" "$2"; }
-get_ab() { judged "$(ab_complaint -k "$1/get?key=$2")" "$1" "$2"; }
+ab_error() { ab -q -l -n 20 -c 4 "$@" 2>&1 | awk '/^Complete requests:/ { n = $3 } /^(Failed requests|Non-2xx responses):/ { bad += $3 } END { if (n != 20 || bad > 0) print n + 0 " responses, " bad + 0 " bad" }'; }
+set_ab() { form "$2" "$3" > "$body"; check_run "$(ab_error -p "$body" -T application/x-www-form-urlencoded "$1/set")" "$1" "$2"; }
+get_ab() { check_run "$(ab_error -k "$1/get?key=$2")" "$1" "$2"; }
 
-wrk_complaint() { wrk -t 1 -c 4 -d 1s "$@" 2>&1 | awk '/requests in/ { n = $1 } /Non-2xx|Socket errors/ { bad = $0 } END { print (n > 0 ? bad : "no answer") }'; }
+wrk_error() { wrk -t 1 -c 4 -d 1s "$@" 2>&1 | awk '/requests in/ { n = $1 } /Non-2xx|Socket errors/ { bad = $0 } END { print (n > 0 ? bad : "no response") }'; }
 set_wrk() {
   form "$2" "$3" > "$body"
   printf 'wrk.method = "POST"\nwrk.headers["Content-Type"] = "application/x-www-form-urlencoded"\nwrk.body = io.open("%s"):read("*a")\n' "$body" > "$body.lua"
-  judged "$(wrk_complaint -s "$body.lua" "$1/set")" "$1" "$2"
+  check_run "$(wrk_error -s "$body.lua" "$1/set")" "$1" "$2"
 }
-get_wrk() { judged "$(wrk_complaint "$1/get?key=$2")" "$1" "$2"; }
+get_wrk() { check_run "$(wrk_error "$1/get?key=$2")" "$1" "$2"; }
 
 attempt() {
   local base=$1 key=$2 name status

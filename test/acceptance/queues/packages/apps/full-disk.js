@@ -10,7 +10,7 @@ FreeSpaceMeter.prototype.freeSpace = () => level
 
 const node = await startRealNode('full', '--partitions=1')
 const connection = { url: `${node.http.replace('http', 'redis')}/1` }
-const [COUNT, DATA, RESULT, REFUSAL] = [50, '.'.repeat(1000), '.'.repeat(30_000), /nothing was changed/]
+const [COUNT, DATA, RESULT, REJECTION] = [50, '.'.repeat(1000), '.'.repeat(30_000), /nothing was changed/]
 const probe = new Queue('probe', { connection }).on('error', fail)
 const storedBytes = async () =>
   Number(/^gokeydb_data_bytes{role="master"} (\S+)/m.exec(await (await fetch(`${node.http}/metrics`)).text())[1])
@@ -24,24 +24,24 @@ async function backlog(name, opts) {
 /** The node notices the change a moment later. */
 async function become(next) {
   level = next
-  await until(`adds are ${next === 'ample' ? 'taken' : 'refused'}`, () =>
+  await until(`adds are ${next === 'ample' ? 'taken' : 'rejected'}`, () =>
     probe.add('probe', DATA).then(
       () => next === 'ample',
-      (error) => (assert.match(error.message, REFUSAL), next !== 'ample')
+      (error) => (assert.match(error.message, REJECTION), next !== 'ample')
     )
   )
 }
 
 /** Works until no job is left, or until a job cannot be taken or completed. */
 async function work(queue, result) {
-  let refusals = 0
+  let rejections = 0
   const worker = new Worker(queue.name, async () => result, { connection, concurrency: 10 })
   worker.on('error', (error) => {
-    assert.match(error.message, REFUSAL)
-    refusals++
+    assert.match(error.message, REJECTION)
+    rejections++
   })
   // The first rejection is that of the search for stalled jobs, which only adds keys.
-  await until(`${queue.name} is empty`, async () => refusals > 1 || (await left(queue)) === 0)
+  await until(`${queue.name} is empty`, async () => rejections > 1 || (await left(queue)) === 0)
   await worker.close(true)
 }
 const left = (queue) => queue.getJobCountByTypes('waiting', 'active')
@@ -52,7 +52,7 @@ for (const next of ['short', 'none']) {
   const [kept, large] = [await backlog(`kept-${next}`), await backlog(`large-${next}`)]
   await become(next)
   for (const options of [{ delay: 1000 }, { priority: 1 }])
-    await assert.rejects(kept.add('new', DATA, options), REFUSAL)
+    await assert.rejects(kept.add('new', DATA, options), REJECTION)
 
   let before = await storedBytes()
   await work(removed)

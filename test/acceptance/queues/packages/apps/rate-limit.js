@@ -15,10 +15,10 @@ const servers = await Promise.all(
 )
 
 const responses = await Promise.all(range(20).flatMap(() => servers.map((server) => server.inject('/'))))
-const [allowed, refused] = [200, 429].map((status) => responses.filter(({ statusCode }) => statusCode === status))
+const [allowed, rejected] = [200, 429].map((status) => responses.filter(({ statusCode }) => statusCode === status))
 assert.deepEqual(ascending(allowed.map(({ headers }) => Number(headers['x-ratelimit-remaining']))), range(20))
-assert.equal(refused.length, 40)
-for (const { headers } of refused) assert.ok(headers['retry-after'] > 500 && headers['retry-after'] <= 600)
+assert.equal(rejected.length, 40)
+for (const { headers } of rejected) assert.ok(headers['retry-after'] > 500 && headers['retry-after'] <= 600)
 
 for (const status of [429, 200])
   await until(`a brief limit returns ${status}`, async () => (await servers[0].inject('/brief')).statusCode === status)
