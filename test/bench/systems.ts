@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { countText } from '../../src/cli/output/text.js'
-import { run } from '../acceptance/redis/programs.js'
+import { run } from '../support/programs.js'
 import { MAIN, temporaryDirectory } from '../process/processes.js'
 import { startGoKeyDb } from '../support/cluster.js'
 import type { Layout } from '../support/cluster.js'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { ExternalProcess } from '../acceptance/redis/programs.js'
+import { ExternalProcess } from './programs.js'
 import { sendHttp, eventually, freePorts, json, StopWaitingError } from '../process/processes.js'
 import { redisCli } from './redis-cli.js'
 import type { System } from './system.js'

@@ -12,7 +12,7 @@ import {
   signIn,
   startGuardedNode
 } from './keys-helpers.js'
-import { type LocalCluster, startLocal } from './local-cluster.js'
+import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
 
 const isLeaving = async (client: DirectHttpClient, member: string): Promise<boolean | undefined> =>
   (await client.json<{ members: Array<{ name: string; leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(

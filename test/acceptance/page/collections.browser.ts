@@ -3,7 +3,7 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { browserSuite, type BrowserTab } from './browser.js'
 import { button, dialogButton, DirectHttpClient, row, expectText } from './keys-helpers.js'
-import { type LocalCluster, startLocal } from './local-cluster.js'
+import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
 
 const rows = ({ page }: BrowserTab): Locator => page.getByRole('table', { name: 'Elements' }).locator('tbody tr')
 const editor = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { name: 'Value' })

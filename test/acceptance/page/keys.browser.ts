@@ -4,7 +4,7 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { browserSuite, type BrowserTab } from './browser.js'
 import { button, dialogButton, expectFocus, expectRows, DirectHttpClient, row, expectText } from './keys-helpers.js'
-import { type LocalCluster, startLocal } from './local-cluster.js'
+import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
 
 const shownValue = ({ page }: BrowserTab): Locator => page.getByRole('group', { name: 'Value', exact: true })
 const editor = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { name: 'Value' })

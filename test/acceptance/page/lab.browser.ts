@@ -3,7 +3,7 @@ import type { Locator, Page } from 'playwright-core'
 import { expect } from '../../harness.js'
 import { sendHttp, eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { browserSuite } from './browser.js'
-import { type LocalCluster, startLocal } from './local-cluster.js'
+import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
 
 const button = (page: Page, name: string): Locator => page.getByRole('button', { name, exact: true })
 const shows = (page: Page, node: string, state: string): Promise<void> =>

@@ -4,7 +4,7 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { slowness } from '../../slowness.js'
 import { browserSuite } from './browser.js'
-import { type LocalCluster, startLocal } from './local-cluster.js'
+import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
 import { StubbingProxy } from './stubbing-proxy.js'
 import { after as afterFailover, duringFailover, healthy, withMember, withPartitions } from '../../ui/overviews.js'
 

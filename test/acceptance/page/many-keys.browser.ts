@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '../../harness.js'
 import { browserSuite } from './browser.js'
 import { button, dialogButton, expectRows, DirectHttpClient, row, expectText } from './keys-helpers.js'
-import { type LocalCluster, startLocal } from './local-cluster.js'
+import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
 
 const KEY_COUNT = Number(process.env['PAGE_KEY_COUNT'] ?? 60_000)
 const padded = (count: number): string => String(count).padStart(7, '0')

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { sendHttp, getKey, setKey } from '../../process/processes.js'
 import { launchChromium } from './chromium.js'
-import { startLocal } from './local-cluster.js'
+import { startLocal } from '../../support/local-cluster.js'
 
 const CLIENT_COUNT = 12
 /** Long enough for the charts to fill with data. */

@@ -2,7 +2,7 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { browserSuite } from './browser.js'
 import { expectFocus } from './keys-helpers.js'
-import { type LocalCluster, startLocal } from './local-cluster.js'
+import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
 
 browserSuite('the shell of the page', ({ before, after, test }, open) => {
   let cluster: LocalCluster

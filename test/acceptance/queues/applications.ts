@@ -5,8 +5,8 @@ import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { installPackages } from '../fetched.js'
-import { ExternalProcess } from '../redis/programs.js'
-import type { RunOptions } from '../redis/programs.js'
+import { ExternalProcess } from '../../support/programs.js'
+import type { RunOptions } from '../../support/programs.js'
 import { Cluster } from '../store/cluster.js'
 
 /** The timeout for one application, because the libraries would wait forever. */

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { redisCli } from '../../support/redis-cli.js'
 import { expect } from '../../harness.js'
 import { sendHttp, eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { ExternalProcess } from '../redis/programs.js'
+import { ExternalProcess } from '../../support/programs.js'
 
 export const DATABASE = 1
 export const MASTER_NAME = 'mymaster'

@@ -8,7 +8,7 @@ import { open } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { eventually, MAIN } from '../../process/processes.js'
 import type { Check } from '../checks.js'
-import { ExternalProcess, run } from '../redis/programs.js'
+import { ExternalProcess, run } from '../../support/programs.js'
 import { appsFolder, examplesUnder, expectedOutput, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
 
 const LIBRARY = new URL('../../../src/index.js', import.meta.url).href

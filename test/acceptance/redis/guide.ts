@@ -6,7 +6,7 @@ import { addressAt, ascending, hostAndPort, upTo } from './checks.js'
 import type { Check, Target } from './checks.js'
 import { withConnections } from './connections.js'
 import { packagesFolder } from './packages.js'
-import { ExternalProcess, requireProgram, run } from './programs.js'
+import { ExternalProcess, requireProgram, run } from '../../support/programs.js'
 
 /**
  * The node's address and the web server's port as the guide's examples write them. The test replaces only these texts.

@@ -1,7 +1,7 @@
 import { expect } from '../../harness.js'
 import { hostAndPort } from './checks.js'
 import type { Check } from './checks.js'
-import { run } from './programs.js'
+import { run } from '../../support/programs.js'
 
 /** Calls that Redis executes and GoKeyDB rejects, with the prefix of the error. */
 const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [

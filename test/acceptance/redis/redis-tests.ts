@@ -5,7 +5,7 @@ import { freePorts } from '../../process/processes.js'
 import { addressAt, hostAndPort } from './checks.js'
 import type { Check } from './checks.js'
 import { CACHE } from './packages.js'
-import { ExternalProcess, requireProgram } from './programs.js'
+import { ExternalProcess, requireProgram } from '../../support/programs.js'
 
 const RUN = resolve('test/acceptance/redis/redis-tests/run')
 const NODE_INDEXES = { 'a slave': 0, 'the master': 1 } as const

@@ -10,7 +10,7 @@ import { eventually, MAIN } from '../../process/processes.js'
 import { installCondaPrograms } from '../fetched.js'
 import { Cluster } from '../store/cluster.js'
 import { packagesFolder } from './packages.js'
-import { ExternalProcess, run } from './programs.js'
+import { ExternalProcess, run } from '../../support/programs.js'
 
 const REDIS_PY = 'redis-py=7.4.0'
 /** After each fault, every client must complete this many increments. */

@@ -5,7 +5,7 @@ import { temporaryDirectory } from '../../process/processes.js'
 import { addressAt } from './checks.js'
 import type { Check } from './checks.js'
 import { packagesFolder } from './packages.js'
-import { run } from './programs.js'
+import { run } from '../../support/programs.js'
 
 /** Runs a library's own tests with Vitest; `packages/vitest.config.js` says where they are. */
 function upstreamSuite(claim: string, file: string, testCount: number): Check {

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { run } from '../../acceptance/redis/programs.js'
+import { run } from '../../support/programs.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { VALUE_BYTES } from '../../support/requests.js'
 import type { Load } from '../runner.js'

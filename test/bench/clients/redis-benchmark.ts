@@ -1,4 +1,4 @@
-import { run } from '../../acceptance/redis/programs.js'
+import { run } from '../../support/programs.js'
 import { keyCountOf } from '../../support/requests.js'
 import type { Load } from '../runner.js'
 import type { LoadShape } from './common.js'

@@ -6,7 +6,7 @@ import { labRoutes } from '../../../../src/server/http/routes/lab.js'
 import { keyProofs } from '../../../../src/app/key-proof.js'
 import type { CheckReport, LabReport } from '../../../../src/client/lab/index.js'
 import { expect, suite } from '../../../harness.js'
-import { startLocal } from '../../../acceptance/page/local-cluster.js'
+import { startLocal } from '../../../support/local-cluster.js'
 import {
   sendHttp,
   eventually,

@@ -1,13 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  eventually,
-  freePorts,
-  json,
-  NodeProcess,
-  StopWaitingError,
-  temporaryDirectory
-} from '../../process/processes.js'
+import { eventually, freePorts, json, NodeProcess, StopWaitingError, temporaryDirectory } from '../process/processes.js'
 
 export interface LocalCluster {
   /** The HTTP URLs of node1, node2, and so on. */
