@@ -3,35 +3,41 @@ import { UsageError } from '../support/options.js'
 /** `run` returns a summary of its measurements, or throws if the claim is false. */
 export type Check = readonly [claim: string, run: () => Promise<string>]
 
+const totals = { passed: 0, failed: 0 }
+
 /**
- * Runs the checks with these names, or else all, prints `N passed, N failed`, and exits.
- * @param read reads the command line, and may throw a `UsageError`
+ * Runs one check, prints its result and duration, and counts it for `exitWithTotals`.
+ * @param describe returns further text to print after a failure, such as the nodes' logs
  */
-export async function runChecks(
-  usage: string,
-  read: () => { readonly checks: Readonly<Record<string, Check>>; readonly names: readonly string[] }
-): Promise<never> {
+export async function reportCheck(
+  claim: string,
+  run: () => string | Promise<string>,
+  describe?: () => string
+): Promise<void> {
+  const startMs = performance.now()
   try {
-    const { checks, names } = read()
-    const chosen = (names.length > 0 ? names : Object.keys(checks)).map((name) => {
-      if (!Object.hasOwn(checks, name)) throw new UsageError(`there is no check "${name}"`)
-      return checks[name]!
-    })
-    let failed = 0
-    for (const [claim, run] of chosen) {
-      try {
-        console.log(`ok      ${claim}: ${await run()}`)
-      } catch (error) {
-        failed++
-        const { stack, details = '' } = error as Error & { details?: unknown }
-        const lines = String(details)
-          .split('\n')
-          .filter((line) => !line.includes('··'))
-        console.log(`FAILED  ${claim}: ${stack}\n${lines.slice(0, 40).join('\n')}`)
-      }
-    }
-    console.log(`${chosen.length - failed} passed, ${failed} failed`)
-    process.exit(failed === 0 ? 0 : 1)
+    const summary = await run()
+    console.log(`ok      ${claim}: ${summary}  (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
+    totals.passed++
+  } catch (error) {
+    totals.failed++
+    const { stack, details } = error as Error & { details?: unknown }
+    const lines = typeof details === 'string' ? details.split('\n').filter((line) => !line.includes('··')) : []
+    console.log(`FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${lines.slice(0, 40).join('\n')}`)
+    if (describe !== undefined) console.log(describe())
+  }
+}
+
+/** Prints `N passed, N failed`, by default for the calls of `reportCheck`, and exits. */
+export function exitWithTotals({ passed, failed } = totals): never {
+  console.log(`${passed} passed, ${failed} failed`)
+  process.exit(failed === 0 ? 0 : 1)
+}
+
+/** Runs a suite's `main`, and exits with the code that it returns. A `UsageError` prints `usage`, and exits with 2. */
+export async function runMain(usage: string, main: () => Promise<number>): Promise<never> {
+  try {
+    process.exit(await main())
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     console.error(`${error.message}\n\n${usage}`)
@@ -40,20 +46,31 @@ export async function runChecks(
 }
 
 /**
+ * Runs the checks with these names, or else all, prints `N passed, N failed`, and exits.
+ * @param read reads the command line, and may throw a `UsageError`
+ */
+export function runChecks(
+  usage: string,
+  read: () => { readonly checks: Readonly<Record<string, Check>>; readonly names: readonly string[] }
+): Promise<never> {
+  return runMain(usage, async () => {
+    const { checks, names } = read()
+    const chosen = (names.length > 0 ? names : Object.keys(checks)).map((name) => {
+      if (!Object.hasOwn(checks, name)) throw new UsageError(`there is no check "${name}"`)
+      return checks[name]!
+    })
+    for (const [claim, run] of chosen) await reportCheck(claim, run)
+    return exitWithTotals()
+  })
+}
+
+/**
  * Runs a suite that is one check and prints its own figures. Then prints `N passed, N failed`, and exits.
  * @param check reads the command line, may throw a `UsageError`, and returns whether it has passed
  */
-export async function runCheck(
-  usage: string,
-  check: (say: (line: string) => void) => Promise<boolean>
-): Promise<never> {
-  try {
-    const hasPassed = await check(console.log)
-    console.log(hasPassed ? '1 passed, 0 failed' : '0 passed, 1 failed')
-    process.exit(hasPassed ? 0 : 1)
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error
-    console.error(`${error.message}\n\n${usage}`)
-    process.exit(2)
-  }
+export function runCheck(usage: string, check: (say: (line: string) => void) => Promise<boolean>): Promise<never> {
+  return runMain(usage, async () => {
+    const passed = Number(await check(console.log))
+    return exitWithTotals({ passed, failed: 1 - passed })
+  })
 }

@@ -6,6 +6,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { pause } from '../waiting.js'
 
 /** `dist/src/main.js`, from `dist/test/process`. */
 export const MAIN = fileURLToPath(new URL('../../src/main.js', import.meta.url))
@@ -146,9 +147,7 @@ export async function eventually(
     }
     if (performance.now() > endMs)
       throw new Error(`after ${limitMs} ms still not true: ${what}${last instanceof Error ? ` (${last.message})` : ''}`)
-    await new Promise((resolve) => {
-      setTimeout(resolve, everyMs)
-    })
+    await pause(everyMs)
   }
 }
 

@@ -10,23 +10,13 @@ import { eventually } from '../../process/processes.js'
 import { RespClient } from '../../server/redis/resp-client.js'
 import { Cluster } from '../store/cluster.js'
 import { issue, writeFiles } from '../../net/sockets/tls/fixture.js'
+import { exitWithTotals, reportCheck } from '../checks.js'
 import { ALERTS_PATH, readQueries } from './files.js'
 import { Prometheus, SCRAPE_SECONDS } from './prometheus.js'
 import { promtool, testRules } from './promtool.js'
 
 const SCRAPED_SECONDS = 60
 const LOAD_PAUSE_MS = 50
-const counts = { passed: 0, failed: 0 }
-
-async function check(claim: string, run: () => string | Promise<string>): Promise<void> {
-  try {
-    console.log(`ok      ${claim}: ${await run()}`)
-    counts.passed++
-  } catch (error) {
-    console.log(`FAILED  ${claim}: ${(error as Error).stack}`)
-    counts.failed++
-  }
-}
 
 /**
  * Sets over HTTP and reads over the Redis protocol, through all nodes, until `isDone`.
@@ -134,11 +124,11 @@ for (const tool of ['prometheus', 'promtool']) {
   process.exit(1)
 }
 
-await check(
+await reportCheck(
   'promtool check rules',
   () => /\d+ rules found/.exec(promtool(['check', 'rules', '--lint-fatal', ALERTS_PATH]))?.[0] ?? ''
 )
-await check('promtool test rules: each alert fires, and is quiet in a similar case', testRules)
+await reportCheck('promtool test rules: each alert fires, and is quiet in a similar case', testRules)
 
 const cluster = await Cluster.start(3, 16)
 const made = await fetch(`${cluster.urls[0]}/v1/tokens`, {
@@ -151,10 +141,11 @@ const scrape = (url: string): Promise<Response> =>
   fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } })
 for (const url of cluster.urls) await eventually('the node knows the token', async () => (await scrape(url)).ok)
 const prometheus = await Prometheus.start(cluster.urls, token)
-await check(`Prometheus scrapes three nodes every ${SCRAPE_SECONDS} s for ${SCRAPED_SECONDS} s without an error`, () =>
-  checkScrapes(cluster, prometheus)
+await reportCheck(
+  `Prometheus scrapes three nodes every ${SCRAPE_SECONDS} s for ${SCRAPED_SECONDS} s without an error`,
+  () => checkScrapes(cluster, prometheus)
 )
-await check('promtool check metrics', async () => {
+await reportCheck('promtool check metrics', async () => {
   const { cert, key } = writeFiles(issue('node'))
   const withTls = await startRealNode('tls', '--tls-cert', cert, '--tls-key', key, '--memory', '1GiB')
   const texts = await Promise.all(
@@ -166,16 +157,15 @@ await check('promtool check metrics', async () => {
   for (const text of texts) promtool(['check', 'metrics'], text)
   return `${texts.at(-1)?.match(/^# TYPE/gm)?.length} families with TLS and a memory limit`
 })
-await check('every query of the dashboard has data', () => checkDashboard(prometheus))
-await check('the healthy cluster has no alert', async () => {
+await reportCheck('every query of the dashboard has data', () => checkDashboard(prometheus))
+await reportCheck('the healthy cluster has no alert', async () => {
   await expectAlerts(prometheus, [])
   deepEqual(await prometheus.query('max_over_time(ALERTS{alertstate="firing"}[10m])'), [])
   return 'none has fired, and none is pending'
 })
-await check('the right alerts begin when the preferred master of all partitions is killed', () =>
+await reportCheck('the right alerts begin when the preferred master of all partitions is killed', () =>
   checkKill(cluster, prometheus)
 )
 await prometheus.stop()
 await cluster.stop()
-console.log(`${counts.passed} passed, ${counts.failed} failed`)
-process.exit(counts.failed === 0 ? 0 : 1)
+exitWithTotals()

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { insideNamespace } from '../../process/namespaces.js'
 import { eventually } from '../../process/processes.js'
+import { runMain } from '../checks.js'
 import { Cluster } from './cluster.js'
 import { FAULTS } from './faults.js'
 import type { Fault } from './faults.js'
@@ -128,7 +129,7 @@ function lacking(): string | undefined {
   return undefined
 }
 
-try {
+await runMain(USAGE, async () => {
   const { logs, words } = parseOptions({ logs: option.text('--logs') }, { allowWords: true })
   const faults = FAULTS.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
   if (faults.length === 0) throw new UsageError(`no fault has ${words.join(' or ')} in its name`)
@@ -136,11 +137,7 @@ try {
   if (cannot !== undefined) {
     console.log(`skipped: no machines can be made here: ${cannot}`)
     console.log('0 passed, 0 failed')
-    process.exit(0)
+    return 0
   }
-  process.exit(await main(faults, logs))
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error
-  console.error(`${error.message}\n\n${USAGE}`)
-  process.exit(2)
-}
+  return await main(faults, logs)
+})

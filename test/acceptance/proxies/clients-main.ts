@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { temporaryDirectory } from '../../process/processes.js'
+import { runMain } from '../checks.js'
 import { clientsIn, runClient } from './clients.js'
 import type { Client } from './clients.js'
 import { BackendCluster } from './backend-cluster.js'
@@ -93,15 +94,11 @@ async function main(all: boolean, words: readonly string[]): Promise<number> {
   return failures.length === 0 && (!all || missing.length === 0) ? 0 : 1
 }
 
-try {
+await runMain(USAGE, async () => {
   const { all, words, ...given } = parseOptions(
     { all: option.flag('--all'), install: option.flag('--install') },
     { allowWords: true }
   )
   if (given.install) install(clientsIn(temporaryDirectory()))
-  process.exit(await main(all, words))
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error
-  console.error(`${error.message}\n\n${USAGE}`)
-  process.exit(2)
-}
+  return await main(all, words)
+})

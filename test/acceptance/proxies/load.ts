@@ -1,4 +1,5 @@
 import { sendHttp } from '../../process/processes.js'
+import { pause } from '../../waiting.js'
 
 const CLIENT_COUNT = 8
 /**
@@ -66,9 +67,7 @@ export class SetGetWorkload {
     const failure = await request().catch((error: unknown) => String(error))
     if (failure !== undefined)
       this.#failures.push(`after ${(begunMs / 1000).toFixed(2)} s, ${what}: ${failure.slice(0, 300)}`)
-    await new Promise((resolve) => {
-      setTimeout(resolve, PAUSE_MS)
-    })
+    await pause(PAUSE_MS)
     return failure === undefined
   }
 

@@ -1,5 +1,6 @@
 import { parseOptions, UsageError } from '../../support/options.js'
 import { sendHttp, eventually } from '../../process/processes.js'
+import { runMain } from '../checks.js'
 import { SetGetWorkload } from './load.js'
 import { BackendCluster } from './backend-cluster.js'
 import { isInstalled, PAGE_PROXIES, startProxy } from './proxies.js'
@@ -73,14 +74,10 @@ async function main(kinds: readonly ProxyKind[]): Promise<number> {
   return failed === 0 ? 0 : 1
 }
 
-try {
+await runMain(USAGE, async () => {
   const words = parseOptions({}, { allowWords: true }).words
   const unknown = words.find((word) => !PAGE_PROXIES.some(({ name }) => name === word))
   if (unknown !== undefined)
     throw new UsageError(`there is no ${unknown} on the page, but ${PAGE_PROXIES.map(({ name }) => name).join(', ')}`)
-  process.exit(await main(PAGE_PROXIES.filter(({ name }) => words.length === 0 || words.includes(name))))
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error
-  console.error(`${error.message}\n\n${USAGE}`)
-  process.exit(2)
-}
+  return await main(PAGE_PROXIES.filter(({ name }) => words.length === 0 || words.includes(name)))
+})

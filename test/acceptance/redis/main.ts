@@ -4,6 +4,7 @@
  */
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { Cluster } from '../store/cluster.js'
+import { exitWithTotals, reportCheck, runMain } from '../checks.js'
 import type { Check, Target } from './checks.js'
 import { CLIENT_CHECKS } from './clients.js'
 import { failoverCheck, SCALING_CHECK } from './demonstrations.js'
@@ -77,33 +78,17 @@ async function startCluster(): Promise<Target> {
   return { cluster, addresses: cluster.urls.map((url) => new URL(url).host) as [string, string, string] }
 }
 
-/** Runs a check and prints its result. Redis clients wait for ever, so it has a time limit. */
-async function passes({ claim, run }: Check, target: Target): Promise<boolean> {
-  const startMs = performance.now()
+/** Runs a check with a time limit, because Redis clients wait for ever. */
+function runWithTimeout({ run }: Check, target: Target): Promise<string> {
   const late = new Promise<never>((_, reject) => {
     setTimeout(() => {
       reject(new Error(`not over after ${CHECK_LIMIT_MS} ms`))
     }, CHECK_LIMIT_MS)
   })
-  try {
-    const seen = await Promise.race([run(target), late])
-    console.log(`ok      ${claim}: ${seen}  (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
-    return true
-  } catch (error) {
-    const { stack, details } = error as Error & { details?: string | false }
-    console.log(
-      `FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${(typeof details === 'string' ? details : '')
-        .split('\n')
-        .filter((line) => !line.includes('··'))
-        .slice(0, 40)
-        .join('\n')}`
-    )
-    if (target.cluster !== undefined) console.log(target.cluster.describe())
-    return false
-  }
+  return Promise.race([run(target), late])
 }
 
-try {
+await runMain(USAGE, async () => {
   const { address, checks } = readChecks()
   const target: Target =
     address === undefined ? await startCluster() : { cluster: undefined, addresses: [address, address, address] }
@@ -113,12 +98,7 @@ try {
       claim: 'no node has ended by itself',
       run: () => cluster.stop().then(() => 'all three ran to the end')
     })
-  let failed = 0
-  for (const check of checks) if (!(await passes(check, target))) failed++
-  console.log(`${checks.length - failed} passed, ${failed} failed`)
-  process.exit(failed === 0 ? 0 : 1)
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error
-  console.error(`${error.message}\n\n${USAGE}`)
-  process.exit(2)
-}
+  const describe = (): string => cluster?.describe() ?? ''
+  for (const check of checks) await reportCheck(check.claim, () => runWithTimeout(check, target), describe)
+  return exitWithTotals()
+})

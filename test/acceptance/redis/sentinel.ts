@@ -9,6 +9,7 @@ import { expect } from '../../harness.js'
 import { eventually, MAIN } from '../../process/processes.js'
 import { installCondaPrograms } from '../fetched.js'
 import { Cluster } from '../store/cluster.js'
+import { exitWithTotals, reportCheck } from '../checks.js'
 import { packagesFolder } from './packages.js'
 import { ExternalProcess, run } from '../../support/programs.js'
 
@@ -167,17 +168,16 @@ async function startAtNode1(client: Client, token: string, attemptCount = 3): Pr
 const gokeydb = async (url: string | undefined, ...words: string[]): Promise<string> =>
   (await run(process.execPath, [MAIN, ...words, `--url=${url}`])).out.trim()
 
-async function passes(
+async function checkScenario(
   scenario: Scenario,
   cluster: Cluster,
   clients: readonly Client[],
   token: string
-): Promise<boolean> {
-  const startMs = performance.now()
+): Promise<void> {
   const counters = await Promise.all(clients.map((client) => startAtNode1(client, token)))
   const waitForAllClients = (): Promise<unknown> => Promise.all(counters.map((counter) => counter.waitForProgress()))
   const stopAll = (): Promise<unknown> => Promise.all(counters.map(({ program }) => program.stop()))
-  try {
+  const run = async (): Promise<string> => {
     await waitForAllClients()
     await scenario.run(cluster, waitForAllClients)
     await waitForAllClients()
@@ -187,17 +187,12 @@ async function passes(
       const stored = await fetch(`${cluster.urls[1]}/v1/kv/${counter.key}`)
       verdicts.push(counter.verify(Number(await stored.text()), scenario.twiceCountMax(counter.name)))
     }
-    const seconds = ((performance.now() - startMs) / 1000).toFixed(1)
-    console.log([`ok      clients count through ${scenario.claim}  (${seconds} s)`, ...verdicts].join('\n        '))
-    return true
-  } catch (error) {
-    await stopAll()
-    console.log(`FAILED  clients count through ${scenario.claim}: ${(error as Error).stack}`)
-    for (const { name, program } of counters)
-      console.log(`${name}:\n${program.output.replace(/(^\d+ \d+\n)+/gm, '$1').slice(-2000)}`)
-    console.log(cluster.describe())
-    return false
+    return verdicts.map((verdict) => `\n        ${verdict}`).join('')
   }
+  const outputs = (): string[] =>
+    counters.map(({ name, program }) => `${name}:\n${program.output.replace(/(^\d+ \d+\n)+/gm, '$1').slice(-2000)}`)
+  await reportCheck(`clients count through ${scenario.claim}`, run, () => [...outputs(), cluster.describe()].join('\n'))
+  await stopAll()
 }
 
 const [programs] = await Promise.all([installCondaPrograms([REDIS_PY]), packagesFolder()])
@@ -209,8 +204,6 @@ const clients = await Promise.all([
   clientOf('node-redis', process.execPath, cluster),
   clientOf('redis-py', join(programs, 'python'), cluster)
 ])
-let failedCount = 0
-for (const scenario of SCENARIOS) if (!(await passes(scenario, cluster, clients, token))) failedCount++
+for (const scenario of SCENARIOS) await checkScenario(scenario, cluster, clients, token)
 await cluster.stop()
-console.log(`${SCENARIOS.length - failedCount} passed, ${failedCount} failed`)
-process.exit(failedCount === 0 ? 0 : 1)
+exitWithTotals()

@@ -1,6 +1,7 @@
 import { sendHttp, each, eventually, getKey, json, setKey, StopWaitingError } from '../../process/processes.js'
 import type { NodeProcess } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
+import { pause } from '../../waiting.js'
 import { copyingSeconds } from './copying-time.js'
 import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
@@ -72,9 +73,7 @@ export async function reportMoves(say: (line: string) => void): Promise<boolean>
     say(`then under ${perSecond.toFixed(0)} sets and gets a second, timed from when they were due`)
     const load = new SteadyLoad({ ledger, perSecond, targets: () => nodes.urls, retryTargets: () => nodes.urls })
     load.begin('before')
-    await new Promise((resolve) => {
-      setTimeout(resolve, BEFORE_SECONDS * 1000)
-    })
+    await pause(BEFORE_SECONDS * 1000)
     const loaded = await moveAll(nodes, partitions, 'n4b', 'n6', (change) => {
       load.begin(change)
     })

@@ -3,6 +3,7 @@ import { findLost, writeKeys } from '../../support/all-keys.js'
 import { JoinedCluster } from '../../support/joined-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { VALUE_BYTES } from '../../support/requests.js'
+import { pause } from '../../waiting.js'
 import { scaleTo } from './moves.js'
 import { option, parseOptions } from '../../support/options.js'
 import { SteadyLoad } from '../../support/steady-load.js'
@@ -83,16 +84,11 @@ export async function measureScaling(options: ScalingOptions, say: (line: string
         errors.push(`${name}: ${error instanceof Error ? error.message : String(error)}`)
       }
     }
-    const rest = (): Promise<void> =>
-      new Promise((resolve) => {
-        setTimeout(resolve, secondsBefore * 1000)
-      })
+    const rest = (): Promise<void> => pause(secondsBefore * 1000)
     await during('before', rest)
     await during(STARTING, async () => {
       for (const name of newer) await nodes.start(name)
-      await new Promise((resolve) => {
-        setTimeout(resolve, WARM_UP_MS)
-      })
+      await pause(WARM_UP_MS)
     })
     await during(`${few} more nodes take their share`, () => nodes.settle(few, limitMs))
     await during(`${many} nodes at rest`, rest) // shows what the additional processes on the same machine cost by themselves

@@ -1,4 +1,5 @@
-import { option, parseOptions, UsageError } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
+import { runMain } from '../checks.js'
 import { restart } from './restarts.js'
 import { soak } from './soak.js'
 
@@ -6,7 +7,7 @@ const USAGE = `npm run suite -- soak [--minutes 10]    real nodes under load, of
 npm run suite -- soak --restarts 150    two nodes, of which one is killed and restarted that often
   ends with the totals, and with 1 where a request failed twice, a write was lost or something grows`
 
-try {
+await runMain(USAGE, async () => {
   const { minutes, restarts } = parseOptions({
     minutes: option.number('--minutes', 10),
     restarts: option.number('--restarts', 0)
@@ -17,9 +18,5 @@ try {
   const errors = restarts > 0 ? await restart(restarts, say) : await soak(minutes, say)
   for (const error of errors) console.log(`not as it should be: ${error}`)
   console.log(errors.length === 0 ? '1 passed, 0 failed' : '0 passed, 1 failed')
-  process.exit(errors.length === 0 ? 0 : 1)
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error
-  console.error(`${error.message}\n\n${USAGE}`)
-  process.exit(2)
-}
+  return errors.length === 0 ? 0 : 1
+})

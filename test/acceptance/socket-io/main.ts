@@ -4,6 +4,7 @@
  */
 import { eventually } from '../../process/processes.js'
 import { Cluster } from '../store/cluster.js'
+import { exitWithTotals, reportCheck } from '../checks.js'
 import { SocketIoApplication } from './application.js'
 
 const ALL = [0, 1, 2]
@@ -14,21 +15,14 @@ for (const adapter of ['plain', 'sharded'] as const)
   for (const client of ['ioredis', 'node-redis'] as const)
     applications.push(await SocketIoApplication.start(adapter, client, cluster.urls))
 
-let [passed, failed] = [0, 0]
-
 /** @param isSettled false if a node has just stopped or started, which the others have to notice first */
 async function check(when: string, servers: readonly number[], isSettled = true): Promise<void> {
   for (const application of applications) {
-    const claim = `${application.name}, ${when}`
-    try {
+    const run = async (): Promise<string> => {
       if (!isSettled) await eventually('the servers count each other', () => application.isConnected(servers))
-      console.log(`ok      ${claim}: ${await application.check(servers)}`)
-      passed++
-    } catch (error) {
-      const { stack, details = '' } = error as Error & { details?: string }
-      console.log(`FAILED  ${claim}: ${stack}\n${details.slice(0, 2000)}\n${cluster.describe()}`)
-      failed++
+      return application.check(servers)
     }
+    await reportCheck(`${application.name}, ${when}`, run, () => cluster.describe())
   }
 }
 
@@ -38,5 +32,4 @@ await check('after kill -9 of a node, on the other two', ALL.toSpliced(VICTIM, 1
 await cluster.revive(VICTIM)
 await check('after its restart, on all three', ALL, false)
 await cluster.stop()
-console.log(`${passed} passed, ${failed} failed`)
-process.exit(failed === 0 ? 0 : 1)
+exitWithTotals()
