@@ -1,23 +1,11 @@
 /** Real servers to import from, and clients for them that share no code with `src/client/transfer`. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { join } from 'node:path'
-import { endWithTests, eventually, freePorts, temporaryDirectory } from '../../process/processes.js'
-import { CLOSED, RespClient } from '../../server/redis/resp-client.js'
+import { freePorts, temporaryDirectory } from '../../process/processes.js'
+import { RespClient } from '../../server/redis/resp-client.js'
+import { launchEtcd, launchRedis, waitForServers } from '../../support/servers.js'
 
 export interface RunningServer {
   readonly port: number
   stop(): Promise<void>
-}
-
-function run(program: string, args: readonly string[]): () => Promise<void> {
-  const child = spawn(program, args, { stdio: 'ignore', cwd: temporaryDirectory() })
-  endWithTests(child)
-  const closed = once(child, 'close')
-  return async () => {
-    child.kill('SIGKILL')
-    await closed
-  }
 }
 
 /** @param flags receives the first of two more free ports, and returns the server's flags */
@@ -29,14 +17,8 @@ export async function startRedis(
   const more = flags(port + 1)
     .split(' ')
     .filter(Boolean)
-  const stopServer = run(program, ['--port', String(port), '--bind', '127.0.0.1', '--save', '', ...more])
-  let client = new RespClient(port)
-  await eventually(`${program} responds`, async () => {
-    if ((await client.call('PING')) !== CLOSED) return true
-    client = new RespClient(port)
-    return false
-  })
-  return { port, client, stop: stopServer }
+  const server = await launchRedis(temporaryDirectory(), port, ['save ""'], more, program)
+  return { port, client: new RespClient(port), stop: () => server.stop() }
 }
 
 export interface Etcd extends RunningServer {
@@ -47,24 +29,17 @@ export interface Etcd extends RunningServer {
 
 export async function startEtcd(program: string, tls?: { readonly cert: string; readonly key: string }): Promise<Etcd> {
   const port = await freePorts(3)
-  const [url, peerUrl, tlsPort] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`, port + 2]
-  const stop = run(program, [
-    `--data-dir=${join(temporaryDirectory(), 'etcd')}`,
-    `--listen-client-urls=${url}${tls ? `,https://127.0.0.1:${tlsPort}` : ''}`,
-    `--advertise-client-urls=${url}`,
-    `--listen-peer-urls=${peerUrl}`,
-    `--initial-advertise-peer-urls=${peerUrl}`,
-    `--initial-cluster=default=${peerUrl}`,
-    '--max-request-bytes=8000000',
-    ...(tls ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`] : [])
-  ])
+  const [url, tlsPort] = [`http://127.0.0.1:${port}`, port + 2]
+  const clientUrls = tls ? `${url},https://127.0.0.1:${tlsPort}` : url
+  const flags = ['--max-request-bytes=8000000', ...(tls ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`] : [])]
+  const servers = launchEtcd(temporaryDirectory(), [clientUrls], port + 1, flags, program)
   async function call<Body>(path: string, body: object): Promise<Body> {
     const response = await fetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
     if (!response.ok) throw new Error(`etcd has rejected ${path}: ${await response.text()}`)
     return (await response.json()) as Body
   }
-  await eventually(`${program} responds`, async () => (await call('kv/range', { key: 'AA==' })) !== undefined)
-  return { port, tlsPort, call, stop }
+  await waitForServers(servers, 'etcd responds', async () => (await call('kv/range', { key: 'AA==' })) !== undefined)
+  return { port, tlsPort, call, stop: () => servers[0]!.stop() }
 }
 
 /** Encodes a string as base64. Strings are Latin-1 in this suite: one character is one byte. */

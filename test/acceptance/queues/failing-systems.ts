@@ -1,9 +1,9 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { redisCli } from '../../support/redis-cli.js'
 import { expect } from '../../harness.js'
 import { sendHttp, eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { ExternalProcess } from '../../support/programs.js'
+import type { ExternalProcess } from '../../support/programs.js'
+import { launchRedis, REDIS_FSYNC } from '../../support/servers.js'
 
 export const DATABASE = 1
 export const MASTER_NAME = 'mymaster'
@@ -102,16 +102,12 @@ export async function startRedisWithSentinel(): Promise<FailingSystem> {
   const port = await freePorts(6)
   const sentinelPorts = [port + 3, port + 4, port + 5]
   const programs: ExternalProcess[] = []
-  const launch = (index: number, lines: readonly string[], ...flags: string[]): void => {
-    const own = join(directory, String(index))
-    const file = join(own, 'redis.conf')
-    mkdirSync(own, { recursive: true })
-    writeFileSync(file, ['bind 127.0.0.1', `port ${port + index}`, `dir "${own}"`, ...lines, ''].join('\n'))
-    programs[index] = new ExternalProcess('redis-server', [file, ...flags])
+  const launch = async (index: number, lines: readonly string[], ...flags: string[]): Promise<void> => {
+    programs[index] = await launchRedis(join(directory, String(index)), port + index, lines, flags)
   }
-  const startServer = (index: number, master: number): void => {
+  const startServer = (index: number, master: number): Promise<void> => {
     const role = index === master ? [] : [`replicaof 127.0.0.1 ${port + master}`]
-    launch(index, ['appendonly yes', 'appendfsync always', 'save ""', 'repl-diskless-sync-delay 0', ...role])
+    return launch(index, [...REDIS_FSYNC, 'repl-diskless-sync-delay 0', ...role])
   }
   const allSentinelsSay = async (words: readonly string[], pattern: RegExp, count: number): Promise<boolean> => {
     const replies = await Promise.all(sentinelPorts.map((each) => redisCli(each, ['sentinel', ...words, MASTER_NAME])))
@@ -133,14 +129,14 @@ export async function startRedisWithSentinel(): Promise<FailingSystem> {
         (await allSentinelsSay(['sentinels'], /^flags\nsentinel$/gm, 2)) &&
         (await allSentinelsSay(['replicas'], /^(flags\nslave|master-link-status\nok)$/gm, 4))
     )
-  for (const index of [0, 1, 2]) startServer(index, 0)
+  for (const index of [0, 1, 2]) await startServer(index, 0)
   await waitUntil('the replicas follow', () => replicasFollow(0))
   const settings = [
     `sentinel monitor ${MASTER_NAME} 127.0.0.1 ${port} 2`,
     `sentinel down-after-milliseconds ${MASTER_NAME} 1000`, // GoKeyDB's election timeout
     `sentinel failover-timeout ${MASTER_NAME} 5000`
   ]
-  for (const index of [3, 4, 5]) launch(index, settings, '--sentinel')
+  for (const index of [3, 4, 5]) await launch(index, settings, '--sentinel')
   await mayLoseOne()
   return {
     sentinelPorts,
@@ -148,7 +144,7 @@ export async function startRedisWithSentinel(): Promise<FailingSystem> {
     master,
     kill: async (index) => programs[index]?.stop(),
     async revive(index) {
-      startServer(index, await master())
+      await startServer(index, await master())
       await mayLoseOne()
     },
     settle: async () => 'one master, two replicas and three sentinels throughout',
