@@ -1,9 +1,8 @@
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
 import { closeLinks, FaultyLinkProxy } from '../net/transport/links.js'
-import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from './processes.js'
+import { Cluster } from '../support/cluster.js'
+import { eventually, freePorts, json } from './processes.js'
 
 /** Long enough that a suspicion raised within one second cannot be the result of a failed probe. */
 const PROBE_INTERVAL_MS = 1500
@@ -26,12 +25,9 @@ const both = [
 ] as const
 
 /** Two nodes that reach each other only through TCP proxies (`FaultyLinkProxy`), which the tests can cut. */
-class ProxiedNodePair {
-  readonly #directory = temporaryDirectory()
+class ProxiedNodePair extends Cluster {
   readonly #ports = new Map<string, { readonly http: number; readonly peer: number }>()
   readonly links = new Map<string, FaultyLinkProxy>()
-  readonly nodes = new Map<string, NodeProcess>()
-  #config = ''
 
   async make(): Promise<void> {
     const first = await freePorts(4)
@@ -39,35 +35,26 @@ class ProxiedNodePair {
       this.#ports.set(name, { http: first + i, peer: first + 2 + i })
       this.links.set(name, await FaultyLinkProxy.make({ to: first + 2 + i }))
     }
-    this.#config = join(this.#directory, 'config.yaml')
-    const hosts = [...this.links].map(([name, { port }]) => `    ${name}: /ip4/127.0.0.1/tcp/${port}\n`).join('')
-    writeFileSync(
-      this.#config,
-      `cluster:\n  nodes: 1\n  master_slaves:\n    - master: a\n      slaves: [b]\nstorage:\n  path: ${join(this.#directory, 'data')}\n` +
-        `network:\n  hosts:\n${hosts}tuning:\n  probe_interval_ms: ${PROBE_INTERVAL_MS}\n  probe_timeout_ms: 500\n`
-    )
+    const hosts = Object.fromEntries([...this.links].map(([name, { port }]) => [name, `/ip4/127.0.0.1/tcp/${port}`]))
+    this.writeConfig({
+      cluster: { nodes: 1, master_slaves: [{ master: 'a', slaves: ['b'] }] },
+      network: { hosts },
+      tuning: { probe_interval_ms: PROBE_INTERVAL_MS, probe_timeout_ms: 500 }
+    })
   }
 
   start(name: string): void {
     const ports = this.#ports.get(name)
-    this.nodes.set(
-      name,
-      new NodeProcess([
-        `-config=${this.#config}`,
-        `-node=${name}`,
-        `--port=${ports?.http}`,
-        `--listen=/ip4/127.0.0.1/tcp/${ports?.peer}`,
-        `--announce=/ip4/127.0.0.1/tcp/${this.link(name).port}`
-      ])
-    )
+    const flags = [
+      `--port=${ports?.http}`,
+      `--listen=/ip4/127.0.0.1/tcp/${ports?.peer}`,
+      `--announce=/ip4/127.0.0.1/tcp/${this.link(name).port}`
+    ]
+    this.launch(name, { flags })
   }
 
   link(name: string): FaultyLinkProxy {
     return this.links.get(name)!
-  }
-
-  node(name: string): NodeProcess {
-    return this.nodes.get(name)!
   }
 
   /** What the node `at` reports about the node `of`. */
@@ -103,11 +90,7 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
     await pair.waitForHealth('b', 'a', 'alive', 20_000)
   })
   after(async () => {
-    await Promise.all(
-      [...pair.nodes.values()].map(async (node) => {
-        if (node.exit === undefined) await node.kill()
-      })
-    )
+    await pair.killAll()
     await closeLinks()
   })
 

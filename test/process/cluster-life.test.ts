@@ -1,94 +1,42 @@
-import { rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import {
-  sendHttp,
-  each,
-  eventually,
-  freePorts,
-  getKey,
-  json,
-  NodeProcess,
-  setKey,
-  temporaryDirectory
-} from './processes.js'
+import { Cluster, getPartitions, getStatus, waitUntilWritable } from '../support/cluster.js'
+import { sendHttp, each, eventually, getKey, setKey } from './processes.js'
 import type { HttpResponse } from './processes.js'
 
 const outcomeOf = ({ body }: HttpResponse): string => (JSON.parse(body) as { error: { outcome: string } }).error.outcome
 
-/** A cluster of three nodes that each hold a replica of every partition. It uses its own ports. */
-class ThreeNodeCluster {
-  readonly directory = temporaryDirectory()
-  readonly nodes = new Map<string, NodeProcess>()
-  readonly http = new Map<string, string>()
-  readonly names = ['a', 'b', 'c']
-  #config = ''
-
-  async configure(more = ''): Promise<void> {
-    const port = await freePorts(8)
-    this.#config = join(this.directory, 'config.yaml')
-    writeFileSync(
-      this.#config,
-      `cluster:\n  nodes: 2\n${more}  master_slaves:\n    - master: a\n      slaves: [b, c]\nstorage:\n  path: ${join(this.directory, 'data')}\nnetwork:\n  port: ${port}\n  p2p_port: ${port + 4}\n  bind_ip: 127.0.0.1\n`
-    )
-  }
-
-  async start(...names: string[]): Promise<void> {
-    for (const name of names) this.nodes.set(name, new NodeProcess([`-config=${this.#config}`, `-node=${name}`]))
-    for (const name of names) this.http.set(name, (await this.node(name).listening()).http)
-  }
-
-  node(name: string): NodeProcess {
-    return this.nodes.get(name)!
-  }
-
-  at(name: string): string {
-    return this.http.get(name)!
-  }
-
-  async writable(through: string): Promise<void> {
-    await eventually(
-      'writes succeed',
-      async () => (await setKey(this.at(through), 'probe', 'x', '?timeout=2000')).status === 200
-    )
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(
-      [...this.nodes.values()].map((node) => (node.exit === undefined ? node.kill() : Promise.resolve()))
-    )
-  }
-}
+const NAMES = ['a', 'b', 'c']
 
 suite('bootstrap, in real processes', ({ test, after }) => {
-  const cluster = new ThreeNodeCluster()
-  const again = new ThreeNodeCluster()
+  const cluster = new Cluster()
+  const again = new Cluster()
   after(async () => {
-    await Promise.all([cluster.stop(), again.stop()])
+    await Promise.all([cluster.killAll(), again.killAll()])
   })
 
   test('is repeated after an interrupted attempt, even if one of the disks was replaced', async () => {
-    await again.configure()
-    await again.start('a', 'b')
+    await again.configure(NAMES, 2)
+    await again.startNodes('a', 'b')
     await eventually('b has accepted the cluster of a', async () =>
       (await sendHttp(again.at('b'), 'GET', '/readyz?verbose')).body.includes('accepted cluster')
     )
-    await again.node('a').kill()
-    rmSync(join(again.directory, 'data', 'a'), { recursive: true })
-    await again.start('a', 'c')
-    await again.writable('b')
+    await again.lose('a')
+    await again.startNodes('a', 'c')
+    await waitUntilWritable(again.at('b'))
   })
 
   test('a single node of three accepts connections but bootstraps no cluster; it bootstraps one together with a majority of the others', async () => {
-    await cluster.configure()
-    await cluster.start('a')
+    await cluster.configure(NAMES, 2)
+    await cluster.startNodes('a')
     expect.is((await sendHttp(cluster.at('a'), 'GET', '/readyz')).status, 503)
     const early = await setKey(cluster.at('a'), 'k', 'v', '?timeout=300')
     expect.is(early.status, 503)
     expect.ok(early.headers['retry-after'] !== undefined)
     expect.is(outcomeOf(early), 'unchanged')
-    await cluster.start('b', 'c')
-    await cluster.writable('c')
+    await cluster.startNodes('b', 'c')
+    await waitUntilWritable(cluster.at('c'))
     expect.is((await sendHttp(cluster.at('b'), 'GET', '/readyz')).status, 200)
   })
 
@@ -110,8 +58,8 @@ suite('bootstrap, in real processes', ({ test, after }) => {
       const local = await getKey(cluster.at('a'), 'kept', '&consistency=local')
       expect.is(local.body, 'before')
       expect.ok(Number(local.headers['x-max-age-ms']) > 0)
-      await cluster.start('b', 'c')
-      await cluster.writable('b')
+      await cluster.startNodes('b', 'c')
+      await waitUntilWritable(cluster.at('b'))
       expect.is((await getKey(cluster.at('c'), 'kept')).body, 'before')
     },
     { limitMs: 60_000 }
@@ -120,9 +68,8 @@ suite('bootstrap, in real processes', ({ test, after }) => {
   test(
     'a node whose directory was deleted never returns with its old identity; it reports that and still responds',
     async () => {
-      await cluster.node('a').kill()
-      rmSync(join(cluster.directory, 'data', 'a'), { recursive: true })
-      await cluster.start('a')
+      await cluster.lose('a')
+      await cluster.startNodes('a')
       await eventually('it says why it is not admitted', async () => {
         const response = await sendHttp(cluster.at('a'), 'GET', '/readyz?verbose')
         return response.status === 503 && /bound to another peer id/.test(response.body)
@@ -130,7 +77,7 @@ suite('bootstrap, in real processes', ({ test, after }) => {
       expect.is((await getKey(cluster.at('a'), 'kept')).body, 'before')
       expect.is((await setKey(cluster.at('a'), 'kept', 'after')).status, 200)
       expect.is((await getKey(cluster.at('b'), 'kept')).body, 'after')
-      const status = (await json(cluster.at('a'), '/status')) as { admitted: boolean; partitions: { replicas: number } }
+      const status = await getStatus(cluster.at('a'))
       expect.is(status.admitted, false)
       expect.is(status.partitions.replicas, 0)
     },
@@ -139,15 +86,15 @@ suite('bootstrap, in real processes', ({ test, after }) => {
 })
 
 suite('a slave that was down', ({ test, after }) => {
-  const cluster = new ThreeNodeCluster()
-  after(() => cluster.stop())
+  const cluster = new Cluster()
+  after(() => cluster.killAll())
 
   test(
     'gets the log that it missed, and can serve every key',
     async () => {
-      await cluster.configure()
-      await cluster.start('a', 'b', 'c')
-      await cluster.writable('a')
+      await cluster.configure(NAMES, 2)
+      await cluster.startNodes('a', 'b', 'c')
+      await waitUntilWritable(cluster.at('a'))
       await cluster.node('c').kill()
       const value = 'x'.repeat(50_000)
       const keys = Array.from({ length: 400 }, (_, i) => `big-${i}`)
@@ -157,18 +104,9 @@ suite('a slave that was down', ({ test, after }) => {
         const response = await setKey(cluster.at('a'), key, `${key} ${value}`)
         expect.is(response.status, 200, response.body)
       })
-      await cluster.start('c')
+      await cluster.startNodes('c')
       await eventually('it has caught up', async () => {
-        const [mine, theirs] = await Promise.all(
-          ['c', 'a'].map(
-            async (name) =>
-              (
-                (await json(cluster.at(name), '/v1/partitions')) as {
-                  partitions: Array<{ appliedIndex: number; keyCount: number; role: string }>
-                }
-              ).partitions
-          )
-        )
+        const [mine, theirs] = await Promise.all(['c', 'a'].map((name) => getPartitions(cluster.at(name))))
         return (
           mine !== undefined &&
           theirs !== undefined &&
@@ -191,31 +129,19 @@ suite('a slave that was down', ({ test, after }) => {
 })
 
 suite('cluster.secret', ({ test, after }) => {
-  const cluster = new ThreeNodeCluster()
-  const nonMembers: NodeProcess[] = []
-  after(async () => {
-    await cluster.stop()
-    for (const nonMember of nonMembers) if (nonMember.exit === undefined) await nonMember.kill()
-  })
+  const cluster = new Cluster()
+  const joiners = new Cluster()
+  after(() => cluster.killAll())
+  after(() => joiners.killAll())
 
   test(
     'a node without the secret cannot connect, and logs the reason; a node with the secret joins',
     async () => {
-      await cluster.configure('  secret: open sesame and more\n')
-      await cluster.start('a', 'b', 'c')
-      await cluster.writable('a')
+      await cluster.configure(NAMES, 2, { cluster: { secret: 'open sesame and more' } })
+      await cluster.startNodes('a', 'b', 'c')
+      await waitUntilWritable(cluster.at('a'))
       const { multiaddr } = await cluster.node('a').listening()
-      const nonMember = new NodeProcess([
-        '--data',
-        join(cluster.directory, 'stranger'),
-        '--port',
-        '0',
-        '--listen',
-        '/ip4/127.0.0.1/tcp/0',
-        '--join',
-        multiaddr
-      ])
-      nonMembers.push(nonMember)
+      const nonMember = joiners.launch('non-member', { flags: ['--join', multiaddr] })
       const { http } = await nonMember.listening()
       await eventually('the node without the secret logs the reason', () =>
         /secret/.test(
@@ -230,20 +156,7 @@ suite('cluster.secret', ({ test, after }) => {
 
       const secretFile = join(cluster.directory, 'secret')
       writeFileSync(secretFile, 'open sesame and more\n')
-      const friend = new NodeProcess([
-        '--data',
-        join(cluster.directory, 'friend'),
-        '--port',
-        '0',
-        '--listen',
-        '/ip4/127.0.0.1/tcp/0',
-        '--join',
-        multiaddr,
-        '--secret-file',
-        secretFile
-      ])
-      nonMembers.push(friend)
-      const ready = await friend.listening()
+      const ready = await joiners.startNode('member', '--join', multiaddr, '--secret-file', secretFile)
       await eventually(
         'the node with the secret responds',
         async () => (await getKey(ready.http, 'probe')).body === 'x'

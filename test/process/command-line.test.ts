@@ -5,7 +5,6 @@ import { expect, skipped, suite } from '../harness.js'
 import { RawHttpClient } from '../server/http/fixture.js'
 import { slowness } from '../slowness.js'
 import {
-  sendHttp,
   each,
   eventually,
   freePorts,
@@ -13,13 +12,15 @@ import {
   json,
   MAIN,
   NodeProcess,
+  sendHttp,
   setKey,
+  standaloneFlags,
   temporaryDirectory
 } from './processes.js'
 import { hasTerminals, PseudoTerminalProcess } from './terminal.js'
 
 const lone = (directory: string, ...more: string[]): NodeProcess =>
-  new NodeProcess(['--data', directory, '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...more])
+  new NodeProcess([...standaloneFlags(directory), ...more])
 
 /** The shutdown messages in a node's log output, each with its reason if it has one. */
 const stopLines = (log: string): string[] =>
@@ -165,16 +166,7 @@ suite('the command line, in real processes', ({ test }) => {
   })
 
   test('a stopping node reports that it is not ready but keeps serving; a second SIGTERM ends that wait', async () => {
-    const node = new NodeProcess([
-      '--data',
-      join(temporaryDirectory(), 'data'),
-      '--port',
-      '0',
-      '--listen',
-      '/ip4/127.0.0.1/tcp/0',
-      '--drain',
-      '10m'
-    ])
+    const node = new NodeProcess([...standaloneFlags(join(temporaryDirectory(), 'data')), '--drain', '10m'])
     const { http } = await node.ready()
     expect.is((await sendHttp(http, 'GET', '/readyz')).status, 200)
     node.signal('SIGTERM')
@@ -260,12 +252,7 @@ suite('the command line, in real processes', ({ test }) => {
     if (process.platform !== 'linux') return skipped('the open files of a process are counted in /proc')
     const [filesMax, clientCount] = [512, 700]
     const limited = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`]
-    const node = new NodeProcess(
-      ['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'],
-      {},
-      undefined,
-      limited
-    )
+    const node = new NodeProcess([...standaloneFlags(join(temporaryDirectory(), 'data'))], {}, undefined, limited)
     const { http } = await node.listening()
     await eventually('a write succeeds', async () => (await setKey(http, 'a', '1')).status === 200)
     let respondedCount = 0

@@ -1,17 +1,6 @@
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import {
-  sendHttp,
-  each,
-  eventually,
-  freePorts,
-  getKey,
-  json,
-  NodeProcess,
-  setKey,
-  temporaryDirectory
-} from './processes.js'
+import { createClusterFromText, getStatus, type Cluster, waitUntilReady } from '../support/cluster.js'
+import { sendHttp, each, eventually, getKey, json, NodeProcess, setKey } from './processes.js'
 
 const KEYS = Array.from({ length: 200 }, (_, i) => `key ${i}`)
 const SMALL = 'cluster:\n  nodes: 2\n  master_slaves:\n    - {master: node1, slaves: [node2]}\n'
@@ -25,25 +14,12 @@ interface Plan {
 }
 
 suite('a cluster that grows and shrinks, in real processes', ({ before, test, after }) => {
-  const directory = temporaryDirectory()
-  const config = join(directory, 'config.yaml')
-  const nodes = new Map<string, NodeProcess>()
-  const http = new Map<string, string>()
-  let environment: Record<string, string> = {}
-  const at = (name: string): string => http.get(name)!
+  let cluster: Cluster
+  const at = (name: string): string => cluster.at(name)
 
-  async function start(name: string): Promise<void> {
-    const node = new NodeProcess([`-config=${config}`, `-node=${name}`], environment)
-    nodes.set(name, node)
-    http.set(name, (await node.listening()).http)
-  }
-  const isServing = (name: string): Promise<void> =>
-    eventually(`${name} is ready`, async () => (await sendHttp(at(name), 'GET', '/readyz')).status === 200)
   async function restart(name: string): Promise<void> {
-    const node = nodes.get(name)!
-    node.signal('SIGTERM')
-    expect.equal(await node.exited, { code: 0, signal: null }, node.err)
-    await start(name)
+    await cluster.terminate(name)
+    await cluster.startNode(name)
   }
   async function becomes(partitions: number): Promise<void> {
     let plan: Plan | undefined
@@ -64,32 +40,24 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
     })
 
   before(async () => {
-    const first = await freePorts(12)
-    environment = {
-      GOKEYDB_STORAGE_PATH: join(directory, 'data'),
-      GOKEYDB_NETWORK_PORT: String(first),
-      GOKEYDB_NETWORK_P2P_PORT: String(first + 6)
-    }
-    writeFileSync(config, SMALL)
-    for (const name of ['node1', 'node2']) await start(name)
-    for (const name of ['node1', 'node2']) await isServing(name)
+    cluster = await createClusterFromText(SMALL)
+    for (const name of ['node1', 'node2']) await cluster.startNode(name)
+    for (const name of ['node1', 'node2']) await waitUntilReady(at(name))
     await each(KEYS, 8, async (key) => {
       expect.is((await setKey(at('node1'), key, `value of ${key}`, '?timeout=20000')).status, 200)
     })
   })
-  after(async () => {
-    await Promise.all([...nodes.values()].map((node) => (node.exit === undefined ? node.kill() : Promise.resolve())))
-  })
+  after(() => cluster.killAll())
 
   test(
     'grows through its file: when the file lists more nodes and groups, the new nodes are started and an old one is restarted',
     async () => {
-      writeFileSync(config, LARGE)
-      for (const name of ['node3', 'node4']) await start(name)
+      cluster.writeConfig(LARGE)
+      for (const name of ['node3', 'node4']) await cluster.startNode(name)
       await restart('node2')
       await becomes(4)
       for (const name of ['node3', 'node4']) {
-        const { partitions } = (await json(at(name), '/status')) as { partitions: { replicas: number } }
+        const { partitions } = await getStatus(at(name))
         expect.is(partitions.replicas, 2, `${name} holds its share`)
         await complete(name)
       }
@@ -121,9 +89,9 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
   test(
     'shrinks through its file, and leaves no data on nodes that are no longer in the file',
     async () => {
-      writeFileSync(config, SMALL)
+      cluster.writeConfig(SMALL)
       await restart('node1') // node1 was last started with this same file, so the file does not count as a change
-      await isServing('node1')
+      await waitUntilReady(at('node1'))
       expect.match(
         (await sendHttp(at('node1'), 'GET', '/readyz?verbose')).body,
         /the file says 2 partitions and the cluster has 8/
@@ -131,9 +99,7 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
       await restart('node2')
       await becomes(2)
       await eventually('the others hold nothing', async () => {
-        for (const name of ['node3', 'node4'])
-          if (((await json(at(name), '/status')) as { partitions: { replicas: number } }).partitions.replicas > 0)
-            return false
+        for (const name of ['node3', 'node4']) if ((await getStatus(at(name))).partitions.replicas > 0) return false
         return true
       })
       for (const name of ['node1', 'node4']) await complete(name)

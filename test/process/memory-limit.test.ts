@@ -2,19 +2,23 @@ import { randomBytes } from 'node:crypto'
 import { VALUE_BYTES_MAX } from '../../src/ports/index.js'
 import { expect, skipped, suite } from '../harness.js'
 import { anonymousMib, canLimitMemory, MemoryGroup } from './memory-groups.js'
-import { sendHttp, each, eventually, getKey, NodeProcess, StopWaitingError, temporaryDirectory } from './processes.js'
+import {
+  each,
+  eventually,
+  getKey,
+  NodeProcess,
+  sendHttp,
+  standaloneFlags,
+  StopWaitingError,
+  temporaryDirectory
+} from './processes.js'
 import type { HttpResponse } from './processes.js'
 
 const LIMIT_MIB = 256
 const CONNECTIONS = 64
 
 const startIn = (group: MemoryGroup | undefined, ...flags: string[]): NodeProcess =>
-  new NodeProcess(
-    ['--data', temporaryDirectory(), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...flags],
-    {},
-    undefined,
-    group?.prefix
-  )
+  new NodeProcess([...standaloneFlags(temporaryDirectory()), ...flags], {}, undefined, group?.prefix)
 
 suite('a node with a memory limit', ({ test }) => {
   test(

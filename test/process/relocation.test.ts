@@ -1,6 +1,6 @@
-import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { sendHttp, eventually, getKey, json, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { Cluster, getStatus, waitUntilWritable } from '../support/cluster.js'
+import { sendHttp, eventually, getKey, json, NodeProcess, setKey } from './processes.js'
 
 interface Member {
   readonly name: string
@@ -10,74 +10,7 @@ interface Member {
 
 const KEYS = 200
 
-/** Nodes that form a cluster with just `--join` and no configuration file, the way a new user would start them. */
-class JoinedCluster {
-  readonly directory = temporaryDirectory()
-  readonly nodes = new Map<string, NodeProcess>()
-  readonly http = new Map<string, string>()
-  #seed = ''
-
-  async start(name: string, ...more: string[]): Promise<void> {
-    const join_ = this.#seed === '' ? [] : ['--join', this.#seed]
-    const node = new NodeProcess([
-      'start',
-      '--name',
-      name,
-      '--data',
-      join(this.directory, name),
-      '--port',
-      '0',
-      '--listen',
-      '/ip4/127.0.0.1/tcp/0',
-      ...join_,
-      ...more
-    ])
-    this.nodes.set(name, node)
-    const { http, multiaddr } = await node.listening()
-    this.http.set(name, http)
-    this.#seed = multiaddr // the next node joins through this one, since older nodes may have left
-  }
-
-  node(name: string): NodeProcess {
-    return this.nodes.get(name)!
-  }
-
-  at(name: string): string {
-    return this.http.get(name)!
-  }
-
-  /** How many replicas a node serves. */
-  async held(name: string): Promise<number> {
-    return ((await json(this.at(name), '/status')) as { partitions: { replicas: number } }).partitions.replicas
-  }
-
-  async failureTolerance(name: string): Promise<number> {
-    return ((await json(this.at(name), '/status')) as { failureTolerance: number }).failureTolerance
-  }
-
-  async members(at: string): Promise<readonly Member[]> {
-    return ((await json(this.at(at), '/v1/members')) as { members: Member[] }).members
-  }
-
-  async settle(expected: Readonly<Record<string, number>>): Promise<void> {
-    await eventually(
-      `the replicas are at ${JSON.stringify(expected)}`,
-      async () => {
-        for (const [name, count] of Object.entries(expected)) if ((await this.held(name)) !== count) return false
-        return true
-      },
-      60_000
-    )
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(
-      [...this.nodes.values()].map((node) => (node.exit === undefined ? node.kill() : Promise.resolve()))
-    )
-  }
-}
-
-async function complete(cluster: JoinedCluster, at: string): Promise<void> {
+async function complete(cluster: Cluster, at: string): Promise<void> {
   for (let i = 0; i < KEYS; i++) {
     const { status, body } = await getKey(cluster.at(at), `key ${i}`, '&timeout=20000')
     if (status !== 200 || body !== `value ${i}`) throw new Error(`key ${i} at ${at}: ${status} ${body}`)
@@ -85,26 +18,31 @@ async function complete(cluster: JoinedCluster, at: string): Promise<void> {
 }
 
 suite('nodes that joined by multiaddr alone, in real processes', ({ test, after }) => {
-  const cluster = new JoinedCluster()
-  after(() => cluster.stop())
+  const cluster = new Cluster()
+  after(() => cluster.killAll())
+
+  let seed: string[] = []
+  async function start(name: string, ...flags: string[]): Promise<void> {
+    const { multiaddr } = await cluster.startNode(name, ...seed, ...flags)
+    seed = ['--join', multiaddr] // the next node joins through this one, since older nodes may have left
+  }
+  const countReplicas = async (name: string): Promise<number> => (await getStatus(cluster.at(name))).partitions.replicas
 
   test(
     'three of them hold three replicas of everything, and survive the loss of the first',
     async () => {
-      await cluster.start('a', '--partitions', '4')
-      for (const name of ['b', 'c']) await cluster.start(name)
-      await eventually(
-        'writes succeed',
-        async () => (await setKey(cluster.at('a'), 'probe', 'x', '?timeout=2000')).status === 200
-      )
+      await start('a', '--partitions', '4')
+      for (const name of ['b', 'c']) await start(name)
+      await waitUntilWritable(cluster.at('a'))
       for (let i = 0; i < KEYS; i++)
         expect.is((await setKey(cluster.at('a'), `key ${i}`, `value ${i}`, '?timeout=20000')).status, 200)
-      await cluster.settle({ a: 4, b: 4, c: 4 })
-      await eventually('any of them may be lost', async () => (await cluster.failureTolerance('a')) === 1)
+      await eventually('each holds four replicas', async () =>
+        (await Promise.all(cluster.names.map(countReplicas))).every((count) => count === 4)
+      )
+      await eventually('any of them may be lost', async () => (await getStatus(cluster.at('a'))).failureTolerance === 1)
       await cluster.node('a').kill()
       await complete(cluster, 'c')
       expect.is((await setKey(cluster.at('b'), 'after', 'the loss', '?timeout=20000')).status, 200)
-      cluster.nodes.delete('a')
     },
     { limitMs: 120_000 }
   )
@@ -112,21 +50,22 @@ suite('nodes that joined by multiaddr alone, in real processes', ({ test, after 
   test(
     'new nodes take over the replicas of one that is declared lost, and then one of them transfers its data and leaves',
     async () => {
-      await cluster.start('d')
-      await cluster.start('e')
+      await start('d')
+      await start('e')
       // The cluster expects the first node to return: no replica is moved until an operator declares it lost.
       const leaveCommand = new NodeProcess(['leave', cluster.at('b').replace('http://', ''), '-node=a'])
       expect.equal(await leaveCommand.exited, { code: 0, signal: null }, leaveCommand.err + leaveCommand.out)
       await eventually(
         'the new nodes hold replicas',
-        async () => (await cluster.held('d')) > 0 && (await cluster.held('e')) > 0,
+        async () => (await countReplicas('d')) > 0 && (await countReplicas('e')) > 0,
         60_000
       )
       const leave = new NodeProcess(['leave', cluster.at('e').replace('http://', '')])
       expect.equal(await leave.exited, { code: 0, signal: null }, leave.err + leave.out)
       expect.match(leave.out, /e has left: it no longer holds any data/)
       expect.equal(await cluster.node('e').exited, { code: 0, signal: null }, 'its process ends by itself')
-      expect.is((await cluster.members('b')).find(({ name }) => name === 'e')?.memberId ?? null, null)
+      const { members } = (await json(cluster.at('b'), '/v1/members')) as { members: Member[] }
+      expect.is(members.find(({ name }) => name === 'e')?.memberId ?? null, null)
       await complete(cluster, 'd')
     },
     { limitMs: 120_000 }

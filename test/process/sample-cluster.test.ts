@@ -1,56 +1,21 @@
 import { execFile } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { SAMPLE } from '../config/sample.js'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
-import {
-  sendHttp,
-  each,
-  eventually,
-  freePorts,
-  getKey,
-  json,
-  MAIN,
-  NodeProcess,
-  setKey,
-  temporaryDirectory
-} from './processes.js'
+import { createClusterFromText, getPartitions, type Cluster, waitUntilReady } from '../support/cluster.js'
+import { each, eventually, getKey, json, MAIN, NodeProcess, sendHttp, setKey, standaloneFlags } from './processes.js'
 
 const NAMES = ['node1', 'node2', 'node3', 'node4', 'node5', 'node6']
 const KEYS = Array.from({ length: 200 }, (_, i) => `key-${i}`)
 
-interface Partition {
-  partition: number
-  master?: string
-  preferred: string
-  role: string
-  appliedIndex?: number
-  commitIndex?: number
-}
-const partitionsOf = async (base: string): Promise<Partition[]> =>
-  ((await json(base, '/v1/partitions')) as { partitions: Partition[] }).partitions
-
 suite('the sample configuration, six processes', ({ before, test, after }) => {
-  const directory = temporaryDirectory()
-  const config = join(directory, 'config.yaml')
-  const nodes = new Map<string, NodeProcess>()
-  const http = new Map<string, string>()
-  const multiaddrs = new Map<string, string>()
+  let cluster: Cluster
+  let seventhUrl = ''
   const written = new Map<string, string>()
-  let environment: Record<string, string> = {}
-
-  async function start(...names: string[]): Promise<void> {
-    for (const name of names) nodes.set(name, new NodeProcess([`-config=${config}`, `-node=${name}`], environment))
-    for (const name of names) {
-      const ready = await nodes.get(name)!.listening()
-      http.set(name, ready.http)
-      multiaddrs.set(name, ready.multiaddr)
-    }
-  }
-  const at = (name: string): string => http.get(name)!
-  const running = (): string[] => NAMES.filter((name) => nodes.get(name)?.exit === undefined)
+  const at = (name: string): string => (name === 'seventh' ? seventhUrl : cluster.at(name))
+  const running = (): string[] => NAMES.filter((name) => cluster.node(name).exit === undefined)
 
   async function allThere(through: readonly string[]): Promise<void> {
     await each([...written], 16, async ([key, value]) => {
@@ -66,7 +31,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   async function waitForPreferredMasters(): Promise<void> {
     await eventually('every partition is mastered by its preferred master', async () => {
       for (const name of ['node1', 'node4']) {
-        for (const { role, master, preferred } of await partitionsOf(at(name))) {
+        for (const { role, master, preferred } of await getPartitions(at(name))) {
           if (role !== 'none' && master !== preferred) return false
         }
       }
@@ -75,20 +40,10 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   }
 
   before(async () => {
-    writeFileSync(config, SAMPLE)
-    const first = await freePorts(14)
-    environment = {
-      GOKEYDB_STORAGE_PATH: join(directory, 'data'),
-      GOKEYDB_NETWORK_PORT: String(first),
-      GOKEYDB_NETWORK_P2P_PORT: String(first + 7)
-    }
-    await start(...NAMES)
+    cluster = await createClusterFromText(SAMPLE)
+    await cluster.startNodes(...NAMES)
     await each(NAMES, 6, async (name) => {
-      await eventually(
-        `${name} is ready`,
-        async () => (await sendHttp(at(name), 'GET', '/readyz')).status === 200,
-        30_000
-      )
+      await waitUntilReady(at(name), 30_000)
     })
     await waitForPreferredMasters()
   })
@@ -146,7 +101,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   test(
     'the master of a key is killed: writes succeed again, no acknowledged write is lost, and the killed node catches up after a restart',
     async () => {
-      await nodes.get('node1')!.kill()
+      await cluster.node('node1').kill()
       // Keys of both groups: one of the groups has lost its master.
       await eventually('writes succeed again', async () => {
         for (const key of KEYS.slice(0, 16)) {
@@ -157,10 +112,10 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
         return true
       })
       await allThere(running())
-      await start('node1')
+      await cluster.startNodes('node1')
       await eventually('the killed node has caught up', async () => {
-        const own = (await partitionsOf(at('node1'))).filter(({ role }) => role !== 'none')
-        const other = new Map((await partitionsOf(at('node2'))).map((partition) => [partition.partition, partition]))
+        const own = (await getPartitions(at('node1'))).filter(({ role }) => role !== 'none')
+        const other = new Map((await getPartitions(at('node2'))).map((partition) => [partition.partition, partition]))
         return (
           own.length > 0 &&
           own.every(({ partition, appliedIndex }) => appliedIndex === other.get(partition)?.appliedIndex)
@@ -175,8 +130,8 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   test(
     'all six nodes are killed at the same time and restarted: no key is missing',
     async () => {
-      await Promise.all(NAMES.map((name) => nodes.get(name)!.kill()))
-      await start(...NAMES)
+      await cluster.killAll()
+      await cluster.startNodes(...NAMES)
       await eventually('both groups have elected masters', async () => {
         for (const key of KEYS.slice(0, 16))
           if ((await getKey(at('node6'), key, '&timeout=1000')).status !== 200) return false
@@ -192,24 +147,15 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     'a seventh node joins by multiaddr alone and serves every key',
     async () => {
       const seventh = (joined = new NodeProcess([
-        '--data',
-        join(directory, 'seventh'),
-        '--port',
-        '0',
-        '--listen',
-        '/ip4/127.0.0.1/tcp/0',
+        ...standaloneFlags(join(cluster.directory, 'seventh')),
         '--name',
         'seventh',
         '--join',
-        multiaddrs.get('node3')!.replace(/\/p2p\/.*/, '')
+        (await cluster.node('node3').listening()).multiaddr.replace(/\/p2p\/.*/, '')
       ]))
       const ready = await seventh.listening()
-      http.set('seventh', ready.http)
-      await eventually(
-        'the seventh is ready',
-        async () => (await sendHttp(ready.http, 'GET', '/readyz')).status === 200,
-        30_000
-      )
+      seventhUrl = ready.http
+      await waitUntilReady(ready.http, 30_000)
       await allThere(['seventh'])
       await each(KEYS.slice(0, 50), 8, async (key) => {
         const response = await setKey(ready.http, key, `third value of ${key}`)
@@ -226,22 +172,11 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
 
       // The node rejoins without --join, because it remembers the addresses of the others.
       await seventh.kill()
-      const again = new NodeProcess([
-        '--data',
-        join(directory, 'seventh'),
-        '--port',
-        '0',
-        '--listen',
-        '/ip4/127.0.0.1/tcp/0'
-      ])
+      const again = new NodeProcess(standaloneFlags(join(cluster.directory, 'seventh')))
       const back = await again.listening()
       expect.is(back.name, 'seventh')
-      http.set('seventh', back.http)
-      await eventually(
-        'the seventh is ready again',
-        async () => (await sendHttp(back.http, 'GET', '/readyz')).status === 200,
-        30_000
-      )
+      seventhUrl = back.http
+      await waitUntilReady(back.http, 30_000)
       await allThere(['seventh'])
       again.signal('SIGTERM')
       expect.equal(await again.exited, { code: 0, signal: null })
@@ -253,7 +188,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     'on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election',
     async () => {
       await waitForPreferredMasters()
-      const node1 = nodes.get('node1')!
+      const node1 = cluster.node('node1')
       let longestMs = 0
       let stop = false
       const writer = (async () => {
@@ -272,7 +207,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
       await writer
       expect.ok(longestMs < 1500 * slowness(), `the slowest write took ${Math.round(longestMs)} ms`)
       await allThere(['node2', 'node5'])
-      await start('node1')
+      await cluster.startNodes('node1')
       await waitForPreferredMasters()
     },
     { limitMs: 60_000 }
@@ -280,10 +215,6 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
 
   after(async () => {
     await joined?.kill() // if its test ended early
-    for (const name of running()) nodes.get(name)!.signal('SIGTERM')
-    for (const name of running()) {
-      const { code } = await nodes.get(name)!.exited
-      expect.is(code, 0, `${name}: ${nodes.get(name)!.err.slice(-500)}`)
-    }
+    await Promise.all(running().map((name) => cluster.terminate(name)))
   })
 })

@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
-import { sendHttp, each, eventually, json, NodeProcess, StopWaitingError } from './processes.js'
+import { getStatus } from '../support/cluster.js'
+import { each, eventually, json, NodeProcess, sendHttp, standaloneFlags, StopWaitingError } from './processes.js'
 import type { HttpResponse } from './processes.js'
 import { mount, takeSpace, unmount } from './small-disks.js'
 
@@ -45,16 +46,7 @@ suite('A small disk', ({ test, afterEach }) => {
     return directory
   }
   const start = (directory: string, ...args: string[]): NodeProcess => {
-    const node = new NodeProcess([
-      'start',
-      '--data',
-      join(directory, 'node'),
-      '--port',
-      '0',
-      '--listen',
-      '/ip4/127.0.0.1/tcp/0',
-      ...args
-    ])
+    const node = new NodeProcess(['start', ...standaloneFlags(join(directory, 'node')), ...args])
     nodes.push(node)
     return node
   }
@@ -155,7 +147,7 @@ suite('A small disk', ({ test, afterEach }) => {
       ((await json(smallHttp, '/status')) as { storage: { freeSpace: string } }).storage.freeSpace
     await eventually(
       'all three have replicas of everything',
-      async () => ((await json(http, '/status')) as { failureTolerance: number }).failureTolerance === 1,
+      async () => (await getStatus(http)).failureTolerance === 1,
       60_000
     )
     let count = 0

@@ -1,8 +1,7 @@
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
+import { Cluster } from '../support/cluster.js'
 import { insideNamespace, NamespaceMachine } from './namespaces.js'
-import { sendHttp, each, eventually, getKey, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { sendHttp, each, eventually, getKey, setKey } from './processes.js'
 
 const LEFT = ['n1', 'n2', 'n3', 'n4']
 const RIGHT = ['n5', 'n6', 'n7', 'n8']
@@ -21,37 +20,30 @@ interface Seen {
  * Eight nodes on two machines. There are two data partitions (Raft groups), and each machine has the majority of the
  * replicas of one.
  */
-class TwoMachineCluster {
-  readonly directory = temporaryDirectory()
-  readonly nodes = new Map<string, NodeProcess>()
+class TwoMachineCluster extends Cluster {
   readonly #machines: readonly [NamespaceMachine, NamespaceMachine]
-  readonly #config = join(this.directory, 'config.yaml')
 
   constructor(machines: readonly [NamespaceMachine, NamespaceMachine]) {
+    super({ environment: { GOKEYDB_INSECURE: '1' } })
     this.#machines = machines
-    const hosts = NAMES.map((name) => `    ${name}: ${this.machineOf(name).address}\n`).join('')
-    writeFileSync(
-      this.#config,
-      `cluster:
-  nodes: 2
-  master_slaves:
-    - master: n1
-      slaves: [n2, n3, n5]
-    - master: n6
-      slaves: [n7, n8, n4]
-storage:
-  path: ${join(this.directory, 'data')}
-network:
-  bind_ip: 0.0.0.0
-  hosts:
-${hosts}tuning:
-  probe_interval_ms: 500
-  probe_timeout_ms: 200
-  sync_interval_ms: 500
-  reconnect_interval_ms: 1000
-  dead_remembered_ms: ${DEAD_REMEMBERED_MS}
-`
-    )
+    const hosts = Object.fromEntries(NAMES.map((name) => [name, this.machineOf(name).address]))
+    this.writeConfig({
+      cluster: {
+        nodes: 2,
+        master_slaves: [
+          { master: 'n1', slaves: ['n2', 'n3', 'n5'] },
+          { master: 'n6', slaves: ['n7', 'n8', 'n4'] }
+        ]
+      },
+      network: { bind_ip: '0.0.0.0', hosts },
+      tuning: {
+        probe_interval_ms: 500,
+        probe_timeout_ms: 200,
+        sync_interval_ms: 500,
+        reconnect_interval_ms: 1000,
+        dead_remembered_ms: DEAD_REMEMBERED_MS
+      }
+    })
   }
 
   machineOf(name: string): NamespaceMachine {
@@ -59,28 +51,15 @@ ${hosts}tuning:
   }
 
   async start(names: readonly string[]): Promise<void> {
-    for (const name of names)
-      this.nodes.set(
-        name,
-        new NodeProcess(
-          [`-config=${this.#config}`, `-node=${name}`],
-          { GOKEYDB_INSECURE: '1' },
-          undefined,
-          this.machineOf(name).prefix
-        )
-      )
+    for (const name of names) this.launch(name, { prefix: this.machineOf(name).prefix })
     for (const name of names) await this.node(name).listening(60_000)
-  }
-
-  node(name: string): NodeProcess {
-    return this.nodes.get(name)!
   }
 
   /**
    * The HTTP address at which this test reaches a node, even while its machine is unplugged. The ports are numbered per
    * machine.
    */
-  at(name: string): string {
+  override at(name: string): string {
     const order = NAMES.filter((other) => this.machineOf(other) === this.machineOf(name)).indexOf(name)
     return `http://${this.machineOf(name).controlAddress}:${8080 + order}`
   }
@@ -111,13 +90,6 @@ ${hosts}tuning:
     }
     return true
   }
-
-  async stop(): Promise<void> {
-    await Promise.all(
-      [...this.nodes.values()].map((node) => (node.exit === undefined ? node.kill() : Promise.resolve()))
-    )
-    for (const machine of this.#machines) machine.end()
-  }
 }
 
 const outside = insideNamespace(import.meta.url)
@@ -132,7 +104,7 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
     return
   }
   const cluster = new TwoMachineCluster(machines)
-  after(() => cluster.stop())
+  after(() => cluster.killAll())
   /**
    * While the halves are isolated from each other, only the left one accepts writes to `leftKey`, and only the right
    * one to `rightKey`.

@@ -1,101 +1,300 @@
-import { writeFileSync } from 'node:fs'
+import { fail } from 'node:assert'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { databaseBucket, partitionOf } from '../../src/core/placement/index.js'
 import type { PartitionReport } from '../../src/ports/index.js'
-import { each, eventually, freePorts, json, MAIN, NodeProcess, setKey } from '../process/processes.js'
-import type { System } from './system.js'
+import { Client } from '../client/http/test-client.js'
+import { eventually, freePorts, json, NodeProcess, sendHttp, setKey, temporaryDirectory } from '../process/processes.js'
+import type { StartLine } from '../process/processes.js'
 
-export interface GoKeyDb extends Required<System> {
-  /** The warnings and errors that the nodes have logged. */
-  logLines(): string[]
-}
+/** A node's name, or its index in `Cluster.names`. */
+type NodeRef = string | number
 
-export interface Layout {
-  readonly nodes: number
-  readonly partitions: number
-  /** With `one-master`, every node holds all partitions, and the first is the master of all. */
-  readonly placement: 'automatic' | 'one-master'
-  /** Whether clients connect to the master of database 1, or to the next node, which forwards their requests. */
-  readonly via: 'master' | 'other'
-  /** The executable, if it is not this checkout's. */
-  readonly main?: string
-  /** Further flags for every node. */
+/** Settings for all processes of a cluster. */
+interface ClusterOptions {
   readonly flags?: readonly string[]
+  readonly environment?: Readonly<Record<string, string>>
+  /** The executable, if it is not this checkout's. */
+  readonly main?: string | undefined
 }
 
-export const LAYOUT_DEFAULT: Layout = { nodes: 3, partitions: 4, placement: 'one-master', via: 'master' }
+/** Settings for one process. `port` and `listen` apply without a configuration file, and default to free ports. */
+interface LaunchOptions {
+  readonly flags?: readonly string[]
+  /** A command that runs the process elsewhere, such as in a network namespace. */
+  readonly prefix?: readonly string[] | undefined
+  readonly port?: number
+  readonly listen?: string
+}
 
-/** Starts nodes on loopback, and waits until replicas and masters are placed. */
-export async function startGoKeyDb(directory: string, layout: Layout): Promise<GoKeyDb> {
-  const { partitions, via, main = MAIN, flags = [] } = layout
-  const port = await freePorts(2 * layout.nodes)
-  const names = Array.from({ length: layout.nodes }, (_, i) => `node${i + 1}`)
-  const config = join(directory, 'config.yaml')
-  const isAutomatic = layout.placement === 'automatic'
-  const groups = isAutomatic ? undefined : [{ master: names[0], slaves: names.slice(1) }]
-  const hosts = isAutomatic ? Object.fromEntries(names.map((name) => [name, '127.0.0.1'])) : undefined
-  writeFileSync(
-    config,
-    JSON.stringify({
-      cluster: { nodes: partitions, master_slaves: groups },
-      storage: { path: join(directory, 'data') },
-      network: { port, p2p_port: port + names.length, bind_ip: '127.0.0.1', hosts }
+interface ConfigOptions {
+  /** Whether the coordinator places the replicas. Otherwise every node holds all partitions. */
+  readonly isAutomatic?: boolean
+  /** The preferred master of all partitions, unless `isAutomatic`. By default the first node. */
+  readonly masterIndex?: number
+  /** Further keys of the file's `cluster` section. */
+  readonly cluster?: object
+  readonly tuning?: object | undefined
+}
+
+/** The fields of `/status` that tests wait for. */
+interface Status {
+  readonly admitted: boolean
+  readonly failureTolerance: number
+  readonly partitions: { readonly replicas: number }
+}
+
+/** A row of `/v1/partitions`. */
+type Partition = PartitionReport & { readonly masterState: string }
+
+export const getStatus = (url: string): Promise<Status> => json(url, '/status') as Promise<Status>
+
+export const getPartitions = async (url: string): Promise<Partition[]> =>
+  ((await json(url, '/v1/partitions')) as { partitions: Partition[] }).partitions
+
+export const waitUntilReady = (url: string, limitMs?: number): Promise<void> =>
+  eventually(`${url} is ready`, async () => (await sendHttp(url, 'GET', '/readyz')).status === 200, limitMs)
+
+/** Waits until the key `probe` has been set to `x` through a node. */
+export const waitUntilWritable = (url: string): Promise<void> =>
+  eventually('writes succeed', async () => (await setKey(url, 'probe', 'x', '?timeout=2000')).status === 200)
+
+export const waitUntilRedundant = (url: string): Promise<void> =>
+  eventually('the cluster may lose a node', async () => (await getStatus(url)).failureTolerance > 0, 120_000, 200)
+
+/**
+ * Real nodes with their data in one temporary directory. Once a configuration file is written, nodes start from it and
+ * keep their addresses across restarts. Without one, the test passes flags such as `--join`.
+ */
+export class Cluster {
+  readonly directory: string
+  readonly configPath: string
+  readonly options: ClusterOptions
+  readonly #processes = new Map<string, NodeProcess>()
+  readonly #urls = new Map<string, string>()
+  #hasConfig = false
+
+  constructor(options: ClusterOptions = {}, directory = temporaryDirectory()) {
+    this.options = options
+    this.directory = directory
+    this.configPath = join(directory, 'config.yaml')
+  }
+
+  /**
+   * Starts nodes that each hold all partitions. Returns when the cluster accepts transactions and, with three or more
+   * nodes, tolerates the loss of one.
+   * @param masterIndex the node that is the preferred master of all partitions
+   * @param flags further flags for every node
+   */
+  static async start(
+    nodeCount: number,
+    partitions: number,
+    masterIndex = 0,
+    flags: readonly string[] = []
+  ): Promise<Cluster> {
+    const cluster = new Cluster({ flags: ['--log-level=warn', ...flags] })
+    await cluster.configure(nodeCount, partitions, { masterIndex })
+    await cluster.startAll()
+    const client = cluster.client()
+    await eventually('the cluster accepts transactions', async () => {
+      const { kind } = await client.transact({
+        database: 1,
+        checks: [{ key: 'probe', absent: true }],
+        operations: [{ op: 'delete', key: 'probe' }]
+      })
+      return kind === 'committed'
     })
-  )
-  const nodes = names.map(
-    (name) =>
-      new NodeProcess([`-config=${config}`, `-node=${name}`, '--log-level=warn', ...flags], {}, undefined, [], main)
-  )
-  await Promise.all(nodes.map((node) => node.ready()))
-  const masters = await waitForMasters(`http://127.0.0.1:${port}`, layout)
-  const master = names.indexOf(masters[partitionOf(databaseBucket(1), partitions)] ?? '')
-  const entryPort = port + ((master + Number(via === 'other')) % names.length)
-  const base = `http://127.0.0.1:${entryPort}`
-  const pids = nodes.map(({ child }) => child.pid!)
-  return {
-    pids,
-    url: base,
-    masterPid: via === 'other' && names.length >= 3 ? pids[master] : undefined,
-    http: {
-      set: { base, method: 'POST', path: '/set', body: 'key={key}&value={value}' },
-      get: { base, method: 'GET', path: '/get?key={key}', body: undefined }
-    },
-    redisPorts: [entryPort, ...names.map((_, i) => port + i).filter((each) => each !== entryPort)],
-    main,
-    logLines: () => nodes.flatMap(({ err }) => err.split('\n')),
-    stop: async () => {
-      await Promise.all(nodes.map((node) => node.kill()))
+    client.close()
+    if (nodeCount >= 3) await waitUntilRedundant(cluster.at(0))
+    return cluster
+  }
+
+  /**
+   * Writes a configuration file with free ports on loopback.
+   * @param nodes the names, or a count for node1, node2, and so on
+   */
+  async configure(nodes: number | readonly string[], partitions: number, options: ConfigOptions = {}): Promise<void> {
+    const { isAutomatic = false, masterIndex = 0, cluster, tuning } = options
+    const names = typeof nodes === 'number' ? Array.from({ length: nodes }, (_, index) => `node${index + 1}`) : nodes
+    const port = await freePorts(2 * names.length)
+    const inFile = [names[masterIndex]!, ...names.toSpliced(masterIndex, 1)] // nodes get their ports in this order
+    const groups = isAutomatic ? undefined : [{ master: inFile[0], slaves: inFile.slice(1) }]
+    const hosts = isAutomatic ? Object.fromEntries(inFile.map((name) => [name, '127.0.0.1'])) : undefined
+    for (const name of names) this.#urls.set(name, `http://127.0.0.1:${port + inFile.indexOf(name)}`)
+    this.writeConfig({
+      cluster: { nodes: partitions, master_slaves: groups, ...cluster },
+      network: { port, p2p_port: port + names.length, bind_ip: '127.0.0.1', hosts },
+      tuning
+    })
+  }
+
+  /** Writes the configuration file: either this exact text, or these sections and the storage path. */
+  writeConfig(config: string | object): void {
+    const storage = { path: join(this.directory, 'data') }
+    writeFileSync(this.configPath, typeof config === 'string' ? config : JSON.stringify({ ...config, storage }))
+    this.#hasConfig = true
+  }
+
+  /** The nodes whose addresses are known from `configure` or `startNode`, including stopped ones. */
+  get names(): string[] {
+    return [...this.#urls.keys()]
+  }
+
+  get urls(): string[] {
+    return this.names.map((name) => this.at(name))
+  }
+
+  get ports(): number[] {
+    return this.urls.map((url) => Number(new URL(url).port))
+  }
+
+  /** The latest process of each node, in the order of their first starts. */
+  get processes(): NodeProcess[] {
+    return [...this.#processes.values()]
+  }
+
+  get pids(): number[] {
+    return this.processes.map(({ child }) => child.pid!)
+  }
+
+  /** The HTTP address of a node. */
+  at(node: NodeRef): string {
+    return this.#urls.get(this.#nameOf(node)) ?? fail(`the address of node ${node} is unknown`)
+  }
+
+  /** The latest process of a node. */
+  node(node: NodeRef): NodeProcess {
+    return this.#processes.get(this.#nameOf(node)) ?? fail(`node ${node} was never started`)
+  }
+
+  dataDirectoryOf(node: NodeRef): string {
+    return join(this.directory, 'data', this.#nameOf(node))
+  }
+
+  /** Starts a node with the data of its earlier runs, and does not wait for it. */
+  launch(node: NodeRef, options: LaunchOptions = {}): NodeProcess {
+    const { flags = [], prefix, port = 0, listen = '/ip4/127.0.0.1/tcp/0' } = options
+    const { flags: common = [], environment, main } = this.options
+    const name = this.#nameOf(node)
+    const own = this.#hasConfig
+      ? [`-config=${this.configPath}`, `-node=${name}`]
+      : ['start', '--name', name, '--data', this.dataDirectoryOf(name), '--port', String(port), '--listen', listen]
+    const process = new NodeProcess([...own, ...common, ...flags], environment, undefined, prefix, main)
+    this.#processes.set(name, process)
+    return process
+  }
+
+  /** Starts a node, and waits until it listens. */
+  async startNode(name: string, ...flags: string[]): Promise<StartLine> {
+    const line = await this.launch(name, { flags }).listening()
+    this.#urls.set(name, line.http)
+    return line
+  }
+
+  /** Starts nodes at the same time, and waits until they listen. */
+  async startNodes(...names: string[]): Promise<void> {
+    await Promise.all(names.map((name) => this.startNode(name)))
+  }
+
+  /** Starts all configured nodes, and waits until they are ready. */
+  async startAll(): Promise<void> {
+    await Promise.all(this.names.map((name) => this.launch(name).ready()))
+  }
+
+  /** For a failed test: whether each node runs, and the end of its log. */
+  describe(): string {
+    return [...this.#processes]
+      .map(
+        ([name, { exit, err }]) =>
+          `${name} ${exit ? `ended with ${JSON.stringify(exit)}` : 'runs'}\n${err.slice(-1500)}`
+      )
+      .join('\n')
+  }
+
+  /** All addresses, beginning with that of one node. */
+  urlsFrom(index: number): string[] {
+    return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length] as string)
+  }
+
+  /** A client with timeouts long enough for a busy machine. */
+  client(firstIndex = 0): Client {
+    return new Client({ urls: this.urlsFrom(firstIndex), timeoutMs: 120_000 })
+  }
+
+  /** The index of the node that is the master of a partition. */
+  async masterOf(partition: number): Promise<number> {
+    let report: Partition | undefined
+    const isConfirmed = async (): Promise<boolean> => {
+      report = (await getPartitions(this.at(0)))[partition]
+      return report?.masterState === 'confirmed'
     }
+    await eventually(`partition ${partition} has a master`, isConfirmed, 60_000, 200)
+    return this.names.indexOf(report?.master ?? '')
+  }
+
+  async kill(...nodes: NodeRef[]): Promise<void> {
+    await Promise.all(nodes.map((node) => this.node(node).kill()))
+  }
+
+  killAll(): Promise<void> {
+    return this.kill(...this.#processes.keys())
+  }
+
+  /** Kills a node and deletes its data, as if its machine were lost permanently. */
+  async lose(node: NodeRef): Promise<void> {
+    await this.kill(node)
+    rmSync(this.dataDirectoryOf(node), { recursive: true })
+  }
+
+  /** Stops a node as a process manager does. @throws {Error} unless it exits with 0 */
+  async terminate(node: NodeRef): Promise<void> {
+    const process = this.node(node)
+    process.signal('SIGTERM')
+    const { code } = await process.exited
+    if (code !== 0) throw new Error(`a stopped node ended with ${code}: ${process.err.slice(-3000)}`)
+  }
+
+  /** Starts a configured node again, and waits until it is ready. */
+  async revive(node: NodeRef): Promise<void> {
+    await this.launch(node).ready()
+  }
+
+  /** Kills all nodes. @throws {Error} if a node has exited by itself */
+  async stop(): Promise<void> {
+    const crashed = this.processes.find(({ exit }) => exit !== undefined && exit.signal !== 'SIGKILL')
+    await this.killAll()
+    if (crashed !== undefined)
+      throw new Error(`a node ended with ${JSON.stringify(crashed.exit)}: ${crashed.err.slice(-3000)}`)
+  }
+
+  #nameOf(node: NodeRef): string {
+    return typeof node === 'string' ? node : (this.names[node] ?? fail(`there is no node ${node}`))
   }
 }
 
-/** @returns the name of each partition's master */
-async function waitForMasters(url: string, { nodes, partitions, placement }: Layout): Promise<string[]> {
-  // The most partitions that one node may lead. The limit is needed because the bootstrap member is at first the
-  // preferred master of everything.
-  const shareMax = placement === 'automatic' ? Math.ceil(partitions / nodes) : partitions
-  let masters: string[] = []
-  let key = 0
-  const isSettled = async (): Promise<boolean> => {
-    // Keep writing, because some builds move a master only while its partition gets writes.
-    await each(
-      Array.from({ length: partitions }, () => `key-${key++}`),
-      8,
-      async (name) => void (await setKey(url, name, 'value'))
-    )
-    const reports = ((await json(url, '/v1/partitions')) as { partitions: PartitionReport[] }).partitions
-    masters = reports.map(({ master }) => master ?? '')
-    const placed = reports.filter(
-      ({ master = '', preferred, slaves }) =>
-        master === preferred &&
-        slaves.length >= Math.min(2, nodes - 1) &&
-        masters.filter((name) => name === master).length <= shareMax
-    )
-    if (placed.length < partitions) throw new Error(`${placed.length} of ${partitions} are; is the machine overloaded?`)
-    return true
+/** Prepares up to seven nodes for a given configuration text. Free ports and the storage path are set by variables. */
+export async function createClusterFromText(text: string): Promise<Cluster> {
+  const [directory, port] = [temporaryDirectory(), await freePorts(14)]
+  const environment = {
+    GOKEYDB_STORAGE_PATH: join(directory, 'data'),
+    GOKEYDB_NETWORK_PORT: String(port),
+    GOKEYDB_NETWORK_P2P_PORT: String(port + 7)
   }
-  // The timeout is long: a node that stalled while all were starting becomes a master only after up to a minute without
-  // stalls.
-  await eventually('all partitions are placed', isSettled, 300_000, 100 * nodes)
-  return masters
+  const cluster = new Cluster({ environment }, directory)
+  cluster.writeConfig(text)
+  return cluster
 }
+
+/** Runs `use` with three new nodes. */
+export async function withCluster<Result>(
+  partitions: number,
+  use: (cluster: Cluster) => Promise<Result>
+): Promise<Result> {
+  const cluster = await Cluster.start(3, partitions)
+  try {
+    return await use(cluster)
+  } finally {
+    await cluster.stop()
+  }
+}
+
+export const urlFlags = (urls: readonly string[]): string[] => urls.map((url) => `--url=${url}`)

@@ -1,6 +1,7 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually, freePorts, json, NodeProcess, StopWaitingError, temporaryDirectory } from '../process/processes.js'
+import { eventually, json, NodeProcess, StopWaitingError } from '../process/processes.js'
+import { Cluster, waitUntilRedundant } from './cluster.js'
 
 export interface LocalCluster {
   /** The HTTP URLs of node1, node2, and so on. */
@@ -13,7 +14,7 @@ export interface LocalCluster {
 
 /**
  * Runs `gokeydb local` on free ports, and returns when every node is ready and a cluster of three or more may lose one.
- * For nodes that a test kills itself there is `test/acceptance/store/cluster.ts`.
+ * For nodes that a test kills itself there is `Cluster`.
  * @param replicas if given, the coordinator places so many replicas of each partition; otherwise every node has one,
  * and node1 is the master
  */
@@ -23,32 +24,10 @@ export async function startLocal(
   args: readonly string[] = [],
   replicas?: number
 ): Promise<LocalCluster> {
-  const directory = temporaryDirectory()
-  const port = await freePorts(2 * nodeCount)
-  const [master, ...slaves] = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`)
-  const config = join(directory, 'config.yaml')
-  const hosts = Object.fromEntries(
-    [master, ...slaves].map((name, index) => [String(name), `/ip4/127.0.0.1/tcp/${port + nodeCount + index}`])
-  )
-  const network = {
-    port,
-    bind_ip: '127.0.0.1',
-    ...(replicas === undefined ? { p2p_port: port + nodeCount } : { hosts })
-  }
-  const placement = replicas === undefined ? { master_slaves: [{ master, slaves }] } : { replicas }
-  writeFileSync(
-    config,
-    JSON.stringify({
-      cluster: { nodes: partitions, ...placement },
-      storage: { path: join(directory, 'data') },
-      network
-    })
-  )
-  const supervisor = new NodeProcess(['local', '--config', config, ...args])
-  const urls = Array.from({ length: nodeCount }, (_, index) => `http://127.0.0.1:${port + index}`) as [
-    string,
-    ...string[]
-  ]
+  const cluster = new Cluster()
+  await cluster.configure(nodeCount, partitions, { isAutomatic: replicas !== undefined, cluster: { replicas } })
+  const supervisor = new NodeProcess(['local', '--config', cluster.configPath, ...args])
+  const urls = cluster.urls as [string, ...string[]]
   for (const url of urls) {
     await eventually(
       `${url} is ready`,
@@ -60,13 +39,7 @@ export async function startLocal(
       200
     )
   }
-  await eventually(
-    'the cluster may lose a node',
-    async () =>
-      nodeCount < 3 || ((await json(urls[0], '/status')) as { failureTolerance: number }).failureTolerance > 0,
-    110_000,
-    200
-  )
+  if (nodeCount >= 3) await waitUntilRedundant(urls[0])
   const stop = async (): Promise<void> => {
     supervisor.signal('SIGTERM')
     await supervisor.exited
@@ -75,6 +48,6 @@ export async function startLocal(
     urls,
     supervisor,
     stop,
-    pidOf: (name) => Number(readFileSync(join(directory, 'data', name, 'node.pid'), 'utf8'))
+    pidOf: (name) => Number(readFileSync(join(cluster.dataDirectoryOf(name), 'node.pid'), 'utf8'))
   }
 }

@@ -9,7 +9,7 @@ import { keysSent, runIntercepted } from '../../client/backup/helpers.js'
 import { expect } from '../../harness.js'
 import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { RespClient } from '../../server/redis/resp-client.js'
-import { urlFlags, withCluster } from '../store/cluster.js'
+import { urlFlags, withCluster } from '../../support/cluster.js'
 import { keepRunning } from './data.js'
 
 const JOB_COUNT = 5000

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
 import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { Cluster, urlFlags } from '../store/cluster.js'
+import { Cluster, urlFlags } from '../../support/cluster.js'
 import { batch } from '../../client/backup/helpers.js'
 import { expectedHash, fill, hashContents, keepRunning, setItems } from './data.js'
 

@@ -5,13 +5,14 @@
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findLost, writeKeys } from '../../support/all-keys.js'
+import { Cluster, getPartitions } from '../../support/cluster.js'
+import { directoryMib } from '../../support/usage.js'
 import { valueOf } from './data.js'
-import { ThreeNodeCluster } from './three-node-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { VALUE_BYTES } from '../../support/requests.js'
 import { median } from '../../support/statistics.js'
 import { nameOf } from '../../support/steady-load.js'
-import { getKey, setKey } from '../../process/processes.js'
+import { eventually, getKey, setKey } from '../../process/processes.js'
 
 /**
  * The number of hot keys. These first keys get a quarter of the writes, with values of all `HOT_SIZES`, so that small
@@ -52,13 +53,18 @@ export async function crash(
   { times, keyCount, readyMsMax }: CrashPlan,
   say: (line: string) => void
 ): Promise<string[]> {
-  const nodes = await ThreeNodeCluster.start(4)
+  const nodes = new Cluster({ flags: ['--log-level=error'] })
+  await nodes.configure(3, 4)
+  await nodes.startAll()
+  const leadsAll = async (): Promise<boolean> =>
+    (await getPartitions(nodes.at(0))).filter(({ role }) => role === 'master').length === 4
+  await eventually('node1 is the master of every partition', leadsAll, 600_000, 50)
   const ledger = new MixedLedger(keyCount)
   const errors: string[] = []
   const readyMs: number[] = []
   let total = 0
   const kill = async (): Promise<void> => {
-    await nodes.kill()
+    await nodes.killAll()
     for (const { err, exit } of nodes.processes)
       if (err !== '' || exit?.signal !== 'SIGKILL')
         errors.push(`a node ended with ${JSON.stringify(exit)} and logged: ${err.slice(-2000)}`)
@@ -74,19 +80,18 @@ export async function crash(
     )
     total += acknowledged
     if (time % INTERRUPTED_EVERY === 0) {
-      nodes.launch()
+      for (const name of nodes.names) nodes.launch(name)
       await sleep(Math.random() * median(readyMs))
       await kill()
     }
     const begunMs = performance.now()
-    nodes.launch()
-    await Promise.all(nodes.processes.map((node) => node.ready()))
+    await nodes.startAll()
     readyMs.push(Math.round(performance.now() - begunMs))
-    for (const key of ledger.doubtfulKeys) ledger.settle(key, (await getKey(nodes.base, nameOf(key))).body)
+    for (const key of ledger.doubtfulKeys) ledger.settle(key, (await getKey(nodes.at(0), nameOf(key))).body)
     const lost = await findLost(nodes.urls, ledger, time === times ? undefined : [...keys])
     for (const line of lost) errors.push(`lost by crash ${time}: ${line}`)
     say(
-      `crash ${time}: ${acknowledged} writes acknowledged, ${lost.length} lost, ready after ${readyMs.at(-1)} ms, ${nodes.diskMib.toFixed(0)} MiB on a node's disk`
+      `crash ${time}: ${acknowledged} writes acknowledged, ${lost.length} lost, ready after ${readyMs.at(-1)} ms, ${directoryMib(nodes.dataDirectoryOf(0)).toFixed(0)} MiB on a node's disk`
     )
   }
   await kill()

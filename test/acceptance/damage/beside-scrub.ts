@@ -77,7 +77,7 @@ async function measure(scrubbing: DamageTestCluster, plain: DamageTestCluster): 
  * clusters counts as one sample.
  */
 export async function measureSetsDuringScrub(pairCount: number): Promise<string> {
-  const tuning = (periodMs: number): string => `tuning: { scrub_interval_ms: ${periodMs} }\n`
+  const tuning = (periodMs: number): object => ({ scrub_interval_ms: periodMs })
   const [busy, idle]: [Sample[], Sample[]] = [[], []]
   for (let pair = 0; pair < pairCount; pair++) {
     showProgress(pair / pairCount, 'sets beside the scrub')

@@ -1,15 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import { rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import {
-  sendHttp,
-  eventually,
-  freePorts,
-  json,
-  NodeProcess,
-  StopWaitingError,
-  temporaryDirectory
-} from '../../process/processes.js'
+import { rmSync } from 'node:fs'
+import { sendHttp, eventually, json, NodeProcess, StopWaitingError } from '../../process/processes.js'
+import { Cluster } from '../../support/cluster.js'
 
 /** The timeout for each recovery step, in ms. Long enough to resync a gigabyte. */
 const LIMIT_MS = 120_000
@@ -24,25 +16,21 @@ export type Exit = 'remedy' | 'error' | 'crash'
 /** One node, across restarts of its process. */
 export class RestartableNode {
   readonly name: string
-  readonly port: number
+  readonly url: string
   readonly directory: string
-  readonly #config: string
+  readonly #cluster: Cluster
   process: NodeProcess
 
-  constructor(name: string, port: number, root: string) {
+  constructor(cluster: Cluster, name: string) {
     this.name = name
-    this.port = port
-    this.directory = join(root, 'data', name)
-    this.#config = join(root, 'config.yaml')
+    this.url = cluster.at(name)
+    this.directory = cluster.dataDirectoryOf(name)
+    this.#cluster = cluster
     this.process = this.start()
   }
 
-  get url(): string {
-    return `http://127.0.0.1:${this.port}`
-  }
-
   start(): NodeProcess {
-    return (this.process = new NodeProcess([`-config=${this.#config}`, `-node=${this.name}`]))
+    return (this.process = this.#cluster.launch(this.name))
   }
 
   async stop(): Promise<void> {
@@ -78,7 +66,9 @@ export class RestartableNode {
 
   /** The bytes that the kernel has received on the open connections between this process and other nodes. */
   peerBytes(): number {
-    return execFileSync('ss', ['-tinpHO', 'state', 'established', `sport != :${this.port}`], { encoding: 'utf8' })
+    return execFileSync('ss', ['-tinpHO', 'state', 'established', `sport != :${new URL(this.url).port}`], {
+      encoding: 'utf8'
+    })
       .split('\n')
       .filter((line) => line.includes(`pid=${this.process.child.pid},`))
       .reduce((sum, line) => sum + Number(/bytes_received:(\d+)/.exec(line)?.[1] ?? 0), 0)
@@ -88,39 +78,30 @@ export class RestartableNode {
 /** Three nodes with a replica of every partition each. node1 is the preferred master. */
 export class DamageTestCluster {
   readonly members: readonly [RestartableNode, RestartableNode, RestartableNode]
-  readonly #root = temporaryDirectory()
 
-  private constructor(partitions: number, port: number, more: string) {
-    writeFileSync(
-      join(this.#root, 'config.yaml'),
-      `cluster:
-  nodes: ${partitions}
-  master_slaves:
-    - { master: node1, slaves: [node2, node3] }
-storage: { path: ${join(this.#root, 'data')} }
-network: { port: ${port}, p2p_port: ${port + 4}, bind_ip: 127.0.0.1 }
-${more}`
-    )
-    const member = (at: number): RestartableNode => new RestartableNode(`node${at + 1}`, port + at, this.#root)
+  private constructor(nodes: Cluster) {
+    const member = (at: number): RestartableNode => new RestartableNode(nodes, `node${at + 1}`)
     this.members = [member(0), member(1), member(2)]
   }
 
   /**
    * Runs `use` on a new cluster, and removes that afterwards.
-   * @param more further sections of the configuration file
+   * @param tuning the `tuning` section of the configuration file
    */
   static async with<Result>(
     partitions: number,
     use: (cluster: DamageTestCluster) => Promise<Result>,
-    more = ''
+    tuning?: object
   ): Promise<Result> {
-    const cluster = new DamageTestCluster(partitions, await freePorts(8), more)
+    const nodes = new Cluster()
+    await nodes.configure(3, partitions, { tuning })
+    const cluster = new DamageTestCluster(nodes)
     try {
       await cluster.waitUntilHealthy()
       return await use(cluster)
     } finally {
-      await Promise.all(cluster.members.map((member) => member.process.kill()))
-      rmSync(cluster.#root, { recursive: true })
+      await nodes.killAll()
+      rmSync(nodes.directory, { recursive: true })
     }
   }
 
@@ -141,7 +122,7 @@ ${more}`
   }
 
   /**
-   * Waits until every node reports the status for which `gokeydb check` prints "All is well", or until `unless` holds.
+   * Waits until every node reports the status for which `gokeydb check` prints "Healthy", or until `unless` holds.
    */
   async waitUntilHealthy(unless = (): boolean => false): Promise<void> {
     const isHealthy = async (): Promise<boolean> => {

@@ -8,6 +8,7 @@ import { connect } from '../../../src/index.js'
 import type { OpenOptions } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { endWithTests, eventually, freePorts, json, temporaryDirectory } from '../../process/processes.js'
+import { getStatus } from '../../support/cluster.js'
 import type { ApplicationCommand } from './application.js'
 import { expectExactlyOnce, expectNoFailure, slowestMsOf } from './increment-workload.js'
 import type { CallEvent } from './increment-workload.js'
@@ -75,12 +76,7 @@ const all = (
 
 const tolerant = (applications: readonly ApplicationProcess[]): Promise<unknown> =>
   all(applications, ({ url }) =>
-    eventually(
-      'the cluster may lose a node',
-      async () => ((await json(url, '/status')) as { failureTolerance: number }).failureTolerance > 0,
-      120_000,
-      200
-    )
+    eventually('the cluster may lose a node', async () => (await getStatus(url)).failureTolerance > 0, 120_000, 200)
   )
 
 /** Runs `disturb` while three applications count, and then checks the counters. */

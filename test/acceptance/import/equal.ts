@@ -10,8 +10,8 @@ import { fillCollections, readCollections } from '../../client/backup/collection
 import { expect } from '../../harness.js'
 import { each, NodeProcess } from '../../process/processes.js'
 import { RespClient } from '../../server/redis/resp-client.js'
-import { withCluster } from '../store/cluster.js'
-import type { Cluster } from '../store/cluster.js'
+import { withCluster } from '../../support/cluster.js'
+import type { Cluster } from '../../support/cluster.js'
 import { base64, putAll, startEtcd, startRedis } from './servers.js'
 
 const GROUP_COUNT = 100

@@ -6,7 +6,7 @@
 import { createRequire } from 'node:module'
 import type { Readable } from 'node:stream'
 import { GoKeyDbLevel } from '../../../src/client/level/index.js'
-import { Cluster } from '../store/cluster.js'
+import { Cluster } from '../../support/cluster.js'
 import { ownTests } from './own-tests.js'
 import type { Factory, Test } from './own-tests.js'
 

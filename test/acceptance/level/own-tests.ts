@@ -1,5 +1,5 @@
 import type { GoKeyDbError, GoKeyDbLevel } from '../../../src/client/level/index.js'
-import type { Cluster } from '../store/cluster.js'
+import type { Cluster } from '../../support/cluster.js'
 
 export type Test = (
   name: string,

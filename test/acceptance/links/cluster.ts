@@ -1,31 +1,10 @@
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { run } from '../../process/namespaces.js'
 import type { NamespaceMachine } from '../../process/namespaces.js'
-import { sendHttp, eventually, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { sendHttp, eventually } from '../../process/processes.js'
+import { Cluster, getPartitions } from '../../support/cluster.js'
 
 const HTTP_PORT = 8080
 export const PEER_PORT = 9080
-
-/** The nodes' configuration file. It retains little log, so that a node that was down needs snapshots. */
-const CONFIG = `cluster:
-  nodes: 4
-  master_slaves:
-    - master: node1
-      slaves: [node2, node3]
-tuning:
-  log_retain_bytes: 8388608
-storage:
-  path: data
-network:
-  port: ${HTTP_PORT}
-  p2p_port: ${PEER_PORT}
-`
-
-interface Partition {
-  readonly master: string | null
-  readonly term: number | null
-}
 
 /** Runs a command on a machine. */
 export function runOn({ prefix: [command = '', ...words] }: NamespaceMachine, ...args: string[]): void {
@@ -33,24 +12,31 @@ export function runOn({ prefix: [command = '', ...words] }: NamespaceMachine, ..
 }
 
 /** Three nodes on three machines. The first is the master of all partitions. Nodes are numbered from 0. */
-export class LinkTestCluster {
+export class LinkTestCluster extends Cluster {
   readonly machines: readonly NamespaceMachine[]
-  readonly #main: string | undefined
-  readonly #directories = [0, 1, 2].map(() => temporaryDirectory())
-  readonly #nodes: NodeProcess[] = []
 
   /** @param main the program, if it is not this checkout's */
   constructor(machines: readonly NamespaceMachine[], main: string | undefined) {
+    super({ environment: { GOKEYDB_INSECURE: '1' }, main })
     this.machines = machines
-    this.#main = main
+    const hosts = Object.fromEntries(machines.map(({ address }, index) => [`node${index + 1}`, address]))
+    this.writeConfig({
+      cluster: { nodes: 4, master_slaves: [{ master: 'node1', slaves: ['node2', 'node3'] }] },
+      tuning: { log_retain_bytes: 8 * 1024 * 1024 }, // so little that a node that was down needs snapshots
+      network: { port: HTTP_PORT, p2p_port: PEER_PORT, hosts }
+    })
+  }
+
+  override get names(): string[] {
+    return ['node1', 'node2', 'node3']
   }
 
   async start(indexes = [0, 1, 2]): Promise<void> {
     for (const index of indexes) this.run(index)
-    for (const index of indexes) await this.#nodes[index]!.ready()
+    for (const index of indexes) await this.node(index).ready()
     await eventually(
       'the first node leads',
-      async () => (await this.#partitions()).every(({ master }) => master === 'node1'),
+      async () => (await getPartitions(this.at(0))).every(({ master }) => master === 'node1'),
       60_000,
       250
     )
@@ -58,39 +44,21 @@ export class LinkTestCluster {
 
   /** Starts a node, with the data of its earlier runs. */
   run(index: number): void {
-    const directory = this.#directories[index]!
-    const hosts = this.machines.map(({ address }, other) => `node${other + 1}: ${address}`).join(', ')
-    writeFileSync(join(directory, 'config.yaml'), `${CONFIG}  hosts: {${hosts}}\n`)
-    const args = ['-config=config.yaml', `-node=node${index + 1}`]
-    const { prefix } = this.machines[index]!
-    this.#nodes[index] = new NodeProcess(args, { GOKEYDB_INSECURE: '1' }, directory, prefix, this.#main)
+    this.launch(index, { prefix: this.machines[index]!.prefix })
   }
 
   snapshotsInstalledAt(index: number): number {
-    return this.#nodes[index]!.err.split('installed a snapshot').length - 1
-  }
-
-  /** The last lines of each node's log. */
-  get logs(): string {
-    return this.#nodes.flatMap(({ err }) => err.split('\n').slice(-13)).join('\n')
-  }
-
-  async kill(...indexes: number[]): Promise<void> {
-    for (const index of indexes) await this.#nodes[index]?.kill()
+    return this.node(index).err.split('installed a snapshot').length - 1
   }
 
   /** The URL of a node, on a link of its own that is never slowed down. */
-  http(index: number): string {
+  override at(index: number): string {
     return `http://${this.machines[index]!.controlAddress}:${HTTP_PORT}`
-  }
-
-  async #partitions(): Promise<readonly Partition[]> {
-    return ((await json(this.http(0), '/v1/partitions')) as { partitions: Partition[] }).partitions
   }
 
   /** The master and term of each partition, as text. */
   async terms(): Promise<string> {
-    return (await this.#partitions()).map(({ master, term }) => `${master}@${term}`).join(' ')
+    return (await getPartitions(this.at(0))).map(({ master, term }) => `${master}@${term}`).join(' ')
   }
 
   /** Limits each machine's outgoing bandwidth, with a queue of 4 s, as in a router with large buffers. */

@@ -31,7 +31,7 @@ async function longLink(cluster: LinkTestCluster, seconds: number): Promise<stri
   const removeDelay = addLatency(cluster.machines, ROUND_TRIP_MS)
   try {
     await cluster.start()
-    const writers = new LargeWriteWorkload(Array<string>(16).fill(cluster.http(0)), 500_000)
+    const writers = new LargeWriteWorkload(Array<string>(16).fill(cluster.at(0)), 500_000)
     await eventually('the windows have had time to grow', () => writers.acknowledged.length >= 32)
     const [before, beganMs] = [writers.acknowledged.length, performance.now()]
     await pause(1000 * seconds)
@@ -54,7 +54,7 @@ async function slowLink(cluster: LinkTestCluster, seconds: number): Promise<stri
   await cluster.kill(2)
   // Write 16 MB of log entries, which overwrite each other and leave 2 MB of values.
   await each([...Array(160).keys()], 4, async (count) => {
-    await sendHttp(cluster.http(0), 'PUT', `/v1/kv/old${count % 20}`, '.'.repeat(100_000))
+    await sendHttp(cluster.at(0), 'PUT', `/v1/kv/old${count % 20}`, '.'.repeat(100_000))
   })
   // Restart the nodes, so that they have no measurements from the fast link.
   await cluster.kill(0, 1)
@@ -64,14 +64,14 @@ async function slowLink(cluster: LinkTestCluster, seconds: number): Promise<stri
     const terms = await cluster.terms()
     cluster.run(2)
     const writers = new LargeWriteWorkload(
-      [0, 0, 1, 1, 1].map((index) => cluster.http(index)),
+      [0, 0, 1, 1, 1].map((index) => cluster.at(index)),
       300_000
     )
     await eventually('a snapshot has arrived', () => cluster.snapshotsInstalledAt(2) > 0, 120_000)
     await pause(1000 * seconds)
     await writers.stop()
     const hasCaughtUp = async (): Promise<boolean> =>
-      (await sendHttp(cluster.http(2), 'GET', '/readyz?caught-up')).status === 200
+      (await sendHttp(cluster.at(2), 'GET', '/readyz?caught-up')).status === 200
     await eventually('the third node has caught up', hasCaughtUp, 120_000, 500)
     const later = await cluster.terms()
     expect.is(later, terms, `from ${terms} to ${later}`)
@@ -86,7 +86,7 @@ async function suddenFall(cluster: LinkTestCluster, seconds: number): Promise<st
   await cluster.start()
   const terms = await cluster.terms()
   const writers = new LargeWriteWorkload(
-    Array.from({ length: 16 }, (_, index) => cluster.http(index % 3)),
+    Array.from({ length: 16 }, (_, index) => cluster.at(index % 3)),
     200_000
   )
   await eventually('the windows have grown', () => writers.acknowledged.length >= 100)
@@ -99,7 +99,7 @@ async function suddenFall(cluster: LinkTestCluster, seconds: number): Promise<st
   await each(writers.acknowledged, 4, async (key) => {
     let response = { status: 0, body: '' }
     const hasResponded = async (): Promise<boolean> =>
-      (response = await sendHttp(cluster.http(0), 'GET', `/v1/kv/${key}`)).status < 500
+      (response = await sendHttp(cluster.at(0), 'GET', `/v1/kv/${key}`)).status < 500
     await eventually(`${key} is read`, hasResponded)
     expect.ok(response.body === writers.valueOf(key), `${key} is lost`)
   })
@@ -131,9 +131,9 @@ await runChecks(USAGE, () => {
     try {
       return await check(cluster, seconds)
     } catch (error) {
-      throw Object.assign(error as Error, { details: cluster.logs })
+      throw Object.assign(error as Error, { details: cluster.describe() })
     } finally {
-      await cluster.kill(0, 1, 2)
+      await cluster.killAll()
     }
   }
   const checks: Record<string, Check> = {

@@ -1,17 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import { rmSync, writeFileSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { Agent, request } from 'node:http'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { anonymousMib, MemoryGroup } from '../../process/memory-groups.js'
-import {
-  eventually,
-  freePorts,
-  json,
-  NodeProcess,
-  StopWaitingError,
-  temporaryDirectory
-} from '../../process/processes.js'
+import type { NodeProcess } from '../../process/processes.js'
+import { eventually, StopWaitingError } from '../../process/processes.js'
+import { Cluster, getPartitions } from '../../support/cluster.js'
 
 /** The parameters of one row in the table that `npm run suite -- memory` prints. */
 export interface MemoryCase {
@@ -59,36 +53,27 @@ const DATA_BYTES_MAX = 400_000_000
 const NO_RATE: Rate = { perSecond: 0, rejectedShare: 0 }
 
 /** Nodes that each hold all partitions, and whose memory is watched. */
-class MemoryMonitoredCluster {
+class MemoryMonitoredCluster extends Cluster {
   peakMib = 0
-  readonly processes: NodeProcess[] = []
-  readonly urls: string[] = []
   readonly #case: MemoryCase
-  readonly #directory = temporaryDirectory()
-  readonly #config = join(this.#directory, 'config.yaml')
   readonly #groups: MemoryGroup[] = []
   readonly #sampling = setInterval(() => {
     this.peakMib = Math.max(this.peakMib, ...this.processes.map(({ child }) => anonymousMib(child.pid)))
   }, SAMPLE_EVERY_MS)
 
   constructor(measured: MemoryCase) {
+    super()
     this.#case = measured
   }
 
   async start(): Promise<void> {
     const { nodeCount, partitions, limitMib, inGroups } = this.#case
-    const port = await freePorts(2 * nodeCount)
-    const hosts = Array.from({ length: nodeCount }, (_, i) => `node${i + 1}: 127.0.0.1`).join(', ')
-    const network = `network: {port: ${port}, p2p_port: ${port + nodeCount}, bind_ip: 127.0.0.1, hosts: {${hosts}}}`
-    writeFileSync(
-      this.#config,
-      `cluster: {nodes: ${partitions}, replicas: ${nodeCount}}\nstorage: {path: ${join(this.#directory, 'data')}}\n${network}\n`
-    )
+    await this.configure(nodeCount, partitions, { isAutomatic: true, cluster: { replicas: nodeCount } })
     for (let index = 0; index < nodeCount; index++) {
       if (inGroups && limitMib !== undefined) this.#groups.push(new MemoryGroup(limitMib))
       this.run(index)
     }
-    for (const node of this.processes) this.urls.push((await node.ready()).http)
+    for (const node of this.processes) await node.ready()
   }
 
   /** Starts the process of one node, for the first time or again. */
@@ -96,17 +81,10 @@ class MemoryMonitoredCluster {
     const { limitMib } = this.#case
     const group = this.#groups[index]
     const limit = group === undefined ? [`--memory=${limitMib === undefined ? 'unlimited' : `${limitMib}MiB`}`] : []
-    const node = new NodeProcess(
-      [`-config=${this.#config}`, `-node=node${index + 1}`, ...limit],
-      {},
-      undefined,
-      group?.prefix
-    )
-    this.processes[index] = node
-    return node
+    return this.launch(index, { flags: limit, prefix: group?.prefix })
   }
 
-  /** @throws {Stop} if a node has exited */
+  /** @throws {StopWaitingError} if a node has exited */
   assertRunning(): void {
     const index = this.processes.findIndex(({ exit }) => exit !== undefined)
     const node = this.processes[index]
@@ -122,11 +100,9 @@ class MemoryMonitoredCluster {
       'all nodes have caught up',
       async () => {
         this.assertRunning()
-        const reports = (await Promise.all(this.urls.map((url) => json(url, '/v1/partitions')))) as Array<{
-          partitions: Array<{ appliedIndex: number }>
-        }>
+        const reports = await Promise.all(this.urls.map(getPartitions))
         return (
-          new Set(reports.map(({ partitions }) => partitions.map(({ appliedIndex }) => appliedIndex).join())).size === 1
+          new Set(reports.map((partitions) => partitions.map(({ appliedIndex }) => appliedIndex).join())).size === 1
         )
       },
       60_000,
@@ -134,10 +110,10 @@ class MemoryMonitoredCluster {
     )
   }
 
-  async stop(): Promise<void> {
+  override async stop(): Promise<void> {
     clearInterval(this.#sampling)
-    await Promise.all(this.processes.map((node) => node.kill()))
-    rmSync(this.#directory, { recursive: true })
+    await this.killAll()
+    rmSync(this.directory, { recursive: true })
     for (const group of this.#groups) group.remove()
   }
 }

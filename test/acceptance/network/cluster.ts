@@ -1,6 +1,5 @@
-import { join } from 'node:path'
-import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { addressOf, MACHINES, NETWORKS, of, PEER_PORT, TRANSLATED } from './lab.js'
+import { Cluster } from '../../support/cluster.js'
+import { addressOf, MACHINES, NETWORKS, PEER_PORT, TRANSLATED } from './lab.js'
 import type { NetworkLab } from './lab.js'
 
 export const PARTITIONS = 4
@@ -12,21 +11,26 @@ export const HTTP = `http://127.0.0.1:${HTTP_PORT}`
  * A cluster with a node on each of the five machines of a test network (`NetworkLab`). Each node has all data, so any two
  * nodes can be lost.
  */
-export class Cluster {
+export class NetworkTestCluster extends Cluster {
   readonly #lab: NetworkLab
-  readonly #directory = temporaryDirectory()
-  readonly #nodes = new Map<number, NodeProcess>()
 
   constructor(lab: NetworkLab) {
+    // Turn authentication off: this test is about networks, not tokens, and its clients run in other namespaces.
+    const environment = {
+      GOKEYDB_INSECURE: '1',
+      GOKEYDB_CLUSTER_REPLICAS: String(MACHINES.length),
+      GOKEYDB_CLUSTER_NODES: String(PARTITIONS)
+    }
+    super({ environment })
     this.#lab = lab
   }
 
   async start(): Promise<void> {
     const [first = 0, ...others] = MACHINES
     this.run(first)
-    await of(this.#nodes, first).listening()
+    await this.node(nameOf(first)).listening()
     for (const machine of others) this.run(machine)
-    for (const machine of others) await of(this.#nodes, machine).listening()
+    for (const machine of others) await this.node(nameOf(machine)).listening()
   }
 
   /** Starts a machine's node, with the data from earlier runs if there are any. */
@@ -35,45 +39,23 @@ export class Cluster {
       .filter((other) => other < machine)
       .flatMap((other) => NETWORKS.map((network) => `--join=${told(other, network)}`))
     const announced = machine === TRANSLATED ? NETWORKS.map((network) => `--announce=${told(machine, network)}`) : []
-    const args = [
-      'start',
-      '--name',
-      nameOf(machine),
-      '--data',
-      join(this.#directory, nameOf(machine)),
-      '--port',
-      String(HTTP_PORT),
-      '--listen',
-      `/ip4/0.0.0.0/tcp/${PEER_PORT}`,
-      ...seeds,
-      ...announced
-    ]
-    // Turn authentication off: this test is about networks, not tokens, and its clients run in other namespaces.
-    const environment = {
-      GOKEYDB_INSECURE: '1',
-      GOKEYDB_CLUSTER_REPLICAS: String(MACHINES.length),
-      GOKEYDB_CLUSTER_NODES: String(PARTITIONS)
-    }
-    this.#nodes.set(machine, new NodeProcess(args, environment, undefined, this.#lab.prefixOf(machine)))
+    this.launch(nameOf(machine), {
+      flags: [...seeds, ...announced],
+      port: HTTP_PORT,
+      listen: `/ip4/0.0.0.0/tcp/${PEER_PORT}`,
+      prefix: this.#lab.prefixOf(machine)
+    })
   }
 
   /** Kills the process and starts a new one. */
   async restart(machine: number): Promise<void> {
-    await of(this.#nodes, machine).kill()
+    await this.node(nameOf(machine)).kill()
     this.run(machine)
-  }
-
-  get pids(): readonly number[] {
-    return [...this.#nodes.values()].flatMap(({ child }) => child.pid ?? [])
   }
 
   /** The log of a node's current process, one JSON object on each line. */
   logOf(machine: number): string {
-    return of(this.#nodes, machine).err
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all([...this.#nodes.values()].map((node) => node.kill()))
+    return this.node(nameOf(machine)).err
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Cluster } from './cluster.js'
+import type { NetworkTestCluster } from './cluster.js'
 import { NETWORKS, switchPortOf, TRANSLATED } from './lab.js'
 import type { NetworkLab } from './lab.js'
 import { pause } from '../../waiting.js'
@@ -8,7 +8,7 @@ import { pause } from '../../waiting.js'
  */
 export interface FaultContext {
   readonly lab: NetworkLab
-  readonly cluster: Cluster
+  readonly cluster: NetworkTestCluster
   /** The machine whose node is the master of the most partitions. */
   readonly master: number
   /** The machine whose node is the coordinator, which decides where replicas should be. */

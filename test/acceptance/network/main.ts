@@ -5,7 +5,7 @@ import { option, parseOptions, UsageError } from '../../support/options.js'
 import { insideNamespace } from '../../process/namespaces.js'
 import { eventually } from '../../process/processes.js'
 import { runMain } from '../checks.js'
-import { Cluster } from './cluster.js'
+import { NetworkTestCluster } from './cluster.js'
 import { FAULTS } from './faults.js'
 import type { Fault } from './faults.js'
 import { NetworkLab, MACHINES } from './lab.js'
@@ -39,7 +39,12 @@ interface Outcome {
   readonly healedMs: number
 }
 
-async function runFault(fault: Fault, lab: NetworkLab, cluster: Cluster, watch: AvailabilityMonitor): Promise<Outcome> {
+async function runFault(
+  fault: Fault,
+  lab: NetworkLab,
+  cluster: NetworkTestCluster,
+  watch: AvailabilityMonitor
+): Promise<Outcome> {
   const { master, coordinator } = watch
   watch.begin()
   const contention = new CpuContentionMeter(cluster.pids)
@@ -77,14 +82,14 @@ async function waitUntilHealthy(watch: AvailabilityMonitor): Promise<void> {
 const row = (fault: string, gap: string, factor: string, healed: string, verdict: string): string =>
   `${fault.padEnd(58)}${gap.padStart(8)}${factor.padStart(9)}${healed.padStart(11)}  ${verdict}`
 
-function keepLogs(cluster: Cluster, directory: string): void {
+function keepLogs(cluster: NetworkTestCluster, directory: string): void {
   mkdirSync(directory, { recursive: true })
   for (const machine of MACHINES) writeFileSync(join(directory, `n${machine}.log`), cluster.logOf(machine))
 }
 
 async function main(faults: readonly Fault[], logs: string | undefined): Promise<number> {
   const lab = await NetworkLab.make()
-  const cluster = new Cluster(lab)
+  const cluster = new NetworkTestCluster(lab)
   let failed = 0
   try {
     await cluster.start()
@@ -110,7 +115,7 @@ async function main(faults: readonly Fault[], logs: string | undefined): Promise
       if (logs !== undefined) keepLogs(cluster, join(logs, fault.name.replaceAll(' ', '-')))
     }
   } finally {
-    await cluster.stop()
+    await cluster.killAll()
     lab.end()
   }
   console.log(`${faults.length - failed} passed, ${failed} failed`)

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core'
 import { expect } from '../../harness.js'
 import { sendHttp, eventually, getKey, json, setKey } from '../../process/processes.js'
 import { slowness } from '../../slowness.js'
-import { Cluster } from '../store/cluster.js'
+import { Cluster } from '../../support/cluster.js'
 import { browserSuite, type BrowserTab } from './browser.js'
 import { button, row } from './keys-helpers.js'
 

@@ -3,10 +3,10 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { temporaryDirectory } from '../../process/processes.js'
+import { Cluster } from '../../support/cluster.js'
 import { runMain } from '../checks.js'
 import { clientsIn, runClient } from './clients.js'
 import type { Client } from './clients.js'
-import { BackendCluster } from './backend-cluster.js'
 import { ALL_PROXIES } from './other-proxies.js'
 import { isInstalled, startProxy } from './proxies.js'
 import type { Proxy } from './proxies.js'
@@ -61,10 +61,10 @@ async function main(all: boolean, words: readonly string[]): Promise<number> {
   const missing: string[] = []
   const failures: string[] = []
   // No tokens are needed: this suite tests how clients and proxies speak HTTP. `main.ts` tests tokens through proxies.
-  const nodes = await BackendCluster.start(1, ['--insecure'])
+  const nodes = await Cluster.start(1, 4, 0, ['--insecure'])
   const proxies: Proxy[] = []
   try {
-    const routes = new Map([['directly', `http://127.0.0.1:${nodes.ports[0]}`]])
+    const routes = new Map([['directly', nodes.at(0)]])
     for (const kind of ALL_PROXIES) {
       if (isInstalled(kind.program)) {
         const proxy = await startProxy(kind, nodes.ports)

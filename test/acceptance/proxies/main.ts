@@ -1,8 +1,8 @@
 import { parseOptions, UsageError } from '../../support/options.js'
-import { sendHttp, eventually } from '../../process/processes.js'
+import { eventually, NodeProcess, sendHttp } from '../../process/processes.js'
+import { Cluster } from '../../support/cluster.js'
 import { runMain } from '../checks.js'
 import { SetGetWorkload } from './load.js'
-import { BackendCluster } from './backend-cluster.js'
 import { isInstalled, PAGE_PROXIES, startProxy } from './proxies.js'
 import type { ProxyKind } from './proxies.js'
 
@@ -33,16 +33,17 @@ async function tryWithoutToken(kind: ProxyKind, url: string): Promise<number> {
 }
 
 /** @returns the number of failed requests */
-async function restartBehind(kind: ProxyKind, nodes: BackendCluster, token: string): Promise<number> {
+async function restartBehind(kind: ProxyKind, nodes: Cluster, token: string): Promise<number> {
   const proxy = await startProxy(kind, nodes.ports)
   try {
     const admittedCount = await tryWithoutToken(kind, proxy.url)
     const load = new SetGetWorkload(proxy.url, token)
     const begunMs = performance.now()
     const moments: string[] = []
-    for (const port of nodes.ports) {
+    for (const name of nodes.names) {
       moments.push(`${((performance.now() - begunMs) / 1000).toFixed(2)} s`)
-      await nodes.restart(port)
+      await nodes.terminate(name)
+      await nodes.revive(name)
     }
     await eventually('there were enough requests', () => load.requestCount >= REQUESTS_MIN)
     await load.stop()
@@ -57,16 +58,27 @@ async function restartBehind(kind: ProxyKind, nodes: BackendCluster, token: stri
   }
 }
 
+/** Creates a token that may write every key, and waits until all nodes know it. */
+async function createToken(nodes: Cluster): Promise<string> {
+  const command = new NodeProcess(['token', 'create', 'load', '--write', '*', nodes.at(0)])
+  if ((await command.exited).code !== 0) throw new Error(command.err)
+  const token = command.out.trim()
+  const headers = { authorization: `Bearer ${token}` }
+  for (const url of nodes.urls)
+    await eventually('the token is known', async () => (await fetch(`${url}/status`, { headers })).ok)
+  return token
+}
+
 async function main(kinds: readonly ProxyKind[]): Promise<number> {
   const missing = kinds.filter(({ program }) => !isInstalled(program))
   if (missing.length > 0) {
     console.error(`not installed: apt-get install ${missing.map(({ debianPackage }) => debianPackage).join(' ')}`)
     return 1
   }
-  const nodes = await BackendCluster.start(3)
+  const nodes = await Cluster.start(3, 4, 0, ['--drain=3s'])
   let failed = 0
   try {
-    const token = await nodes.token()
+    const token = await createToken(nodes)
     for (const kind of kinds) failed += await restartBehind(kind, nodes, token)
   } finally {
     await nodes.stop()

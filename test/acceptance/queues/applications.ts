@@ -7,7 +7,7 @@ import type { Check } from '../checks.js'
 import { installPackages } from '../fetched.js'
 import { ExternalProcess } from '../../support/programs.js'
 import type { RunOptions } from '../../support/programs.js'
-import { Cluster } from '../store/cluster.js'
+import { Cluster } from '../../support/cluster.js'
 
 /** The timeout for one application, because the libraries would wait forever. */
 const RUN_MS_MAX = 90_000

@@ -7,8 +7,8 @@ import { each, temporaryDirectory } from '../../process/processes.js'
 import { option, parseOptions } from '../../support/options.js'
 import { runCheck } from '../checks.js'
 import { formatPercent, ratioOfSums } from '../../support/statistics.js'
-import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
-import type { GoKeyDb } from '../../support/cluster.js'
+import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/gokeydb-system.js'
+import type { GoKeyDb } from '../../support/gokeydb-system.js'
 import { residentMib, waitUntilIdle } from '../../support/usage.js'
 
 const CONCURRENCY = 50

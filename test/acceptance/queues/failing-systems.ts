@@ -1,9 +1,10 @@
 import { join } from 'node:path'
 import { redisCli } from '../../support/redis-cli.js'
 import { expect } from '../../harness.js'
-import { sendHttp, eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { sendHttp, eventually, freePorts, temporaryDirectory } from '../../process/processes.js'
 import type { ExternalProcess } from '../../support/programs.js'
 import { launchRedis, REDIS_FSYNC } from '../../support/servers.js'
+import { Cluster, getPartitions, getStatus } from '../../support/cluster.js'
 
 export const DATABASE = 1
 export const MASTER_NAME = 'mymaster'
@@ -31,27 +32,19 @@ const PARTITION_COUNTS = [2, 4, 8] as const
 
 /** Three nodes with two partitions, which grow to five with eight. */
 export async function startGrowingCluster(): Promise<FailingSystem> {
-  const directory = temporaryDirectory()
+  const cluster = new Cluster({ flags: ['--log-level=warn'] })
   const port = await freePorts(2 * NODE_COUNT_MAX)
-  const nodes: NodeProcess[] = []
   const urlOf = (index: number): string => `http://127.0.0.1:${port + index}`
   const peerPortOf = (index: number): number => port + NODE_COUNT_MAX + index
   const start = (index: number): Promise<unknown> => {
-    nodes[index] = new NodeProcess([
-      'start',
-      `--name=node${index + 1}`,
-      `--data=${join(directory, String(index))}`,
-      `--port=${port + index}`,
-      `--listen=/ip4/127.0.0.1/tcp/${peerPortOf(index)}`,
-      '--log-level=warn',
-      ...(index === 0 ? [`--partitions=${PARTITION_COUNTS[0]}`] : [`--join=127.0.0.1:${peerPortOf(0)}`])
-    ])
-    return nodes[index].ready()
+    const flags = [index === 0 ? `--partitions=${PARTITION_COUNTS[0]}` : `--join=127.0.0.1:${peerPortOf(0)}`]
+    const listen = `/ip4/127.0.0.1/tcp/${peerPortOf(index)}`
+    return cluster.launch(`node${index + 1}`, { flags, port: port + index, listen }).ready()
   }
   const mayLoseOne = (): Promise<void> =>
     waitUntil('all nodes have caught up, and one may be lost', async () => {
-      for (const url of nodes.map((_, index) => urlOf(index))) {
-        const { failureTolerance } = (await json(url, '/status')) as { failureTolerance: number }
+      for (const url of cluster.processes.map((_, index) => urlOf(index))) {
+        const { failureTolerance } = await getStatus(url)
         if (failureTolerance < 1 || (await sendHttp(url, 'GET', '/readyz?caught-up')).status !== 200) return false
       }
       return true
@@ -70,26 +63,22 @@ export async function startGrowingCluster(): Promise<FailingSystem> {
     growth: [() => start(3), () => scale(PARTITION_COUNTS[1]), () => start(4), () => scale(PARTITION_COUNTS[2])],
     async master() {
       // Find the master by a read, whose trace names the master that has confirmed it.
-      const url = urlOf(nodes.findIndex(({ exit }) => exit === undefined))
+      const url = urlOf(cluster.processes.findIndex(({ exit }) => exit === undefined))
       const { headers } = await sendHttp(url, 'GET', `/v1/kv/probe?db=${DATABASE}`, undefined, { 'x-timing': '1' })
       const [, number] = /master;desc="node(\d)"/.exec(String(headers['server-timing'])) ?? []
       if (number === undefined) throw new Error(`a read names no master: ${JSON.stringify(headers)}`)
       return Number(number) - 1
     },
-    kill: async (index) => nodes[index]?.kill(),
+    kill: (index) => cluster.kill(`node${index + 1}`),
     revive: (index) => start(index).then(mayLoseOne),
     async settle() {
-      await waitUntil('the last plan has ended', async () => {
-        const { partitions } = (await json(urlOf(0), '/v1/partitions')) as { partitions: unknown[] }
-        return partitions.length === PARTITION_COUNTS[2]
-      })
-      return `from 3 to ${nodes.length} nodes, and from ${PARTITION_COUNTS[0]} to ${PARTITION_COUNTS[2]} partitions`
+      await waitUntil(
+        'the last plan has ended',
+        async () => (await getPartitions(urlOf(0))).length === PARTITION_COUNTS[2]
+      )
+      return `from 3 to ${cluster.processes.length} nodes, and from ${PARTITION_COUNTS[0]} to ${PARTITION_COUNTS[2]} partitions`
     },
-    async stop() {
-      const crashed = nodes.find(({ exit }) => exit !== undefined && exit.signal !== 'SIGKILL')
-      await Promise.all(nodes.map((node) => node.kill()))
-      expect.is(crashed?.exit, undefined, `a node has ended by itself: ${crashed?.err.slice(-3000)}`)
-    }
+    stop: () => cluster.stop()
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Cluster } from '../store/cluster.js'
+import type { Cluster } from '../../support/cluster.js'
 
 /** Where the clients connect. */
 export interface Target {

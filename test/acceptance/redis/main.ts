@@ -3,7 +3,7 @@
  * ports of three real nodes. All parts share one cluster. The last line is `N passed, N failed`.
  */
 import { option, parseOptions, UsageError } from '../../support/options.js'
-import { Cluster } from '../store/cluster.js'
+import { Cluster } from '../../support/cluster.js'
 import { exitWithTotals, reportCheck, runMain } from '../checks.js'
 import type { Check, Target } from './checks.js'
 import { CLIENT_CHECKS } from './clients.js'

@@ -84,7 +84,7 @@ export async function reportMoves(say: (line: string) => void): Promise<boolean>
     say(errors.length === 0 ? 'everything owed was reached' : `not reached:\n${errors.join('\n')}`)
     return errors.length === 0
   } finally {
-    await nodes.stop()
+    await nodes.killAll()
   }
 }
 
@@ -100,7 +100,7 @@ async function moveAll(
   const during = async (change: string, work: () => Promise<void>): Promise<void> => {
     begin(change)
     const begunMs = Date.now() // the clock of the nodes' logs
-    const logs = nodes.processes.map(followLog)
+    const logs = nodes.names.map((name) => followLog(nodes.node(name)))
     await work()
     timed.push({
       change,

@@ -114,7 +114,7 @@ export async function measureScaling(options: ScalingOptions, say: (line: string
     if (lost.length > 0)
       errors.push(`lost keys: ${lost.length}, for example ${lost.slice(0, LOST_SHOWN_MAX).join('; ')}`)
   } finally {
-    await nodes.stop()
+    await nodes.killAll()
   }
   return errors
 }

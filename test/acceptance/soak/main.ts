@@ -1,5 +1,5 @@
 import { option, parseOptions } from '../../support/options.js'
-import { runMain } from '../checks.js'
+import { runCheck } from '../checks.js'
 import { restart } from './restarts.js'
 import { soak } from './soak.js'
 
@@ -7,16 +7,12 @@ const USAGE = `npm run suite -- soak [--minutes 10]    real nodes under load, of
 npm run suite -- soak --restarts 150    two nodes, of which one is killed and restarted that often
   ends with the totals, and with 1 where a request failed twice, a write was lost or something grows`
 
-await runMain(USAGE, async () => {
+await runCheck(USAGE, async (say) => {
   const { minutes, restarts } = parseOptions({
     minutes: option.number('--minutes', 10),
     restarts: option.number('--restarts', 0)
   })
-  const say = (line: string): void => {
-    console.log(line)
-  }
   const errors = restarts > 0 ? await restart(restarts, say) : await soak(minutes, say)
   for (const error of errors) console.log(`not as it should be: ${error}`)
-  console.log(errors.length === 0 ? '1 passed, 0 failed' : '0 passed, 1 failed')
-  return errors.length === 0 ? 0 : 1
+  return errors.length === 0
 })

@@ -17,7 +17,7 @@ export async function restart(count: number, say: (line: string) => void): Promi
   try {
     for (const name of ['a', 'b']) await nodes.start(name)
     while (samples.length < count) {
-      await nodes.processOf('b').kill()
+      await nodes.node('b').kill()
       await nodes.start('b')
       await eventually('both nodes are ready', async () =>
         (await Promise.all(nodes.urls.map((url) => sendHttp(url, 'GET', '/readyz')))).every(
@@ -30,7 +30,7 @@ export async function restart(count: number, say: (line: string) => void): Promi
         say(`${samples.length} restarts: the other node holds ${formatFigures(figures)}`)
     }
   } finally {
-    await nodes.stop()
+    await nodes.killAll()
   }
   return risingFigures(samples)
 }

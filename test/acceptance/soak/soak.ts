@@ -4,6 +4,7 @@ import { findLost, writeKeys } from '../../support/all-keys.js'
 import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { SteadyLoad } from '../../support/steady-load.js'
+import { getStatus } from '../../support/cluster.js'
 import { risingFigures } from './figures.js'
 import type { Figures } from './figures.js'
 import { pause } from '../../waiting.js'
@@ -122,7 +123,7 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
   } catch (error) {
     errors.push(error instanceof Error ? error.message : String(error))
   } finally {
-    await nodes.stop()
+    await nodes.killAll()
   }
   say(`${losses} nodes permanently lost, ${requests} requests`)
   return errors
@@ -151,9 +152,7 @@ async function waitUntilReplicated(nodes: JoinedCluster, limitMs: number): Promi
   await eventually(
     'any other node may be lost',
     async () => {
-      const tolerances = await Promise.all(
-        nodes.urls.map(async (url) => ((await json(url, '/status')) as { failureTolerance: number }).failureTolerance)
-      )
+      const tolerances = await Promise.all(nodes.urls.map(async (url) => (await getStatus(url)).failureTolerance))
       if (tolerances.every((tolerance) => tolerance >= 1)) return true
       throw new Error(`failureTolerance is ${tolerances.join(', ')}`)
     },
@@ -183,7 +182,7 @@ async function isForgotten(nodes: JoinedCluster, name: string): Promise<void> {
  * its count of peers
  */
 export async function measure(nodes: JoinedCluster, name: string, lostCount: number): Promise<Figures> {
-  const { child } = nodes.processOf(name)
+  const { child } = nodes.node(name)
   const base = nodes.at(name)
   const { heapMib, timers } = await probeMemory(nodes, name)
   const map = await sendHttp(base, 'GET', '/v1/cluster/map')
@@ -200,7 +199,7 @@ export async function measure(nodes: JoinedCluster, name: string, lostCount: num
 
 /** Requests a measurement from the probe in a node's process. */
 async function probeMemory(nodes: JoinedCluster, name: string): Promise<RetainedMemory> {
-  const node = nodes.processOf(name)
+  const node = nodes.node(name)
   const responses = (): string[] =>
     node.err
       .split('\n')

@@ -3,7 +3,7 @@
  * adapters and both Redis clients. The last line is `N passed, N failed`.
  */
 import { eventually } from '../../process/processes.js'
-import { Cluster } from '../store/cluster.js'
+import { Cluster } from '../../support/cluster.js'
 import { exitWithTotals, reportCheck } from '../checks.js'
 import { SocketIoApplication } from './application.js'
 

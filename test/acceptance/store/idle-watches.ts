@@ -3,7 +3,7 @@ import { Client } from '../../client/http/test-client.js'
 import { expect } from '../../harness.js'
 import { each, eventually } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
-import { withCluster } from './cluster.js'
+import { withCluster } from '../../support/cluster.js'
 
 export interface IdleSizes {
   /** The total number of watched keys. They are distributed over the connections, with one request per connection. */

@@ -1,5 +1,5 @@
 import { expect } from '../../harness.js'
-import { withCluster } from './cluster.js'
+import { withCluster } from '../../support/cluster.js'
 
 export interface IncrementSizes {
   readonly increments: number

@@ -3,8 +3,8 @@ import type { AddressInfo, Socket } from 'node:net'
 import { expect } from '../../harness.js'
 import { eventually, NodeProcess } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
-import { urlFlags, withCluster } from './cluster.js'
-import type { Cluster } from './cluster.js'
+import { urlFlags, withCluster } from '../../support/cluster.js'
+import type { Cluster } from '../../support/cluster.js'
 
 const WRITER_COUNT = 4
 const KEY_COUNT = 50

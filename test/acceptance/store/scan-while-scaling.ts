@@ -2,8 +2,8 @@ import type { Client } from '../../client/http/test-client.js'
 import { expect } from '../../harness.js'
 import { each, eventually, json, NodeProcess } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
-import { withCluster } from './cluster.js'
-import type { Cluster } from './cluster.js'
+import { withCluster } from '../../support/cluster.js'
+import type { Cluster } from '../../support/cluster.js'
 
 const PARTITIONS_BEFORE = 2
 const PARTITIONS_AFTER = 8

@@ -2,16 +2,8 @@ import { strict as assert } from 'node:assert'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
 import type { Json, Overview } from '../../../src/health/index.js'
-import {
-  each,
-  eventually,
-  freePorts,
-  getKey,
-  json,
-  NodeProcess,
-  setKey,
-  temporaryDirectory
-} from '../../process/processes.js'
+import { each, eventually, freePorts, getKey, json, NodeProcess, setKey } from '../../process/processes.js'
+import { Cluster } from '../../support/cluster.js'
 import { launchChromium } from '../page/chromium.js'
 
 const NAMES = ['a1', 'a2', 'b1', 'b2', 'c1', 'c2']
@@ -28,18 +20,19 @@ async function printed(...args: readonly string[]): Promise<string> {
 
 /** Kills zone a, which has all masters and the coordinator. Its replicas are rebuilt elsewhere, and then it returns. */
 export async function loseZone(screenshot: string | undefined): Promise<string> {
-  const [directory, port] = [temporaryDirectory(), await freePorts(2 * NAMES.length)]
+  const port = await freePorts(2 * NAMES.length)
+  const cluster = new Cluster({
+    flags: ['--prefer-zone', 'a', '--expect', '3', '--join', `127.0.0.1:${port}`, '--join', `127.0.0.1:${port + 2}`],
+    environment: { GOKEYDB_TUNING_REPLACE_AFTER_MS: '10000' }
+  })
   const urls = NAMES.map((_, index) => `http://127.0.0.1:${port + NAMES.length + index}`)
   const start = (name: string, index: number): NodeProcess =>
-    new NodeProcess(
-      [
-        ...['--name', name, '--zone', name.charAt(0), '--prefer-zone', 'a', '--data', `${directory}/${name}`],
-        ...['--expect', '3', '--join', `127.0.0.1:${port}`, '--join', `127.0.0.1:${port + 2}`],
-        ...['--port', String(port + NAMES.length + index), '--listen', `/ip4/127.0.0.1/tcp/${port + index}`]
-      ],
-      { GOKEYDB_TUNING_REPLACE_AFTER_MS: '10000' }
-    )
-  const nodes = NAMES.map(start)
+    cluster.launch(name, {
+      flags: ['--zone', name.charAt(0)],
+      port: port + NAMES.length + index,
+      listen: `/ip4/127.0.0.1/tcp/${port + index}`
+    })
+  NAMES.forEach(start)
   const url = urls[2]!
   const until = async (what: string, condition: (overview: Json<Overview>) => boolean): Promise<void> => {
     let last: Json<Overview> | undefined
@@ -91,7 +84,7 @@ export async function loseZone(screenshot: string | undefined): Promise<string> 
     await eventually('500 writes are acknowledged', () => acknowledged.length >= 500, LIMIT_MS)
 
     const killedMs = performance.now()
-    await Promise.all(nodes.slice(0, 2).map((node) => node.kill()))
+    await cluster.kill('a1', 'a2')
     await writeToAll()
     const writableMs = performance.now() - killedMs
     await readAll()
@@ -102,7 +95,7 @@ export async function loseZone(screenshot: string | undefined): Promise<string> 
         zones?.every(({ name, mayFail }) => mayFail === (name === 'a')) === true
     )
 
-    nodes.splice(0, 2, ...NAMES.slice(0, 2).map(start))
+    NAMES.slice(0, 2).forEach(start)
     await until('the replicas are spread again, and the masters back in zone a', isSettled)
     await writeToAll()
     stopped.abort()
@@ -111,7 +104,7 @@ export async function loseZone(screenshot: string | undefined): Promise<string> 
     return `all ${PARTITIONS} partitions were written within ${Math.round(writableMs)} ms; ${acknowledged.length} acknowledged writes, none lost; replicas and masters returned with the zone`
   } finally {
     stopped.abort()
-    await Promise.all(nodes.map((node) => node.kill()))
+    await cluster.killAll()
   }
 }
 

@@ -3,22 +3,13 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UNREACHABLE_URL } from '../../client/http/fake-nodes.js'
 import { expect, suite } from '../../harness.js'
-import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { eventually, MAIN, NodeProcess, standaloneFlags, temporaryDirectory } from '../../process/processes.js'
 import { runInProcess } from '../in-process.js'
 import type { CommandResult, RunOptions } from '../in-process.js'
 
 const GOKEYDB = `"${process.execPath}" "${MAIN}"`
 const directory = temporaryDirectory()
-const node = new NodeProcess([
-  '--data',
-  join(directory, 'data'),
-  '--port',
-  '0',
-  '--listen',
-  '/ip4/127.0.0.1/tcp/0',
-  '--log-level',
-  'warn'
-])
+const node = new NodeProcess([...standaloneFlags(join(directory, 'data')), '--log-level', 'warn'])
 /** The first URL is unreachable, so that every command has to fail over. */
 const env = { GOKEYDB_URL: `${UNREACHABLE_URL},${(await node.ready()).http}` }
 

@@ -1,18 +1,11 @@
 import { execFileSync, spawn } from 'node:child_process'
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { SAMPLE } from '../../config/sample.js'
 import { expect, skipped, suite } from '../../harness.js'
-import {
-  MAIN,
-  NodeProcess,
-  endWithTests,
-  eventually,
-  freePorts,
-  setKey,
-  temporaryDirectory
-} from '../../process/processes.js'
+import { MAIN, NodeProcess, endWithTests, eventually, setKey, temporaryDirectory } from '../../process/processes.js'
 import { hasTerminals } from '../../process/terminal.js'
+import { type Cluster, createClusterFromText } from '../../support/cluster.js'
 import { type ReceivedOverview, OverviewStreamReader } from '../stream-reader.js'
 
 const LEAVE_SCREEN = '\u001b[?25h\u001b[?1049l'
@@ -54,10 +47,7 @@ class TopTerminal {
 }
 
 suite('watching the sample cluster', ({ before, test, after }) => {
-  const directory = temporaryDirectory()
-  const config = join(directory, 'config.yaml')
-  let environment: Record<string, string> = {}
-  let nodes: NodeProcess[] = []
+  let cluster: Cluster
   let urls: string[] = []
   let readers: OverviewStreamReader[] = []
   let top: TopTerminal | undefined
@@ -71,21 +61,13 @@ suite('watching the sample cluster', ({ before, test, after }) => {
     partitions.map(({ master }) => master?.slice(-1) ?? '-').join('')
 
   async function run(...args: string[]): Promise<{ readonly code: number | null; readonly out: string }> {
-    const command = new NodeProcess(args, environment)
+    const command = new NodeProcess(args, cluster.options.environment)
     return { code: (await command.exited).code, out: command.out + command.err }
   }
 
   before(async () => {
-    writeFileSync(config, SAMPLE)
-    const first = await freePorts(14)
-    environment = {
-      GOKEYDB_STORAGE_PATH: join(directory, 'data'),
-      GOKEYDB_NETWORK_PORT: String(first),
-      GOKEYDB_NETWORK_P2P_PORT: String(first + 7)
-    }
-    nodes = [1, 2, 3, 4, 5, 6].map(
-      (number) => new NodeProcess([`-config=${config}`, `-node=node${number}`], environment)
-    )
+    cluster = await createClusterFromText(SAMPLE)
+    const nodes = [1, 2, 3, 4, 5, 6].map((number) => cluster.launch(`node${number}`))
     urls = (await Promise.all(nodes.map((node) => node.ready()))).map(({ http }) => http)
     readers = [4, 5, 6].map((number) => new OverviewStreamReader(urlOf(number)))
     for (const reader of readers)
@@ -97,7 +79,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
 
   after(async () => {
     for (const reader of readers) reader.close()
-    await Promise.all(nodes.map((node) => node.kill()))
+    await cluster.killAll()
   })
 
   test('check says OK, and top prints one plain frame into a pipe', async () => {
@@ -112,13 +94,16 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   })
 
   test('doctor examines a running node through its flags, and leaves its directory and its lock alone', async () => {
-    const files = (): string[] => readdirSync(join(directory, 'data/node1')).sort()
+    const files = (): string[] => readdirSync(cluster.dataDirectoryOf('node1')).sort()
     const filesBefore = files()
-    const { out } = await run('doctor', `-config=${config}`, '-node=node1')
+    const { out } = await run('doctor', `-config=${cluster.configPath}`, '-node=node1')
     for (const part of ['node1 is running, and responds', 'An fsync takes', 'exchanges messages with'])
       expect.match(out, part)
     expect.equal(files(), filesBefore)
-    expect.match((await run(`-config=${config}`, '-node=node1')).out, `process ${nodes[0]?.child.pid}`)
+    expect.match(
+      (await run(`-config=${cluster.configPath}`, '-node=node1')).out,
+      `process ${cluster.processes[0]?.child.pid}`
+    )
     expect.is((await setKey(urlOf(1), 'key', 'value', '?timeout=30000')).status, 200)
   })
 
@@ -135,7 +120,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
 
   test('a killed master and its successors are seen on the nodes that have no replica of its partitions', async () => {
     const killedMs = performance.now()
-    await nodes[victim - 1]?.kill()
+    await cluster.processes[victim - 1]?.kill()
     const isOver = (seen: ReceivedOverview): boolean =>
       new RegExp(`^([${second}${third}][456]){2}$`).test(mastersIn(seen)) &&
       seen.members[victim - 1]?.health !== 'alive' &&
@@ -158,12 +143,12 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   })
 
   test('check is critical without a quorum, and unknown at a frozen node', async () => {
-    await nodes[second - 1]?.kill()
+    await cluster.processes[second - 1]?.kill()
     await readers[2]?.until('the quorum is lost', ({ health }) => health.findings[0]?.code === 'no_quorum')
     const { code, out } = await run('check', urlOf(6))
     expect.is(code, 2)
     expect.match(out, /^CRITICAL: Partitions 0 and 2 have no quorum without node1 and node[23][^\n]*\n$/)
-    nodes[5]?.signal('SIGSTOP')
+    cluster.processes[5]?.signal('SIGSTOP')
     expect.is((await run('check', urlOf(6), '--timeout', '300ms')).code, 3)
   })
 })

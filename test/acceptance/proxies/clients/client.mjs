@@ -1,4 +1,4 @@
-// JavaScript's HTTP clients; README.md says what they do. The npm packages lie beside this file.
+// JavaScript's HTTP clients; README.md says what they do. The npm packages are installed beside this file.
 import { readFileSync } from 'node:fs'
 import http from 'node:http'
 

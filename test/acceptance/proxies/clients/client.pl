@@ -10,7 +10,7 @@ my %clients = (
     tiny => sub {
         require HTTP::Tiny;
         my $agent = HTTP::Tiny->new;
-        # it takes text, not bytes
+        # post_form takes text, not bytes.
         sub { my ($url, $form) = @_; utf8::decode($form->{value}) if $form; my $response = $form ? $agent->post_form($url, $form) : $agent->get($url); ($response->{status}, $response->{content}) };
     },
 );

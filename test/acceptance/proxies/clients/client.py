@@ -28,7 +28,7 @@ def with_requests(method, url, form):
     import requests
     session = globals().get('session') or requests.Session()
     response = session.request(method, url, data=form)
-    # most people read .text
+    # Read .text, as most users do: it depends on the declared charset.
     return response.status_code, response.text.encode()
 
 

@@ -1,16 +1,16 @@
 #!/bin/bash
-# Programs of the command line; README.md says what they do. FILE.form is a value as it stands in a form.
+# Command-line HTTP clients; README.md says what they do. FILE.form holds the form-encoded value.
 client=$1 directory=$2 out=$(mktemp) body=$(mktemp)
 shift 2
 trap 'rm -f "$out" "$body" "$body.lua"' EXIT
 
-# What Firefox and Chromium send beside a page's own request: the node must hear by which name it was reached.
+# The headers of a browser's same-origin request. They pass only if the proxy forwards the original host name.
 as_browser=()
 [ "$client" = browser ] && as_browser=(-H 'Accept-Language: en' -H 'Sec-Fetch-Site: same-origin' -H 'Sec-Fetch-Mode: cors')
 
 form() { printf 'key=%s&value=' "$1"; cat "$directory/$2.form"; }
 curl_get() { curl -sS "${as_browser[@]}" -o "$out" -w '%{http_code}' "$1/get?key=$2" 2>&1; }
-# Load generators read no body: curl looks whether the value is there, and what they complain of counts unless it is not.
+# Load generators discard bodies, so curl reads the key. Prints the error of the generator ($1) if the key exists, else the status.
 check_run() { local status; status=$(curl_get "$2" "$3"); [ "$status" = 200 ] && [ -n "$1" ] && echo "$1" || echo "$status"; }
 
 # set_… BASE KEY NAME and get_… BASE KEY print the status; get_… leaves the body in $out.

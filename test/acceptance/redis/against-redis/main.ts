@@ -11,7 +11,7 @@ import { isSameReply, RandomCommandGenerator, formatCommand } from '../../../ser
 import { RespClient } from '../../../server/redis/resp-client.js'
 import { showProgress } from '../../damage/rounds.js'
 import { startRedis } from '../../import/servers.js'
-import { Cluster } from '../../store/cluster.js'
+import { Cluster } from '../../../support/cluster.js'
 import { requireProgram } from '../../../support/programs.js'
 import { agrees, unpackTransactions } from './comparison.js'
 import type { Exchange } from './comparison.js'

@@ -12,7 +12,7 @@ import { expect, suite } from '../../../harness.js'
 import { errorOf, RawHttpClient } from '../../http/fixture.js'
 import type { RawResponse } from '../../http/fixture.js'
 import { anonymousMib } from '../../../process/memory-groups.js'
-import { sendHttp, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
+import { NodeProcess, sendHttp, standaloneFlags, temporaryDirectory } from '../../../process/processes.js'
 import { converse } from '../../redis/fixture.js'
 import { CLOSED, RespClient } from '../../redis/resp-client.js'
 import { until } from '../../../waiting.js'
@@ -39,12 +39,7 @@ async function start(environment: Readonly<Record<string, string>> = {}): Promis
   const args = [
     '--name',
     'one',
-    '--data',
-    join(directory, 'data'),
-    '--port',
-    '0',
-    '--listen',
-    '/ip4/127.0.0.1/tcp/0',
+    ...standaloneFlags(join(directory, 'data')),
     '--partitions',
     '1',
     '--memory',

@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { COMMANDS } from '../../../../src/server/redis/commands/table.js'
 import { expect, suite } from '../../../harness.js'
-import { eventually, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
+import { eventually, NodeProcess, standaloneFlags, temporaryDirectory } from '../../../process/processes.js'
 import { converse } from '../../redis/fixture.js'
 import { RespClient } from '../../redis/resp-client.js'
 
@@ -25,20 +25,10 @@ const cluster = (): Promise<Cluster> => (started ??= start())
 async function start(): Promise<Cluster> {
   const directories = [temporaryDirectory(), temporaryDirectory(), temporaryDirectory()]
   const node = (index: number, ...more: string[]): NodeProcess =>
-    new NodeProcess(
-      [
-        '--name',
-        `node${index}`,
-        '--data',
-        directories[index]!,
-        '--port',
-        '0',
-        '--listen',
-        '/ip4/127.0.0.1/tcp/0',
-        ...more
-      ],
-      { GOKEYDB_NETWORK_ACCESS_LOG: 'true', GOKEYDB_NETWORK_REQUIRE_TOKEN: String(index > 0) }
-    )
+    new NodeProcess(['--name', `node${index}`, ...standaloneFlags(directories[index] as string), ...more], {
+      GOKEYDB_NETWORK_ACCESS_LOG: 'true',
+      GOKEYDB_NETWORK_REQUIRE_TOKEN: String(index > 0)
+    })
   const first = node(0, '--partitions', '2')
   const { multiaddr } = await first.ready()
   const nodes = [first, node(1, '--join', multiaddr), node(2, '--join', multiaddr)]

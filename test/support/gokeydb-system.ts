@@ -1,0 +1,81 @@
+import { databaseBucket, partitionOf } from '../../src/core/placement/index.js'
+import { each, eventually, MAIN, setKey } from '../process/processes.js'
+import type { System } from './system.js'
+import { Cluster, getPartitions } from './cluster.js'
+
+export interface GoKeyDb extends Required<System> {
+  /** The warnings and errors that the nodes have logged. */
+  logLines(): string[]
+}
+
+export interface Layout {
+  readonly nodes: number
+  readonly partitions: number
+  /** With `one-master`, every node holds all partitions, and the first is the master of all. */
+  readonly placement: 'automatic' | 'one-master'
+  /** Whether clients connect to the master of database 1, or to the next node, which forwards their requests. */
+  readonly via: 'master' | 'other'
+  /** The executable, if it is not this checkout's. */
+  readonly main?: string
+  /** Further flags for every node. */
+  readonly flags?: readonly string[]
+}
+
+export const LAYOUT_DEFAULT: Layout = { nodes: 3, partitions: 4, placement: 'one-master', via: 'master' }
+
+/** Starts nodes on loopback, and waits until replicas and masters are placed. */
+export async function startGoKeyDb(directory: string, layout: Layout): Promise<GoKeyDb> {
+  const { partitions, via, main = MAIN, flags = [] } = layout
+  const cluster = new Cluster({ flags: ['--log-level=warn', ...flags], main }, directory)
+  await cluster.configure(layout.nodes, partitions, { isAutomatic: layout.placement === 'automatic' })
+  await cluster.startAll()
+  const { names, pids, ports } = cluster
+  const masters = await waitForMasters(cluster.at(0), layout)
+  const master = names.indexOf(masters[partitionOf(databaseBucket(1), partitions)] ?? '')
+  const entryPort = ports[(master + Number(via === 'other')) % names.length]!
+  const base = `http://127.0.0.1:${entryPort}`
+  return {
+    pids,
+    url: base,
+    masterPid: via === 'other' && names.length >= 3 ? pids[master] : undefined,
+    http: {
+      set: { base, method: 'POST', path: '/set', body: 'key={key}&value={value}' },
+      get: { base, method: 'GET', path: '/get?key={key}', body: undefined }
+    },
+    redisPorts: [entryPort, ...ports.filter((each) => each !== entryPort)],
+    main,
+    logLines: () => cluster.processes.flatMap(({ err }) => err.split('\n')),
+    stop: () => cluster.killAll()
+  }
+}
+
+/** @returns the name of each partition's master */
+async function waitForMasters(url: string, { nodes, partitions, placement }: Layout): Promise<string[]> {
+  // The most partitions that one node may lead. The limit is needed because the bootstrap member is at first the
+  // preferred master of everything.
+  const shareMax = placement === 'automatic' ? Math.ceil(partitions / nodes) : partitions
+  let masters: string[] = []
+  let key = 0
+  const isSettled = async (): Promise<boolean> => {
+    // Keep writing, because some builds move a master only while its partition gets writes.
+    await each(
+      Array.from({ length: partitions }, () => `key-${key++}`),
+      8,
+      async (name) => void (await setKey(url, name, 'value'))
+    )
+    const reports = await getPartitions(url)
+    masters = reports.map(({ master }) => master ?? '')
+    const placed = reports.filter(
+      ({ master = '', preferred, slaves }) =>
+        master === preferred &&
+        slaves.length >= Math.min(2, nodes - 1) &&
+        masters.filter((name) => name === master).length <= shareMax
+    )
+    if (placed.length < partitions) throw new Error(`${placed.length} of ${partitions} are; is the machine overloaded?`)
+    return true
+  }
+  // The timeout is long: a node that stalled while all were starting becomes a master only after up to a minute without
+  // stalls.
+  await eventually('all partitions are placed', isSettled, 300_000, 100 * nodes)
+  return masters
+}
