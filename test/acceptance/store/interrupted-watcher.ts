@@ -120,7 +120,7 @@ export function watchThroughInterruptions(interruptions: number): Promise<string
       await eventually('the watcher has all changes', () => seen().length >= made.length, 60_000, 200).catch(() => {})
       expect.equal(lines().filter(({ kind }) => kind === 'reset').length, 0, 'the watcher was told "reset"')
       expect.equal(byKey(seen()), byKey(made), watcher.err)
-      const toldCount = watcher.err.split('\n').filter((line) => line.includes('the watch goes on')).length
+      const toldCount = watcher.err.split('\n').filter((line) => line.includes('the watch continues')).length
       expect.ok(toldCount >= interruptions, `the watcher noticed only ${toldCount} interruptions`)
       return `${made.length} changes, each once and in order; ${Math.ceil(interruptions / 2)} connections cut, ${Math.floor(interruptions / 2)} nodes killed`
     } finally {
