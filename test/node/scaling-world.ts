@@ -82,7 +82,7 @@ export async function waitForPlanEnd(
 ): Promise<void> {
   const isOver = (): boolean => world.running().every(({ name }) => mapOn(world, name).plan?.state === state)
   for (let waitedMs = 0; !isOver() && waitedMs < limitMs; waitedMs += 100) await world.run(100)
-  expect.ok(isOver(), JSON.stringify(await planAt(world, world.running()[0]?.name!)))
+  expect.ok(isOver(), JSON.stringify(await planAt(world, world.running()[0]!.name)))
 }
 
 export async function writeKeys(world: World, count: number, through = 'a'): Promise<void> {

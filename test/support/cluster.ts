@@ -212,7 +212,7 @@ export class Cluster {
 
   /** All addresses, beginning with that of one node. */
   urlsFrom(index: number): string[] {
-    return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length] as string)
+    return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length]!)
   }
 
   /** A client with timeouts long enough for a busy machine. */

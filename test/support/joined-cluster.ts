@@ -60,7 +60,7 @@ export class JoinedCluster extends Cluster {
         )
         if (!isEven || held.reduce((sum, count) => sum + count, 0) !== replicaCount)
           throw new Error(`they hold ${held.join(', ')}`)
-        const { failureTolerance } = await getStatus(this.at(names[0] as string))
+        const { failureTolerance } = await getStatus(this.at(names[0]!))
         if (names.length >= 3 && failureTolerance < 1) throw new Error('some are not complete yet')
         return true
       },

@@ -103,7 +103,7 @@ function configuredShape(
   partitionCount: number,
   { replicaCount, names, groups }: ConfiguredPlacement
 ): ClusterShape {
-  const idOf = (position: number): MemberId => members.find(({ name }) => name === names[position])?.id!
+  const idOf = (position: number): MemberId => members.find(({ name }) => name === names[position])!.id
   return { partitionCount, replicaCount, groups: groups.map((group) => group.map(idOf)) }
 }
 

@@ -37,7 +37,7 @@ export interface CrashPlan {
  * A ledger with values of mixed sizes. Values are random throughout, so that the bytes of one write cannot be mistaken
  * for another's.
  */
-class MixedLedger extends WriteLedger {
+class MixedSizeWriteLedger extends WriteLedger {
   override valueOf(key: number, write: number): string {
     const bytes = key < HOT_KEYS ? (HOT_SIZES[write % HOT_SIZES.length] ?? 0) : VALUE_BYTES
     return `${write}-${key}-${valueOf(write, bytes)}`.slice(0, bytes)
@@ -59,7 +59,7 @@ export async function crash(
   const leadsAll = async (): Promise<boolean> =>
     (await getPartitions(nodes.at(0))).filter(({ role }) => role === 'master').length === 4
   await eventually('node1 is the master of every partition', leadsAll, 600_000, 50)
-  const ledger = new MixedLedger(keyCount)
+  const ledger = new MixedSizeWriteLedger(keyCount)
   const errors: string[] = []
   const readyMs: number[] = []
   let total = 0

@@ -27,7 +27,7 @@ suite('two processes with one identity', ({ test, afterEach }) => {
     await until('the second process is reported', () => member.of('duplicate-connected').length === 1)
     const [doubled] = member.of('duplicate-connected')
     expect.is(doubled?.peer, original.peer)
-    expect.is(portOf(doubled?.remote!), portOf(addressOf(copy)))
+    expect.is(portOf(doubled!.remote), portOf(addressOf(copy)))
     doubled?.reject(bytes('go away'))
     await until('the copy is notified', () => framesOf(copy).includes('go away'))
     await until('the copy is disconnected', () => copy.of('peer-disconnected').length === 1)

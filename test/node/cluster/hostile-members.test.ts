@@ -318,7 +318,7 @@ suite('a member that sends what no correct member sends', ({ test }) => {
     const liar = new ByzantineMember(world, victim?.name === 'b' ? 'c' : 'b', victim?.name ?? '', 'wrong splits')
     await writeKeys(world, 40)
     await world.run(1000)
-    const master: MemberId = map.members[0]?.id!
+    const master: MemberId = map.members[0]!.id
     const [first, second, third] = map.partitions.filter(({ id }) => liar.partitions.includes(id))
     if (first === undefined || second === undefined || third === undefined)
       throw new Error('the node is a slave of three partitions')

@@ -20,7 +20,7 @@ async function separated(
   readonly other: string
 }> {
   const world = await startGrownCluster(seed, NAMES, 4)
-  const coordinator = world.node('a').driver?.status().coordinator!
+  const coordinator = world.node('a').driver!.status().coordinator!
   const other = [...NAMES].findLast((name) => name !== coordinator)!
   world.partition([coordinator], [other])
   await world.run(forMs)
@@ -42,7 +42,7 @@ async function separatedVoters(
   const world = await startGrownCluster(seed, 'abcde', 1, { tuning: { replaceAfterMs: 10_000 } })
   const voters = (): number => mapOn(world, 'c').systemVoters.length
   expect.ok(await world.until(() => voters() === 5, 30_000))
-  const coordinator = world.node('a').driver?.status().coordinator!
+  const coordinator = world.node('a').driver!.status().coordinator!
   world.partition([coordinator], [...'abcde'].filter((name) => name !== coordinator).slice(-count))
   return { world, coordinator, voters }
 }
@@ -118,7 +118,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
 
   test('does not keep a new node from joining', async () => {
     const world = await startGrownCluster('newcomer', 'abc', 4)
-    const coordinator = world.node('a').driver?.status().coordinator!
+    const coordinator = world.node('a').driver!.status().coordinator!
     const others = [...'abc'].filter((name) => name !== coordinator)
     world.add(
       'new',

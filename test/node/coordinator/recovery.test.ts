@@ -210,7 +210,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
     world.crash('a', 'nothing')
     for (let i = 0; i < 100; i++)
       expect.is((await world.set('b', `large ${i}`, 'x'.repeat(20_000), 20_000)).kind, 'set')
-    const master = world.node('b').driver?.partitions()[0]?.master!
+    const master = world.node('b').driver!.partitions()[0]!.master!
     const slave = master === 'b' ? 'c' : 'b'
     const { disk } = world.node(slave)
     disk.failReads(new DiskError('read_failed', 'a simulated read error'))

@@ -10,7 +10,7 @@ import { describeLeaks } from '../../../sim/run/verify.js'
 import type { VirtualNode, World } from '../../../sim/world/world.js'
 import { expect } from '../../harness.js'
 
-export const pubsubOf = ({ driver }: VirtualNode): PubSubApi => driver?.pubsub!
+export const pubsubOf = ({ driver }: VirtualNode): PubSubApi => driver!.pubsub
 export const topicOf = (name: string, kind: TopicKind = 'channel') => ({ kind, name: Buffer.from(name) })
 export const countAt = (node: VirtualNode): number => pubsubOf(node).subscriberCount(topicOf('news'))
 export const numbers = (count: number): string[] => Array.from({ length: count }, (_, i) => String(i))

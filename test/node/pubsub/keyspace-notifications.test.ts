@@ -7,7 +7,7 @@ import { callStore } from '../store-world.js'
 import { setOf, text, transact } from '../watch-client.js'
 
 const topicOf = (name: string): Topic => ({ kind: /[*?[]/.test(name) ? 'pattern' : 'channel', name: Buffer.from(name) })
-const pubsubAt = (world: World, at: string): PubSubApi => world.node(at).driver?.pubsub!
+const pubsubAt = (world: World, at: string): PubSubApi => world.node(at).driver!.pubsub
 const watchCount = (world: World, at: string): number | undefined => world.node(at).driver?.counts().inFlight.watches
 
 class RecordingSubscriber implements Subscriber {

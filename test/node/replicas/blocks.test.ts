@@ -26,7 +26,7 @@ function blockOf(slot: number, deadlineMs: number, count: number, value?: string
   return { slot: Buffer.from(String(slot)), sequence: 1, deadlineMs, mode: 'replace', keys: encodeSavedKeys(keys) }
 }
 
-const storeAt = (world: World, name: string): StoreApi => world.node(name).driver?.store!
+const storeAt = (world: World, name: string): StoreApi => world.node(name).driver!.store
 
 const write = (world: World, store: StoreApi, block: Block): Promise<BlockResponse> =>
   callStore(world, 'a', (_store, callback) => {
@@ -45,7 +45,7 @@ suite('blocks', ({ test }) => {
     const { world, deadlineMs } = await cluster()
     const node = world.startWithoutReplicas('app')
     expect.ok(await world.until(() => node.driver?.readiness().ready === true, 10_000))
-    const told = async (block: Block): Promise<string> => JSON.stringify(await write(world, node.driver?.store!, block))
+    const told = async (block: Block): Promise<string> => JSON.stringify(await write(world, node.driver!.store, block))
     expect.match(await told(blockOf(1, deadlineMs, 3, 'v')), '"written":3')
     expect.is(await valueAt(world, 'c', '1:1002', { database: DATABASE }), 'v')
     expect.match(await told(blockOf(2, deadlineMs, 3, 'v', 7)), `belongs to bucket ${BUCKET}, not to 7`)

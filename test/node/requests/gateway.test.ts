@@ -209,7 +209,7 @@ suite('a gateway', ({ test }) => {
     fixture.route(0)
     fixture.route(4900)
     expect.equal(sent(), [5, 1, 2])
-    gateway.response(OTHER, { kind: 'result', id: requests[1]?.id!, result: { kind: 'set', revision: toRevision(7) } })
+    gateway.response(OTHER, { kind: 'result', id: requests[1]!.id, result: { kind: 'set', revision: toRevision(7) } })
     fixture.route(4900)
     expect.equal(sent(), [5, 1, 2, 3])
     fixture.route(5000)
@@ -319,7 +319,7 @@ suite('a gateway', ({ test }) => {
     )
     gateway.response(OTHER, {
       kind: 'result',
-      id: requests.at(-1)?.id!,
+      id: requests.at(-1)!.id,
       result: { kind: 'set', revision: toRevision(7) }
     })
     expect.equal(
@@ -344,7 +344,7 @@ suite('a gateway', ({ test }) => {
     fixture.route(1000)
     gateway.response(OTHER, {
       kind: 'result',
-      id: requests.at(-1)?.id!,
+      id: requests.at(-1)!.id,
       result: { kind: 'set', revision: toRevision(7) }
     })
     set(1000)
@@ -352,7 +352,7 @@ suite('a gateway', ({ test }) => {
     expect.equal(targets, [OTHER, OTHER])
     gateway.response(OTHER, {
       kind: 'failed',
-      id: requests.at(-1)?.id!,
+      id: requests.at(-1)!.id,
       code: 'not_master',
       master: undefined,
       reason: 'an election is in progress'

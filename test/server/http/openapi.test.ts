@@ -60,7 +60,7 @@ function encodeBody([type, example]: readonly [string, unknown]): Blob | FormDat
  * document. Returns the status.
  */
 async function send(base: string, method: string, path: string, call: Call): Promise<number> {
-  const operation = paths[path]?.[method]!
+  const operation = paths[path]![method]!
   const [firstBody] = Object.entries(operation.requestBody?.content ?? {}).map(
     ([type, { example }]) => [type, example] as const
   )

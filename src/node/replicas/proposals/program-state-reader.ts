@@ -46,7 +46,7 @@ export class ProgramStateReader implements Source {
     // Read a dirty record by copying its text: handing out a view would force the next patch to copy the record.
     const write = this.#machine.unflushedWrite(text)
     const sizeBytes = write?.valueBytes
-    if (sizeBytes !== undefined) return { sizeBytes, isLost: false, read: () => write?.copyText()! }
+    if (sizeBytes !== undefined) return { sizeBytes, isLost: false, read: () => write!.copyText()! }
     return recordOf(this.#machine.peekRecord(this.#bucket, treeRecordKey(this.database, bytesOf(id)), text))
   }
 

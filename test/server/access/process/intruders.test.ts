@@ -25,7 +25,7 @@ const cluster = (): Promise<Cluster> => (started ??= start())
 async function start(): Promise<Cluster> {
   const directories = [temporaryDirectory(), temporaryDirectory(), temporaryDirectory()]
   const node = (index: number, ...more: string[]): NodeProcess =>
-    new NodeProcess(['--name', `node${index}`, ...standaloneFlags(directories[index] as string), ...more], {
+    new NodeProcess(['--name', `node${index}`, ...standaloneFlags(directories[index]!), ...more], {
       GOKEYDB_NETWORK_ACCESS_LOG: 'true',
       GOKEYDB_NETWORK_REQUIRE_TOKEN: String(index > 0)
     })
