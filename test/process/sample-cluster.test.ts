@@ -48,23 +48,19 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     await waitForPreferredMasters()
   })
 
-  test(
-    '200 keys are set through every node and read through every other',
-    async () => {
-      await each(
-        KEYS.map((key, i) => [key, i] as const),
-        16,
-        async ([key, i]) => {
-          const value = `value of ${key}`
-          const response = await setKey(at(NAMES[i % 6]!), key, value)
-          expect.is(response.status, 200, response.body)
-          written.set(key, value)
-        }
-      )
-      await allThere(NAMES)
-    },
-    { limitMs: 60_000 }
-  )
+  test('200 keys are set through every node and read through every other', async () => {
+    await each(
+      KEYS.map((key, i) => [key, i] as const),
+      16,
+      async ([key, i]) => {
+        const value = `value of ${key}`
+        const response = await setKey(at(NAMES[i % 6]!), key, value)
+        expect.is(response.status, 200, response.body)
+        written.set(key, value)
+      }
+    )
+    await allThere(NAMES)
+  })
 
   test("a key that was set with curl's request format can be read", async () => {
     const set = await sendHttp(at('node2'), 'POST', '/set', 'key=mykey&value=myvalue')
@@ -98,120 +94,104 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     expect.match(String(response.headers['x-max-age-ms']), /^\d+$/)
   })
 
-  test(
-    'the master of a key is killed: writes succeed again, no acknowledged write is lost, and the killed node catches up after a restart',
-    async () => {
-      await cluster.node('node1').kill()
-      // Keys of both groups: one of the groups has lost its master.
-      await eventually('writes succeed again', async () => {
-        for (const key of KEYS.slice(0, 16)) {
-          const response = await setKey(at('node2'), key, `second value of ${key}`, '?timeout=2500')
-          if (response.status !== 200) return false
-          written.set(key, `second value of ${key}`)
-        }
-        return true
-      })
-      await allThere(running())
-      await cluster.startNodes('node1')
-      await eventually('the killed node has caught up', async () => {
-        const own = (await getPartitions(at('node1'))).filter(({ role }) => role !== 'none')
-        const other = new Map((await getPartitions(at('node2'))).map((partition) => [partition.partition, partition]))
-        return (
-          own.length > 0 &&
-          own.every(({ partition, appliedIndex }) => appliedIndex === other.get(partition)?.appliedIndex)
-        )
-      })
-      await waitForPreferredMasters()
-      await allThere(NAMES)
-    },
-    { limitMs: 90_000 }
-  )
+  test('the master of a key is killed: writes succeed again, no acknowledged write is lost, and the killed node catches up after a restart', async () => {
+    await cluster.node('node1').kill()
+    // Keys of both groups: one of the groups has lost its master.
+    await eventually('writes succeed again', async () => {
+      for (const key of KEYS.slice(0, 16)) {
+        const response = await setKey(at('node2'), key, `second value of ${key}`, '?timeout=2500')
+        if (response.status !== 200) return false
+        written.set(key, `second value of ${key}`)
+      }
+      return true
+    })
+    await allThere(running())
+    await cluster.startNodes('node1')
+    await eventually('the killed node has caught up', async () => {
+      const own = (await getPartitions(at('node1'))).filter(({ role }) => role !== 'none')
+      const other = new Map((await getPartitions(at('node2'))).map((partition) => [partition.partition, partition]))
+      return (
+        own.length > 0 &&
+        own.every(({ partition, appliedIndex }) => appliedIndex === other.get(partition)?.appliedIndex)
+      )
+    })
+    await waitForPreferredMasters()
+    await allThere(NAMES)
+  })
 
-  test(
-    'all six nodes are killed at the same time and restarted: no key is missing',
-    async () => {
-      await cluster.killAll()
-      await cluster.startNodes(...NAMES)
-      await eventually('both groups have elected masters', async () => {
-        for (const key of KEYS.slice(0, 16))
-          if ((await getKey(at('node6'), key, '&timeout=1000')).status !== 200) return false
-        return true
-      })
-      await allThere(NAMES)
-    },
-    { limitMs: 90_000 }
-  )
+  test('all six nodes are killed at the same time and restarted: no key is missing', async () => {
+    await cluster.killAll()
+    await cluster.startNodes(...NAMES)
+    await eventually('both groups have elected masters', async () => {
+      for (const key of KEYS.slice(0, 16))
+        if ((await getKey(at('node6'), key, '&timeout=1000')).status !== 200) return false
+      return true
+    })
+    await allThere(NAMES)
+  })
 
   let joined: NodeProcess | undefined
-  test(
-    'a seventh node joins by multiaddr alone and serves every key',
-    async () => {
-      const seventh = (joined = new NodeProcess([
-        ...standaloneFlags(join(cluster.directory, 'seventh')),
-        '--name',
-        'seventh',
-        '--join',
-        (await cluster.node('node3').listening()).multiaddr.replace(/\/p2p\/.*/, '')
-      ]))
-      const ready = await seventh.listening()
-      seventhUrl = ready.http
-      await waitUntilReady(ready.http, 30_000)
-      await allThere(['seventh'])
-      await each(KEYS.slice(0, 50), 8, async (key) => {
-        const response = await setKey(ready.http, key, `third value of ${key}`)
+  test('a seventh node joins by multiaddr alone and serves every key', async () => {
+    const seventh = (joined = new NodeProcess([
+      ...standaloneFlags(join(cluster.directory, 'seventh')),
+      '--name',
+      'seventh',
+      '--join',
+      (await cluster.node('node3').listening()).multiaddr.replace(/\/p2p\/.*/, '')
+    ]))
+    const ready = await seventh.listening()
+    seventhUrl = ready.http
+    await waitUntilReady(ready.http, 30_000)
+    await allThere(['seventh'])
+    await each(KEYS.slice(0, 50), 8, async (key) => {
+      const response = await setKey(ready.http, key, `third value of ${key}`)
+      expect.is(response.status, 200, response.body)
+      written.set(key, `third value of ${key}`)
+    })
+    await allThere(['seventh', 'node1', 'node6'])
+    await eventually('node6 knows the seventh node through gossip', async () => {
+      const { members } = (await json(at('node6'), '/v1/members')) as {
+        members: Array<{ name: string; health: string }>
+      }
+      return members.find(({ name }) => name === 'seventh')?.health === 'alive'
+    })
+
+    // The node rejoins without --join, because it remembers the addresses of the others.
+    await seventh.kill()
+    const again = new NodeProcess(standaloneFlags(join(cluster.directory, 'seventh')))
+    const back = await again.listening()
+    expect.is(back.name, 'seventh')
+    seventhUrl = back.http
+    await waitUntilReady(back.http, 30_000)
+    await allThere(['seventh'])
+    again.signal('SIGTERM')
+    expect.equal(await again.exited, { code: 0, signal: null })
+  })
+
+  test('on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election', async () => {
+    await waitForPreferredMasters()
+    const node1 = cluster.node('node1')
+    let longestMs = 0
+    let stop = false
+    const writer = (async () => {
+      for (let i = 0; !stop; i++) {
+        const begunMs = performance.now()
+        const key = KEYS[i % 50]!
+        const response = await setKey(at('node2'), key, `fourth value ${i}`)
         expect.is(response.status, 200, response.body)
-        written.set(key, `third value of ${key}`)
-      })
-      await allThere(['seventh', 'node1', 'node6'])
-      await eventually('node6 knows the seventh node through gossip', async () => {
-        const { members } = (await json(at('node6'), '/v1/members')) as {
-          members: Array<{ name: string; health: string }>
-        }
-        return members.find(({ name }) => name === 'seventh')?.health === 'alive'
-      })
-
-      // The node rejoins without --join, because it remembers the addresses of the others.
-      await seventh.kill()
-      const again = new NodeProcess(standaloneFlags(join(cluster.directory, 'seventh')))
-      const back = await again.listening()
-      expect.is(back.name, 'seventh')
-      seventhUrl = back.http
-      await waitUntilReady(back.http, 30_000)
-      await allThere(['seventh'])
-      again.signal('SIGTERM')
-      expect.equal(await again.exited, { code: 0, signal: null })
-    },
-    { limitMs: 120_000 }
-  )
-
-  test(
-    'on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election',
-    async () => {
-      await waitForPreferredMasters()
-      const node1 = cluster.node('node1')
-      let longestMs = 0
-      let stop = false
-      const writer = (async () => {
-        for (let i = 0; !stop; i++) {
-          const begunMs = performance.now()
-          const key = KEYS[i % 50]!
-          const response = await setKey(at('node2'), key, `fourth value ${i}`)
-          expect.is(response.status, 200, response.body)
-          written.set(key, `fourth value ${i}`)
-          longestMs = Math.max(longestMs, performance.now() - begunMs)
-        }
-      })()
-      node1.signal('SIGTERM')
-      expect.equal(await node1.exited, { code: 0, signal: null })
-      stop = true
-      await writer
-      expect.ok(longestMs < 1500 * slowness(), `the slowest write took ${Math.round(longestMs)} ms`)
-      await allThere(['node2', 'node5'])
-      await cluster.startNodes('node1')
-      await waitForPreferredMasters()
-    },
-    { limitMs: 60_000 }
-  )
+        written.set(key, `fourth value ${i}`)
+        longestMs = Math.max(longestMs, performance.now() - begunMs)
+      }
+    })()
+    node1.signal('SIGTERM')
+    expect.equal(await node1.exited, { code: 0, signal: null })
+    stop = true
+    await writer
+    expect.ok(longestMs < 1500 * slowness(), `the slowest write took ${Math.round(longestMs)} ms`)
+    await allThere(['node2', 'node5'])
+    await cluster.startNodes('node1')
+    await waitForPreferredMasters()
+  })
 
   after(async () => {
     await joined?.kill() // if its test ended early
