@@ -63,7 +63,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('queues/main'),
     'BullMQ, Bull and other libraries that need collections and scripts'
   ),
-  page: row('ci', 15, acceptance('page/main'), 'the web UI, and gokeydb/client in a browser (needs chromium)'),
+  ui: row('ci', 15, acceptance('ui/main'), 'the web UI, and gokeydb/client in a browser (needs chromium)'),
   monitoring: row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
   package: row(
     'ci',
@@ -168,5 +168,5 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   traces: row('tool', 1, 'node dist/test/core/replication/trace-runner/main.js', 'regenerates the Raft traces'),
   'record-costs': row('tool', 5, 'node dist/test/costs/record.js', 'records what each kind of operation costs now'),
   api: row('tool', 5, acceptance('package/write-reference'), 'generates the API reference from the docstrings'),
-  screenshots: row('tool', 10, acceptance('page/screenshots'), 'takes the pictures of the page again')
+  screenshots: row('tool', 10, acceptance('ui/screenshots'), 'takes the pictures of the web UI again')
 }

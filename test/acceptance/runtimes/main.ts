@@ -1,6 +1,6 @@
 /**
  * `npm run suite -- runtimes`: the conformance cases with `gokeydb/client` in Deno and Bun, which come from their
- * makers' npm packages. Chromium runs them in the suite `page`.
+ * makers' npm packages. Chromium runs them in the suite `ui`.
  */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'

@@ -4,7 +4,7 @@ import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
 import type { Json, Overview } from '../../../src/health/index.js'
 import { each, eventually, freePorts, getKey, json, NodeProcess, setKey } from '../../process/processes.js'
 import { Cluster } from '../../support/cluster.js'
-import { launchChromium } from '../page/chromium.js'
+import { launchChromium } from '../ui/chromium.js'
 
 const NAMES = ['a1', 'a2', 'b1', 'b2', 'c1', 'c2']
 const PARTITIONS = 16

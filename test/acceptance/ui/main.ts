@@ -1,5 +1,5 @@
 /**
- * `npm run suite -- page [part of a name …]`: runs the `*.browser.ts` files of this folder, which drive the web UI in
+ * `npm run suite -- ui [part of a name …]`: runs the `*.browser.ts` files of this folder, which drive the web UI in
  * Chromium, one after the other. The last line is `N passed, N failed`.
  */
 import { spawn } from 'node:child_process'
@@ -10,13 +10,13 @@ import { endWithTests } from '../../process/processes.js'
 import { CHROMIUM } from './chromium.js'
 
 const filters = process.argv.slice(2)
-const names = readdirSync('test/acceptance/page').filter(
+const names = readdirSync('test/acceptance/ui').filter(
   (name) => name.endsWith('.browser.ts') && (filters.length === 0 || filters.some((part) => name.includes(part)))
 )
 const error = !existsSync(CHROMIUM)
   ? `there is no ${CHROMIUM}: install Debian's package chromium, or set CHROMIUM to the path of the program`
   : names.length === 0
-    ? `no file in test/acceptance/page has ${filters.join(' or ')} in its name`
+    ? `no file in test/acceptance/ui has ${filters.join(' or ')} in its name`
     : undefined
 if (error !== undefined) {
   console.log(`${error}\n0 passed, 1 failed`)

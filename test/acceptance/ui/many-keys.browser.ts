@@ -1,11 +1,11 @@
-/** `PAGE_KEY_COUNT=1000000 npm run suite -- page many-keys` prints the times for a million keys. */
+/** `UI_KEY_COUNT=1000000 npm run suite -- ui many-keys` prints the times for a million keys. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '../../harness.js'
 import { browserSuite } from './browser.js'
 import { button, dialogButton, expectRows, DirectHttpClient, row, expectText } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
 
-const KEY_COUNT = Number(process.env['PAGE_KEY_COUNT'] ?? 60_000)
+const KEY_COUNT = Number(process.env['UI_KEY_COUNT'] ?? 60_000)
 const padded = (count: number): string => String(count).padStart(7, '0')
 
 async function timed(what: string, work: () => Promise<unknown>): Promise<void> {
