@@ -13,6 +13,7 @@ import { VALUE_BYTES } from '../../support/requests.js'
 import { median } from '../../support/statistics.js'
 import { nameOf } from '../../support/steady-load.js'
 import { eventually, getKey, setKey } from '../../process/processes.js'
+import { startClosedLoop } from '../../support/closed-loop.js'
 
 /**
  * The number of hot keys. These first keys get a quarter of the writes, with values of all `HOT_SIZES`, so that small
@@ -116,24 +117,20 @@ async function writeUntil(
 ): Promise<{ keys: Set<number>; acknowledged: number }> {
   const keys = new Set(Array.from({ length: HOT_KEYS }, (_, key) => key))
   let acknowledged = 0
-  let isOver = false
-  const writers = Array.from({ length: WRITERS }, async (_, writer) => {
-    while (!isOver) {
-      const key = randomInt(randomInt(4) === 0 ? HOT_KEYS : ledger.keyCount)
-      const write = ledger.begin(key)
-      if (write === undefined) continue
-      keys.add(key)
-      const isAcknowledged = await setKey(urls[writer % urls.length]!, nameOf(key), ledger.valueOf(key, write)).then(
-        ({ status }) => status === 200,
-        () => false
-      )
-      if (isAcknowledged) acknowledged++
-      else ledger.markUnknown(key, write)
-      ledger.end(key, write, isAcknowledged)
-    }
+  const stopWriters = startClosedLoop(WRITERS, async (writer) => {
+    const key = randomInt(randomInt(4) === 0 ? HOT_KEYS : ledger.keyCount)
+    const write = ledger.begin(key)
+    if (write === undefined) return
+    keys.add(key)
+    const isAcknowledged = await setKey(urls[writer % urls.length]!, nameOf(key), ledger.valueOf(key, write)).then(
+      ({ status }) => status === 200,
+      () => false
+    )
+    if (isAcknowledged) acknowledged++
+    else ledger.markUnknown(key, write)
+    ledger.end(key, write, isAcknowledged)
   })
   await end
-  isOver = true
-  await Promise.all([kill(), ...writers])
+  await Promise.all([stopWriters(), kill()])
   return { keys, acknowledged }
 }

@@ -2,6 +2,7 @@
 import type { Database, GoKeyDbError } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { pause } from '../../waiting.js'
+import { startClosedLoop } from '../../support/closed-loop.js'
 
 /**
  * The counters' keys. There are enough for every partition to have some, so that the loss of any master affects the
@@ -18,30 +19,23 @@ export type CallEvent = { readonly key: string } & (
 
 /** Keeps one increment of each key in flight. */
 export class IncrementWorkload {
-  #isStopped = false
-  readonly #loops: ReadonlyArray<Promise<void>>
+  readonly stop: () => Promise<void>
 
   constructor(db: Database, note: (note: CallEvent) => void, pauseMs = 0) {
-    this.#loops = KEYS.map(async (key) => {
-      while (!this.#isStopped) {
-        note({ kind: 'sent', key })
-        const sentMs = performance.now()
-        try {
-          const sum = await db.incr(key)
-          note({ kind: 'acknowledged', key, sum, tookMs: performance.now() - sentMs, atMs: Date.now() })
-          if (pauseMs > 0) await pause(pauseMs)
-        } catch (error) {
-          const { outcome, message } = error as GoKeyDbError
-          note({ kind: 'failed', key, outcome, message })
-          await pause(10)
-        }
+    this.stop = startClosedLoop(KEYS.length, async (client) => {
+      const key = KEYS[client]!
+      note({ kind: 'sent', key })
+      const sentMs = performance.now()
+      try {
+        const sum = await db.incr(key)
+        note({ kind: 'acknowledged', key, sum, tookMs: performance.now() - sentMs, atMs: Date.now() })
+        if (pauseMs > 0) await pause(pauseMs)
+      } catch (error) {
+        const { outcome, message } = error as GoKeyDbError
+        note({ kind: 'failed', key, outcome, message })
+        await pause(10)
       }
     })
-  }
-
-  async stop(): Promise<void> {
-    this.#isStopped = true
-    await Promise.all(this.#loops)
   }
 }
 

@@ -2,6 +2,7 @@ import { run } from '../../process/namespaces.js'
 import type { NamespaceMachine } from '../../process/namespaces.js'
 import { sendHttp, eventually } from '../../process/processes.js'
 import { Cluster, getPartitions } from '../../support/cluster.js'
+import { startClosedLoop } from '../../support/closed-loop.js'
 
 const HTTP_PORT = 8080
 export const PEER_PORT = 9080
@@ -76,15 +77,14 @@ export class LinkTestCluster extends Cluster {
 export class LargeWriteWorkload {
   readonly acknowledged: string[] = []
   failures = 0
+  readonly stop: () => Promise<void>
   readonly #valueBytes: number
-  readonly #loops: Array<Promise<void>>
-  #isStopped = false
   static #keys = 0
 
   /** @param urls for each client, its node */
   constructor(urls: readonly string[], valueBytes: number) {
     this.#valueBytes = valueBytes
-    this.#loops = urls.map((url) => this.#write(url))
+    this.stop = startClosedLoop(urls.length, (client) => this.#write(urls[client]!))
   }
 
   valueOf(key: string): string {
@@ -92,18 +92,9 @@ export class LargeWriteWorkload {
   }
 
   async #write(url: string): Promise<void> {
-    while (!this.#isStopped) {
-      const key = `key${LargeWriteWorkload.#keys++}`
-      const response = await sendHttp(url, 'PUT', `/v1/kv/${key}?timeout=30000`, this.valueOf(key)).catch(
-        () => undefined
-      )
-      if (response?.status === 201) this.acknowledged.push(key)
-      else this.failures++
-    }
-  }
-
-  async stop(): Promise<void> {
-    this.#isStopped = true
-    await Promise.all(this.#loops)
+    const key = `key${LargeWriteWorkload.#keys++}`
+    const response = await sendHttp(url, 'PUT', `/v1/kv/${key}?timeout=30000`, this.valueOf(key)).catch(() => undefined)
+    if (response?.status === 201) this.acknowledged.push(key)
+    else this.failures++
   }
 }

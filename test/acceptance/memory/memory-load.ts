@@ -6,6 +6,7 @@ import { anonymousMib, MemoryGroup } from '../../process/memory-groups.js'
 import type { NodeProcess } from '../../process/processes.js'
 import { eventually, StopWaitingError } from '../../process/processes.js'
 import { Cluster, getPartitions } from '../../support/cluster.js'
+import { runClosedLoop } from '../../support/closed-loop.js'
 
 /** The parameters of one row in the table that `npm run suite -- memory` prints. */
 export interface MemoryCase {
@@ -158,17 +159,14 @@ class ClosedLoopWorkload {
     const begunMs = performance.now()
     let responded = 0
     let rejected = 0
-    await Promise.all(
-      Array.from({ length: this.#case.connections }, async (_, client) => {
-        while (performance.now() < begunMs + 1000 * this.#case.seconds) {
-          if (await attempt(urls[client % urls.length]!)) responded++
-          else {
-            rejected++
-            await pause(RETRY_AFTER_MS)
-          }
-        }
-      })
-    )
+    const isOver = (): boolean => performance.now() >= begunMs + 1000 * this.#case.seconds
+    await runClosedLoop(this.#case.connections, isOver, async (client) => {
+      if (await attempt(urls[client % urls.length]!)) responded++
+      else {
+        rejected++
+        await pause(RETRY_AFTER_MS)
+      }
+    })
     this.#agent.destroy()
     return {
       perSecond: (1000 * responded) / (performance.now() - begunMs),

@@ -1,5 +1,6 @@
 import { sendHttp } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
+import { startClosedLoop } from '../../support/closed-loop.js'
 
 const CLIENT_COUNT = 8
 /**
@@ -10,18 +11,17 @@ const PAUSE_MS = 20
 
 /** Concurrent clients. Each one sets its own key and reads it back, in a loop, until `stop` is called. */
 export class SetGetWorkload {
+  readonly stop: () => Promise<void>
   readonly #url: string
   readonly #headers: Readonly<Record<string, string>>
   readonly #startedMs = performance.now()
-  readonly #clients: ReadonlyArray<Promise<void>>
-  #isOver = false
   #requestCount = 0
   readonly #failures: string[] = []
 
   constructor(url: string, token: string) {
     this.#url = url
     this.#headers = { authorization: `Bearer ${token}` }
-    this.#clients = Array.from({ length: CLIENT_COUNT }, (_, i) => this.#run(`client ${i}`))
+    this.stop = startClosedLoop(CLIENT_COUNT, (client, i) => this.#setAndGet(`client ${client}`, `value ${i}`))
   }
 
   get requestCount(): number {
@@ -33,31 +33,28 @@ export class SetGetWorkload {
     return this.#failures
   }
 
-  async #run(key: string): Promise<void> {
-    for (let i = 0; !this.#isOver; i++) {
-      const value = `value ${i}`
-      const isSet = await this.#request(`set of ${key}`, async () => {
+  async #setAndGet(key: string, value: string): Promise<void> {
+    const isSet = await this.#request(`set of ${key}`, async () => {
+      const { status, body } = await sendHttp(
+        this.#url,
+        'POST',
+        '/set',
+        new URLSearchParams({ key, value }).toString(),
+        this.#headers
+      )
+      return status === 200 ? undefined : `${status} ${body}`
+    })
+    if (isSet) {
+      await this.#request(`get of ${key}`, async () => {
         const { status, body } = await sendHttp(
           this.#url,
-          'POST',
-          '/set',
-          new URLSearchParams({ key, value }).toString(),
+          'GET',
+          `/get?key=${encodeURIComponent(key)}`,
+          undefined,
           this.#headers
         )
-        return status === 200 ? undefined : `${status} ${body}`
+        return status === 200 && body === value ? undefined : `${status} ${body} in place of ${value}`
       })
-      if (isSet) {
-        await this.#request(`get of ${key}`, async () => {
-          const { status, body } = await sendHttp(
-            this.#url,
-            'GET',
-            `/get?key=${encodeURIComponent(key)}`,
-            undefined,
-            this.#headers
-          )
-          return status === 200 && body === value ? undefined : `${status} ${body} in place of ${value}`
-        })
-      }
     }
   }
 
@@ -69,10 +66,5 @@ export class SetGetWorkload {
       this.#failures.push(`after ${(begunMs / 1000).toFixed(2)} s, ${what}: ${failure.slice(0, 300)}`)
     await pause(PAUSE_MS)
     return failure === undefined
-  }
-
-  async stop(): Promise<void> {
-    this.#isOver = true
-    await Promise.all(this.#clients)
   }
 }

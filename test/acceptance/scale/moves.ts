@@ -1,4 +1,4 @@
-import { sendHttp, each, eventually, getKey, json, setKey, StopWaitingError } from '../../process/processes.js'
+import { sendHttp, eventually, getKey, json, setKey, StopWaitingError } from '../../process/processes.js'
 import type { NodeProcess } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
 import { pause } from '../../waiting.js'
@@ -8,6 +8,7 @@ import { WriteLedger } from '../../support/ledger.js'
 import { option, parseOptions } from '../../support/options.js'
 import { nameOf, SteadyLoad } from '../../support/steady-load.js'
 import type { LoadPhaseStats } from '../../support/steady-load.js'
+import { runClosedLoop } from '../../support/closed-loop.js'
 
 const NODES = ['n1', 'n2', 'n3', 'n4']
 /** The number of requests in flight while the cluster's maximum rate is measured. */
@@ -199,24 +200,20 @@ async function peak(nodes: JoinedCluster, ledger: WriteLedger): Promise<number> 
   const { urls } = nodes
   const endMs = performance.now() + PEAK_SECONDS * 1000
   let responded = 0
-  await each(
-    Array.from({ length: WIDTH }, (_, at) => at),
-    WIDTH,
-    async (at) => {
-      for (let turn = at; performance.now() < endMs; turn += WIDTH) {
-        const key = (turn * 7919) % ledger.keyCount
-        const base = urls[turn % urls.length]!
-        const write = turn % 2 === 0 ? ledger.begin(key) : undefined
-        if (write === undefined) await getKey(base, nameOf(key))
-        else {
-          const { status } = await setKey(base, nameOf(key), ledger.valueOf(key, write))
-          if (status !== 200) ledger.markUnknown(key, write)
-          ledger.end(key, write, status === 200)
-        }
-        responded++
-      }
+  const isOver = (): boolean => performance.now() >= endMs
+  await runClosedLoop(WIDTH, isOver, async (client, iteration) => {
+    const turn = client + iteration * WIDTH
+    const key = (turn * 7919) % ledger.keyCount
+    const base = urls[turn % urls.length]!
+    const write = turn % 2 === 0 ? ledger.begin(key) : undefined
+    if (write === undefined) await getKey(base, nameOf(key))
+    else {
+      const { status } = await setKey(base, nameOf(key), ledger.valueOf(key, write))
+      if (status !== 200) ledger.markUnknown(key, write)
+      ledger.end(key, write, status === 200)
     }
-  )
+    responded++
+  })
   return responded / PEAK_SECONDS
 }
 

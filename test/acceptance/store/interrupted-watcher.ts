@@ -5,6 +5,7 @@ import { eventually, NodeProcess } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
 import { urlFlags, withCluster } from '../../support/cluster.js'
 import type { Cluster } from '../../support/cluster.js'
+import { startClosedLoop } from '../../support/closed-loop.js'
 
 const WRITER_COUNT = 4
 const KEY_COUNT = 50
@@ -51,26 +52,19 @@ async function startRelays(
  */
 function startWriters(cluster: Cluster): () => Promise<string[]> {
   const made: string[] = []
-  let isStopped = false
-  const writers = Promise.all(
-    Array.from({ length: WRITER_COUNT }, async (_, writer) => {
-      const client = cluster.client(writer)
-      for (let count = 0; !isStopped; count++) {
-        const key = `feed:${writer}:${Math.floor(count / 3) % KEY_COUNT}`
-        const value = count % 3 === 2 ? undefined : String(count)
-        const { revision } = await client.transact({
-          database: 0,
-          operations: [value === undefined ? { op: 'delete', key } : { op: 'set', key, value }]
-        })
-        made.push(`${key} ${revision} ${value ?? 'delete'}`)
-        await pause(WRITER_PAUSE_MS)
-      }
+  const clients = Array.from({ length: WRITER_COUNT }, (_, writer) => cluster.client(writer))
+  const stop = startClosedLoop(WRITER_COUNT, async (writer, count) => {
+    const key = `feed:${writer}:${Math.floor(count / 3) % KEY_COUNT}`
+    const value = count % 3 === 2 ? undefined : String(count)
+    const { revision } = await clients[writer]!.transact({
+      database: 0,
+      operations: [value === undefined ? { op: 'delete', key } : { op: 'set', key, value }]
     })
-  )
-  writers.catch(() => {}) // errors are reported when the writers are stopped
+    made.push(`${key} ${revision} ${value ?? 'delete'}`)
+    await pause(WRITER_PAUSE_MS)
+  })
   return async () => {
-    isStopped = true
-    await writers
+    await stop()
     return made
   }
 }
