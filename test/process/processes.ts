@@ -202,6 +202,21 @@ export function sendHttp(
   })
 }
 
+/** Repeats a request until its status is 200. After `limitMs`, throws with the last response. */
+export function retryUntilOk(
+  what: string,
+  send: () => Promise<HttpResponse>,
+  limitMs?: number,
+  everyMs?: number
+): Promise<void> {
+  const isOk = async (): Promise<boolean> => {
+    const { status, body } = await send()
+    if (status !== 200) throw new Error(`${status} ${body}`)
+    return true
+  }
+  return eventually(what, isOk, limitMs, everyMs)
+}
+
 export const setKey = (base: string, key: string, value: string, query = ''): Promise<HttpResponse> =>
   sendHttp(base, 'POST', `/set${query}`, `key=${encodeURIComponent(key)}&value=${encodeURIComponent(value)}`)
 

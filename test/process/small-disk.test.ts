@@ -3,7 +3,16 @@ import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
 import { getStatus } from '../support/cluster.js'
-import { each, eventually, json, NodeProcess, sendHttp, standaloneFlags, StopWaitingError } from './processes.js'
+import {
+  each,
+  eventually,
+  json,
+  NodeProcess,
+  sendHttp,
+  standaloneFlags,
+  StopWaitingError,
+  retryUntilOk
+} from './processes.js'
 import type { HttpResponse } from './processes.js'
 import { mount, takeSpace, unmount } from './small-disks.js'
 
@@ -56,12 +65,10 @@ suite('A small disk', ({ test, afterEach }) => {
    * cause.
    */
   const post = async (http: string, path: string, form: string): Promise<void> => {
-    await eventually(`${path} ${form.slice(0, 20)} is done`, async () => {
+    await retryUntilOk(`${path} ${form.slice(0, 20)} is done`, () => {
       if (nodes.some(({ exit, child }) => exit !== undefined && !child.killed))
         throw new StopWaitingError('a node has ended')
-      const { status, body } = await sendHttp(http, 'POST', `${path}?timeout=15000`, form)
-      if (status !== 200) throw new Error(`${status} ${body}`)
-      return true
+      return sendHttp(http, 'POST', `${path}?timeout=15000`, form)
     })
   }
   const deleteAll = (http: string, count: number): Promise<void> =>

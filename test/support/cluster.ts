@@ -3,7 +3,16 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { PartitionReport } from '../../src/ports/index.js'
 import { Client } from '../client/http/test-client.js'
-import { eventually, freePorts, json, NodeProcess, sendHttp, setKey, temporaryDirectory } from '../process/processes.js'
+import {
+  eventually,
+  freePorts,
+  json,
+  NodeProcess,
+  sendHttp,
+  setKey,
+  temporaryDirectory,
+  retryUntilOk
+} from '../process/processes.js'
 import type { StartLine } from '../process/processes.js'
 
 /** A node's name, or its index in `Cluster.names`. */
@@ -52,11 +61,11 @@ export const getPartitions = async (url: string): Promise<Partition[]> =>
   ((await json(url, '/v1/partitions')) as { partitions: Partition[] }).partitions
 
 export const waitUntilReady = (url: string, limitMs?: number): Promise<void> =>
-  eventually(`${url} is ready`, async () => (await sendHttp(url, 'GET', '/readyz')).status === 200, limitMs)
+  retryUntilOk(`${url} is ready`, () => sendHttp(url, 'GET', '/readyz'), limitMs)
 
 /** Waits until the key `probe` has been set to `x` through a node. */
 export const waitUntilWritable = (url: string): Promise<void> =>
-  eventually('writes succeed', async () => (await setKey(url, 'probe', 'x', '?timeout=2000')).status === 200)
+  retryUntilOk('writes succeed', () => setKey(url, 'probe', 'x', '?timeout=2000'))
 
 export const waitUntilRedundant = (url: string): Promise<void> =>
   eventually('the cluster may lose a node', async () => (await getStatus(url)).failureTolerance > 0, 120_000, 200)

@@ -1,4 +1,4 @@
-import { eventually, StopWaitingError } from '../process/processes.js'
+import { eventually, StopWaitingError, retryUntilOk, sendHttp } from '../process/processes.js'
 import { Cluster, getStatus } from './cluster.js'
 
 /**
@@ -74,6 +74,12 @@ export class JoinedCluster extends Cluster {
     if (process.exit !== undefined)
       throw new StopWaitingError(`${name} ended with ${JSON.stringify(process.exit)}: ${process.err.slice(-2000)}`)
     return (await getStatus(this.at(name))).partitions.replicas
+  }
+
+  /** Requests the removal of a member through the first running node, and retries until that is accepted. */
+  requestLeave(name: string, limitMs: number): Promise<void> {
+    const send = () => sendHttp(this.at(0), 'POST', `/v1/cluster/leave?member=${name}`)
+    return retryUntilOk(`the removal of ${name} is accepted`, send, limitMs, CHECK_EVERY_MS)
   }
 
   /** Waits until the process of a leaving node has ended successfully. */

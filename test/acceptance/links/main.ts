@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { option, parseOptions } from '../../support/options.js'
 import { expect } from '../../harness.js'
 import { insideNamespace, ip, NamespaceMachine, run } from '../../process/namespaces.js'
-import { sendHttp, each, eventually } from '../../process/processes.js'
+import { sendHttp, each, eventually, retryUntilOk } from '../../process/processes.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { cacheOf } from '../fetched.js'
@@ -70,9 +70,8 @@ async function slowLink(cluster: LinkTestCluster, seconds: number): Promise<stri
     await eventually('a snapshot has arrived', () => cluster.snapshotsInstalledAt(2) > 0, 120_000)
     await pause(1000 * seconds)
     await writers.stop()
-    const hasCaughtUp = async (): Promise<boolean> =>
-      (await sendHttp(cluster.at(2), 'GET', '/readyz?caught-up')).status === 200
-    await eventually('the third node has caught up', hasCaughtUp, 120_000, 500)
+    const probe = () => sendHttp(cluster.at(2), 'GET', '/readyz?caught-up')
+    await retryUntilOk('the third node has caught up', probe, 120_000, 500)
     const later = await cluster.terms()
     expect.is(later, terms, `from ${terms} to ${later}`)
     expect.is(writers.failures, 0, `${writers.failures} sets have failed`)

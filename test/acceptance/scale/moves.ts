@@ -114,7 +114,7 @@ async function moveAll(
   }
   await during('one is lost', async () => {
     await nodes.lose(lost)
-    await leave(nodes, lost)
+    await nodes.requestLeave(lost, LIMIT_MS)
     await nodes.settle(partitions, LIMIT_MS)
   })
   begin('one starts')
@@ -127,7 +127,7 @@ async function moveAll(
     })
   }
   await during('one leaves', async () => {
-    await leave(nodes, joiningNode)
+    await nodes.requestLeave(joiningNode, LIMIT_MS)
     await nodes.waitForExit(joiningNode, LIMIT_MS)
   })
   return timed
@@ -147,19 +147,6 @@ function followLog({ child, err }: NodeProcess): () => string {
     child.stderr?.off('data', add)
     return log
   }
-}
-
-async function leave(nodes: JoinedCluster, name: string): Promise<void> {
-  await eventually(
-    `the removal of ${name} is accepted`,
-    async () => {
-      const { status, body } = await sendHttp(nodes.at('n1'), 'POST', `/v1/cluster/leave?member=${name}`)
-      if (status !== 200) throw new Error(`${status} ${body}`)
-      return true
-    },
-    LIMIT_MS,
-    CHECK_EVERY_MS
-  )
 }
 
 /**

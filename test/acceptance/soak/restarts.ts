@@ -1,5 +1,5 @@
-import { sendHttp, eventually } from '../../process/processes.js'
 import { JoinedCluster } from '../../support/joined-cluster.js'
+import { waitUntilReady } from '../../support/cluster.js'
 import { risingFigures } from './figures.js'
 import type { Figures } from './figures.js'
 import { measure, PROBED, formatFigures } from './soak.js'
@@ -19,11 +19,7 @@ export async function restart(count: number, say: (line: string) => void): Promi
     while (samples.length < count) {
       await nodes.node('b').kill()
       await nodes.start('b')
-      await eventually('both nodes are ready', async () =>
-        (await Promise.all(nodes.urls.map((url) => sendHttp(url, 'GET', '/readyz')))).every(
-          ({ status }) => status === 200
-        )
-      )
+      for (const url of nodes.urls) await waitUntilReady(url)
       const figures = await measure(nodes, 'a', 0)
       samples.push(figures)
       if (samples.length % SAY_EVERY === 0)

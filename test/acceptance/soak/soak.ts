@@ -93,11 +93,11 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
       const phase = load.begin(`${lost} is lost, ${way}`)
       await nodes.lose(lost)
       losses++
-      if (way === WAYS[0]) await declareGone(nodes, lost)
+      if (way === WAYS[0]) await nodes.requestLeave(lost, REPLICATED_MS)
       await start()
-      if (way === WAYS[1]) await declareGone(nodes, lost)
+      if (way === WAYS[1]) await nodes.requestLeave(lost, REPLICATED_MS)
       await waitUntilReplicated(nodes, way === WAYS[2] ? REPLACED_MS : REPLICATED_MS)
-      if (way === WAYS[2]) await declareGone(nodes, lost)
+      if (way === WAYS[2]) await nodes.requestLeave(lost, REPLICATED_MS)
       const replicatedMs = performance.now() - begunMs
       await isForgotten(nodes, lost)
       await pause(Math.min(begunMs + everyMs, endMs) - performance.now())
@@ -127,20 +127,6 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
   }
   say(`${losses} nodes permanently lost, ${requests} requests`)
   return errors
-}
-
-/** Declares that a machine will not return. */
-async function declareGone(nodes: JoinedCluster, name: string): Promise<void> {
-  await eventually(
-    `${name} is declared gone`,
-    async () => {
-      const { status, body } = await sendHttp(nodes.urls[0]!, 'POST', `/v1/cluster/leave?member=${name}`)
-      if (status === 200) return true
-      throw new Error(`${status} ${body}`)
-    },
-    REPLICATED_MS,
-    CHECK_EVERY_MS
-  )
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core'
 import { expect } from '../../harness.js'
-import { sendHttp, eventually, getKey, json, setKey } from '../../process/processes.js'
+import { sendHttp, eventually, getKey, json, setKey, retryUntilOk } from '../../process/processes.js'
 import { slowness } from '../../slowness.js'
 import { Cluster } from '../../support/cluster.js'
 import { browserSuite, type BrowserTab } from './browser.js'
@@ -121,10 +121,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
       await cluster.kill(2)
       // Wait for a coordinator, which node3 may have been. Until then, a request of the web UI could fail and log a
       // console error.
-      await eventually(
-        'there is a coordinator',
-        async () => (await sendHttp(url, 'GET', '/v1/cluster/plan')).status === 200
-      )
+      await retryUntilOk('there is a coordinator', () => sendHttp(url, 'GET', '/v1/cluster/plan'))
       const tab = await open(`${url}/#/admin`)
       const { page } = tab
       await page.getByRole('row', { name: 'node3 dead' }).waitFor()

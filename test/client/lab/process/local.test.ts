@@ -14,7 +14,8 @@ import {
   json,
   NodeProcess,
   setKey,
-  temporaryDirectory
+  temporaryDirectory,
+  retryUntilOk
 } from '../../../process/processes.js'
 
 const { components } = openApiDocument(labRoutes) as { components: { schemas: Record<string, object> } }
@@ -68,19 +69,13 @@ suite('the lab of a real "gokeydb local"', ({ test }) => {
     )
     await waitForProgress()
     await lab(second, 'POST /repair?node=node1')
-    await eventually(
-      'it takes writes again',
-      async () => (await setKey(first, 'mine', 'untouched', '?timeout=500')).status === 200
-    )
+    await retryUntilOk('it takes writes again', () => setKey(first, 'mine', 'untouched', '?timeout=500'))
 
     await lab(second, 'POST /faults?kind=kill&node=node3')
     await eventually('the killed node is gone', () => isClosed(third))
     await waitForProgress()
     await lab(second, 'POST /repair')
-    await eventually(
-      'it is back',
-      async () => (await setKey(third, 'mine', 'untouched', '?timeout=500')).status === 200
-    )
+    await retryUntilOk('it is back', () => setKey(third, 'mine', 'untouched', '?timeout=500'))
 
     await lab(second, 'DELETE /check')
     await eventually('the check has stopped', async () => (await check()).state === 'stopped')
