@@ -2,18 +2,9 @@ import { randomBytes } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
-import { getStatus } from '../support/cluster.js'
-import {
-  each,
-  eventually,
-  json,
-  NodeProcess,
-  sendHttp,
-  standaloneFlags,
-  StopWaitingError,
-  retryUntilOk
-} from './processes.js'
-import type { HttpResponse } from './processes.js'
+import { Cluster, getStatus } from '../support/cluster.js'
+import { each, eventually, json, sendHttp, StopWaitingError, retryUntilOk } from './processes.js'
+import type { HttpResponse, NodeProcess } from './processes.js'
 import { mount, takeSpace, unmount } from './small-disks.js'
 
 const MEBIBYTE = 1024 * 1024
@@ -46,7 +37,7 @@ suite('A small disk', ({ test, afterEach }) => {
     })
     return
   }
-  const nodes: NodeProcess[] = []
+  let cluster = new Cluster()
   const disks: string[] = []
   const disk = (sizeBytes: number): string => {
     const directory = mount(sizeBytes)
@@ -54,11 +45,8 @@ suite('A small disk', ({ test, afterEach }) => {
     disks.push(directory)
     return directory
   }
-  const start = (directory: string, ...args: string[]): NodeProcess => {
-    const node = new NodeProcess(['start', ...standaloneFlags(join(directory, 'node')), ...args])
-    nodes.push(node)
-    return node
-  }
+  const start = (directory: string, ...flags: string[]): NodeProcess =>
+    cluster.launch(`node${disks.indexOf(directory) + 1}`, { data: join(directory, 'node'), flags })
 
   /**
    * Retries a request until it succeeds. Fails at once if a node has exited by itself, which a full disk must not
@@ -66,7 +54,7 @@ suite('A small disk', ({ test, afterEach }) => {
    */
   const post = async (http: string, path: string, form: string): Promise<void> => {
     await retryUntilOk(`${path} ${form.slice(0, 20)} is done`, () => {
-      if (nodes.some(({ exit, child }) => exit !== undefined && !child.killed))
+      if (cluster.processes.some(({ exit, child }) => exit !== undefined && !child.killed))
         throw new StopWaitingError('a node has ended')
       return sendHttp(http, 'POST', `${path}?timeout=15000`, form)
     })
@@ -85,11 +73,7 @@ suite('A small disk', ({ test, afterEach }) => {
         try {
           await body()
         } catch (error) {
-          const ends = nodes.map(
-            ({ exit, err }, index) =>
-              `node ${index + 1}, ${exit === undefined ? 'running' : JSON.stringify(exit)}: ${err.slice(-1500)}`
-          )
-          throw new Error(`${error instanceof Error ? error.message : String(error)}\n${ends.join('\n')}`, {
+          throw new Error(`${error instanceof Error ? error.message : String(error)}\n${cluster.describe()}`, {
             cause: error
           })
         }
@@ -99,7 +83,8 @@ suite('A small disk', ({ test, afterEach }) => {
   }
 
   afterEach(async () => {
-    for (const node of nodes.splice(0)) if (node.exit === undefined) await node.kill()
+    await cluster.killAll()
+    cluster = new Cluster()
     for (const directory of disks.splice(0)) unmount(directory)
   })
 

@@ -1,30 +1,19 @@
-import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { sendHttp, eventually, freePorts, NodeProcess, temporaryDirectory } from './processes.js'
+import { Cluster } from '../support/cluster.js'
+import { sendHttp, eventually, freePorts, NodeProcess } from './processes.js'
 
 suite('a bootstrap member that is started again without its disk, in real processes', ({ test, after }) => {
-  const directory = temporaryDirectory()
-  const nodes: NodeProcess[] = []
-  after(async () => {
-    for (const node of nodes) await node.kill()
-  })
+  const cluster = new Cluster()
+  after(() => cluster.killAll())
 
   test('is reported by check, the log and the metrics of all nodes of both clusters', async () => {
-    const first = await freePorts(6)
-    const start = (name: string, data: string, at: number, ...more: string[]): NodeProcess => {
-      const node = new NodeProcess(['--name', name, '--data', join(directory, data), ...more], {
-        GOKEYDB_NETWORK_PORT: String(first + at),
-        GOKEYDB_NETWORK_P2P_PORT: String(first + 3 + at)
-      })
-      nodes.push(node)
-      return node
-    }
-    const bootstrapMember = start('a', 'a', 0)
-    await bootstrapMember.ready()
-    const old = ['b', 'c'].map((name, at) => start(name, name, at + 1, '--join', `127.0.0.1:${first + 3}`))
+    const peerPort = await freePorts(1)
+    const listen = `/ip4/127.0.0.1/tcp/${peerPort}`
+    await cluster.launch('a', { listen }).ready()
+    const old = ['b', 'c'].map((name) => cluster.launch(name, { flags: ['--join', `127.0.0.1:${peerPort}`] }))
     for (const node of old) await node.ready()
-    await bootstrapMember.kill()
-    const again = start('a', 'empty', 0)
+    await cluster.lose('a')
+    const again = cluster.launch('a', { listen })
 
     for (const node of [again, ...old]) {
       const { http } = await node.listening()
@@ -36,7 +25,7 @@ suite('a bootstrap member that is started again without its disk, in real proces
         check.out,
         node === again
           ? /^CRITICAL: There are 2 clusters .* this one has 1 member \(a\), another has 3 members \(among them [bc] at /
-          : new RegExp(`this one has 3 members \\(a, b and c\\), another has 1 member \\(a at \\S+/${first + 3}\\)`)
+          : new RegExp(`this one has 3 members \\(a, b and c\\), another has 1 member \\(a at \\S+/${peerPort}\\)`)
       )
     }
   })

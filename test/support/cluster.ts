@@ -26,11 +26,16 @@ interface ClusterOptions {
   readonly main?: string | undefined
 }
 
-/** Settings for one process. `port` and `listen` apply without a configuration file, and default to free ports. */
+/** Settings for one process. `data`, `port` and `listen` apply without a configuration file. */
 interface LaunchOptions {
   readonly flags?: readonly string[]
+  /** Variables in addition to the cluster's. */
+  readonly environment?: Readonly<Record<string, string>>
+  /** The data directory, if it is not `dataDirectoryOf` the node. */
+  readonly data?: string
   /** A command that runs the process elsewhere, such as in a network namespace. */
   readonly prefix?: readonly string[] | undefined
+  /** The HTTP port. By default the system chooses it, and the peer port in `listen`. */
   readonly port?: number
   readonly listen?: string
 }
@@ -181,12 +186,13 @@ export class Cluster {
 
   /** Starts a node with the data of its earlier runs, and does not wait for it. */
   launch(node: NodeRef, options: LaunchOptions = {}): NodeProcess {
-    const { flags = [], prefix, port = 0, listen = '/ip4/127.0.0.1/tcp/0' } = options
-    const { flags: common = [], environment, main } = this.options
+    const { flags = [], data = this.dataDirectoryOf(node), prefix, port = 0, listen = '/ip4/127.0.0.1/tcp/0' } = options
+    const { flags: common = [], main } = this.options
+    const environment = { ...this.options.environment, ...options.environment }
     const name = this.#nameOf(node)
     const own = this.#hasConfig
       ? [`-config=${this.configPath}`, `-node=${name}`]
-      : ['start', '--name', name, '--data', this.dataDirectoryOf(name), '--port', String(port), '--listen', listen]
+      : ['start', '--name', name, '--data', data, '--port', String(port), '--listen', listen]
     const process = new NodeProcess([...own, ...common, ...flags], environment, undefined, prefix, main)
     this.#processes.set(name, process)
     return process

@@ -1,5 +1,5 @@
 import { expect } from '../../harness.js'
-import { eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { eventually, NodeProcess, temporaryDirectory, standaloneFlags } from '../../process/processes.js'
 import { browserSuite, type BrowserTab } from './browser.js'
 import {
   button,
@@ -9,10 +9,10 @@ import {
   DirectHttpClient,
   row,
   expectText,
-  signIn,
-  startGuardedNode
+  signIn
 } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from '../../support/local-cluster.js'
+import { Cluster } from '../../support/cluster.js'
 
 const isLeaving = async (client: DirectHttpClient, member: string): Promise<boolean | undefined> =>
   (await client.json<{ members: Array<{ name: string; leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(
@@ -23,39 +23,25 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
   let url: string
   let adminToken: string
   let admin: DirectHttpClient
-  const nodes: NodeProcess[] = []
+  let guest: NodeProcess | undefined
+  const cluster = new Cluster()
   before(async () => {
-    const started = await startGuardedNode()
-    nodes.push(started.node)
-    ;({ url, adminToken } = started)
+    const environment = { GOKEYDB_NETWORK_REQUIRE_TOKEN: 'true', GOKEYDB_CLUSTER_REPLICAS: '1' }
+    url = (await cluster.launch('first', { flags: ['--partitions', '2'], environment }).ready()).http
+    const data = cluster.dataDirectoryOf('first')
+    const command = new NodeProcess(['token', 'create', 'ops', '--admin', '--data', data, url])
+    expect.is((await command.exited).code, 0, command.err)
+    adminToken = command.out.trim()
     admin = new DirectHttpClient(url, adminToken)
     for (const key of ['session:1', 'session:2', 'motd', 'secret']) await admin.set(1, key, `value of ${key}`)
     await admin.setMany(0, 128 * 40, (index) => `{${index >> 7}}${index}`, 'v'.repeat(200))
   })
   after(async () => {
-    for (const node of nodes) await node.kill()
+    await Promise.all([cluster.killAll(), guest?.kill()])
   })
 
   const grant = async (request: object): Promise<string> =>
     (await admin.json<{ token: string }>('POST', '/v1/tokens', request)).token
-
-  async function startNode(name: string, args: readonly string[]): Promise<NodeProcess> {
-    const port = await freePorts(2)
-    const node = new NodeProcess([
-      ...args,
-      '--name',
-      name,
-      '--data',
-      temporaryDirectory(),
-      '--port',
-      String(port),
-      '--listen',
-      `/ip4/127.0.0.1/tcp/${port + 1}`
-    ])
-    nodes.push(node)
-    await node.ready()
-    return node
-  }
 
   async function openWith(token: string, view: string): Promise<BrowserTab> {
     const tab = await open(`${url}/#/${view}`, (tab) => {
@@ -187,7 +173,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
       await expectText(tab, 'Only invited nodes are admitted.')
       return command.split(' ').slice(1)
     }
-    await startNode('guest', await invite(true))
+    guest = new NodeProcess([...(await invite(true)), '--name', 'guest', ...standaloneFlags(temporaryDirectory())])
+    await guest.ready()
     await button(tab, 'Let guest leave').waitFor()
     await expectText(tab, /^used$/)
     await invite(false)
@@ -207,7 +194,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     expect.is(await isLeaving(admin, 'guest'), false)
     await button(tab, 'Let guest leave').click()
     await dialogButton(tab, 'Leave').click()
-    await eventually('its process has ended', () => nodes[1]?.exit?.code === 0)
+    await eventually('its process has ended', () => guest?.exit?.code === 0)
   })
 
   // The test kills the node with a partition's only replica. No member is removed while a partition has no master,
@@ -215,9 +202,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
   test(
     'a member that is leaving can stay after all',
     async () => {
-      const join = ['--join', (await nodes[0]!.listening()).multiaddr]
-      await startNode('second', join)
-      const third = await startNode('third', join)
+      const flags = ['--join', (await cluster.node('first').listening()).multiaddr]
+      for (const name of ['second', 'third']) await cluster.launch(name, { flags }).ready()
       await eventually(
         'each node has the only replica of a partition',
         async () => {
@@ -233,7 +219,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
         120_000,
         200
       )
-      await third.kill()
+      await cluster.kill('third')
       const tab = await openWith(adminToken, 'admin')
       await expectText(tab, /^dead$/)
       await button(tab, 'Let second leave').click()

@@ -1,6 +1,6 @@
 /** Helpers shared by the browser tests of the keys and administration views. */
 import type { Locator } from 'playwright-core'
-import { each, eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { each, eventually } from '../../process/processes.js'
 import type { BrowserTab } from './browser.js'
 
 export interface StoredKey {
@@ -72,24 +72,6 @@ export class DirectHttpClient {
   async keyCount(db: number): Promise<number> {
     return (await this.json<{ keys: number }>('GET', `/v1/databases/${db}`)).keys
   }
-}
-
-/**
- * A node with `require_token` whose cluster keeps one replica of each partition, and an administrator's token for it.
- */
-export async function startGuardedNode(): Promise<{ url: string; adminToken: string; node: NodeProcess }> {
-  const directory = temporaryDirectory()
-  const port = await freePorts(2)
-  const environment = { GOKEYDB_NETWORK_REQUIRE_TOKEN: 'true', GOKEYDB_CLUSTER_REPLICAS: '1' }
-  const node = new NodeProcess(
-    ['--data', directory, '--partitions', '2', '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`],
-    environment
-  )
-  await node.ready()
-  const url = `http://127.0.0.1:${port}`
-  const command = new NodeProcess(['token', 'create', 'ops', '--admin', '--data', directory, `127.0.0.1:${port}`])
-  if ((await command.exited).code !== 0) throw new Error(command.err)
-  return { url, adminToken: command.out.trim(), node }
 }
 
 export const button = ({ page }: BrowserTab, name: string | RegExp): Locator =>

@@ -4,18 +4,19 @@ import type { AddressInfo } from 'node:net'
 import { expect, skipped, suite } from '../../harness.js'
 import { eventually, json, standaloneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { hasTerminals, PseudoTerminalProcess } from '../../process/terminal.js'
+import { Cluster } from '../../support/cluster.js'
 
 suite('a node, as a process', ({ test }) => {
   test('joins by HOST:PORT of a peer port, with an address or a name', async () => {
-    const bootstrapMember = new NodeProcess([...standaloneFlags(temporaryDirectory()), '--partitions=1'])
-    const { http, multiaddr } = await bootstrapMember.ready()
+    const cluster = new Cluster()
+    const { http, multiaddr } = await cluster.launch('first', { flags: ['--partitions=1'] }).ready()
     const port = multiaddr.split('/')[4] ?? ''
-    const joiners = ['127.0.0.1', 'localhost'].map(
-      (host) => new NodeProcess([...standaloneFlags(temporaryDirectory()), '--join', `${host}:${port}`])
+    const joiners = ['127.0.0.1', 'localhost'].map((host, index) =>
+      cluster.launch(`joiner${index}`, { flags: ['--join', `${host}:${port}`] })
     )
     await Promise.all(joiners.map((joiner) => joiner.ready()))
     expect.is(((await json(http, '/v1/members')) as { members: unknown[] }).members.length, 3)
-    await Promise.all([bootstrapMember, ...joiners].map((node) => node.kill()))
+    await cluster.killAll()
   })
 
   test('names a port that is in use, and the flag that changes it; the exit code is 1', async () => {

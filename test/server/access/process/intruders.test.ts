@@ -3,40 +3,30 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { COMMANDS } from '../../../../src/server/redis/commands/table.js'
 import { expect, suite } from '../../../harness.js'
-import { eventually, NodeProcess, standaloneFlags, temporaryDirectory } from '../../../process/processes.js'
+import { eventually, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
 import { converse } from '../../redis/fixture.js'
 import { RespClient } from '../../redis/resp-client.js'
+import { Cluster } from '../../../support/cluster.js'
 
 const PLANTED = 'planted-value-7f3a'
 const OPEN_PATHS = ['/', '/page.js', '/page.css', '/livez', '/readyz', '/openapi.json']
 
-interface Cluster {
-  readonly nodes: readonly NodeProcess[]
+interface Target {
   readonly urls: readonly [string, string, string]
-  readonly directories: readonly string[]
   /** The secrets by name. `wrong` never was a token. */
   readonly tokens: Record<string, string>
 }
 
-let started: Promise<Cluster> | undefined
-const cluster = (): Promise<Cluster> => (started ??= start())
+const nodes = new Cluster({ environment: { GOKEYDB_NETWORK_ACCESS_LOG: 'true' } })
+let started: Promise<Target> | undefined
+const cluster = (): Promise<Target> => (started ??= start())
 
 /** Starts three nodes. The first trusts its machine. The others require a token from every client. */
-async function start(): Promise<Cluster> {
-  const directories = [temporaryDirectory(), temporaryDirectory(), temporaryDirectory()]
-  const node = (index: number, ...more: string[]): NodeProcess =>
-    new NodeProcess(['--name', `node${index}`, ...standaloneFlags(directories[index]!), ...more], {
-      GOKEYDB_NETWORK_ACCESS_LOG: 'true',
-      GOKEYDB_NETWORK_REQUIRE_TOKEN: String(index > 0)
-    })
-  const first = node(0, '--partitions', '2')
-  const { multiaddr } = await first.ready()
-  const nodes = [first, node(1, '--join', multiaddr), node(2, '--join', multiaddr)]
-  const urls = (await Promise.all(nodes.map((each) => each.ready()))).map(({ http }) => http) as [
-    string,
-    string,
-    string
-  ]
+async function start(): Promise<Target> {
+  const first = await nodes.launch('node0', { flags: ['--partitions', '2'] }).ready()
+  const options = { flags: ['--join', first.multiaddr], environment: { GOKEYDB_NETWORK_REQUIRE_TOKEN: 'true' } }
+  const [second, third] = [nodes.launch('node1', options), nodes.launch('node2', options)]
+  const urls = [first.http, (await second.ready()).http, (await third.ready()).http] as const
   const tokens: Record<string, string> = { wrong: `gkdb_${'A'.repeat(43)}` }
   const permissions = {
     root: { admin: true },
@@ -56,7 +46,7 @@ async function start(): Promise<Cluster> {
     )
   for (const key of ['x', 'web:1', 'motd'])
     expect.is((await send(urls[1], `PUT /v1/kv/${key}?timeout=30000`, tokens['root'], PLANTED)).status, 201)
-  return { nodes, urls, directories, tokens }
+  return { urls, tokens }
 }
 
 async function send(
@@ -85,7 +75,7 @@ async function create(url: string, fields: object): Promise<string> {
 const redisAt = (url: string): RespClient => new RespClient(Number(new URL(url).port))
 
 /** Checks that the data and the tokens are as `start` has left them. */
-async function expectUnchanged({ urls, tokens }: Cluster): Promise<void> {
+async function expectUnchanged({ urls, tokens }: Target): Promise<void> {
   const { keys } = JSON.parse((await send(urls[2], 'GET /v1/kv?timeout=30000', tokens['root'])).text) as {
     keys: Array<{ key: string; value: string; expiresAt?: number }>
   }
@@ -393,7 +383,6 @@ suite('intruders on a real cluster', ({ test }) => {
   test("the command line makes tokens with a member's key, and uses them", async () => {
     const {
       urls: [, url],
-      directories: [directory = ''],
       tokens
     } = await cluster()
     const run = async (line: string, token = ''): Promise<string> => {
@@ -403,7 +392,7 @@ suite('intruders on a real cluster', ({ test }) => {
     expect.match(await run(`token list ${url}`), /^1 .*--data DIR/)
     const [, token = ''] =
       /^0 (gkdb_[\w-]{43})\n$/.exec(
-        await run(`token create cli ${url} --read mo* --db 0,3 --ttl 90d --data ${directory}`)
+        await run(`token create cli ${url} --read mo* --db 0,3 --ttl 90d --data ${nodes.dataDirectoryOf('node0')}`)
       ) ?? []
     tokens['cli'] = token
     expect.is(await run(`get motd --url ${url}`, token), `0 ${PLANTED}`)
@@ -416,7 +405,7 @@ suite('intruders on a real cluster', ({ test }) => {
   })
 
   test('logs have a line for each administrative action and request, and neither they nor the disks have a secret', async () => {
-    const { nodes, urls, directories, tokens } = await cluster()
+    const { urls, tokens } = await cluster()
     await send(urls[1], `GET /${tokens['root']}`, tokens['web'])
     await send(urls[1], `DELETE /v1/tokens?name=${tokens['web']}`, tokens['root'])
     await send(urls[1], 'POST /v1/cluster/scale?partitions=3', tokens['root'])
@@ -429,7 +418,7 @@ suite('intruders on a real cluster', ({ test }) => {
       ['GET motd', /planted/]
     ])
     client.socket.destroy()
-    const log = (): string => nodes.map(({ out, err }) => out + err).join('')
+    const log = (): string => nodes.processes.map(({ out, err }) => out + err).join('')
     for (const line of [
       /"audit","who":"\(local\)","clientAddress":"127.0.0.1","act":"revoke the token revoked","outcome":"done"/,
       /"audit","who":"root".*scale partitions=3","outcome":"bad_request"/,
@@ -438,10 +427,10 @@ suite('intruders on a real cluster', ({ test }) => {
       /"redis command","command":"get","who":"web".*"outcome":"done"/
     ])
       await eventually(`the log has ${line}`, () => line.test(log()))
-    for (const node of nodes) await node.kill()
-    const files = directories
-      .flatMap((directory) => readdirSync(directory, { recursive: true, withFileTypes: true }))
-      .filter((each) => each.isFile() && !each.name.includes('ballast'))
+    await nodes.killAll()
+    const files = readdirSync(nodes.directory, { recursive: true, withFileTypes: true }).filter(
+      (each) => each.isFile() && !each.name.includes('ballast')
+    )
     const stored = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join('')
     expect.ok(stored.includes(PLANTED), 'the files can be searched')
     expect.not.ok(log().includes(PLANTED))
