@@ -11,13 +11,14 @@ const totals = { passed: 0, failed: 0 }
  */
 export async function reportCheck(
   claim: string,
-  run: () => string | Promise<string>,
+  run: () => string | void | Promise<string | void>,
   describe?: () => string
 ): Promise<void> {
   const startMs = performance.now()
   try {
     const summary = await run()
-    console.log(`ok      ${claim}: ${summary}  (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
+    const title = typeof summary === 'string' && summary !== '' ? `${claim}: ${summary}` : claim
+    console.log(`ok      ${title}  (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
     totals.passed++
   } catch (error) {
     totals.failed++
@@ -32,6 +33,12 @@ export async function reportCheck(
 export function exitWithTotals({ passed, failed } = totals): never {
   console.log(`${passed} passed, ${failed} failed`)
   process.exit(failed === 0 ? 0 : 1)
+}
+
+/** Skips a suite because its network namespaces cannot be created, and exits with 0. */
+export function exitWithoutNamespaces(reason: string): never {
+  console.log(`skipped: no machines can be made here: ${reason}`)
+  return exitWithTotals()
 }
 
 /** Runs a suite's `main`, and exits with the code that it returns. A `UsageError` prints `usage`, and exits with 2. */

@@ -7,6 +7,7 @@ import { createRequire } from 'node:module'
 import type { Readable } from 'node:stream'
 import { GoKeyDbLevel } from '../../../src/client/level/index.js'
 import { Cluster } from '../../support/cluster.js'
+import { exitWithTotals } from '../checks.js'
 import { ownTests } from './own-tests.js'
 import type { Factory, Test } from './own-tests.js'
 
@@ -44,8 +45,8 @@ const names = new Map<number, string>()
 const failed = new Set<number>()
 let assertionCount = 0
 const silence = setTimeout(() => {
-  console.log(`FAILED  "${[...names.values()].at(-1)}" does not end\n0 passed, 1 failed`)
-  process.exit(1)
+  console.log(`FAILED  "${[...names.values()].at(-1)}" does not end`)
+  exitWithTotals({ passed: 0, failed: 1 })
 }, SILENCE_MS_MAX)
 
 const rows = test.createStream({ objectMode: true }).on('data', (row: Row) => {
@@ -68,7 +69,5 @@ await new Promise((resolve) => {
   rows.on('end', resolve)
 })
 await cluster.stop()
-console.log(
-  `${assertionCount} assertions on ${database} databases\n${names.size - failed.size} passed, ${failed.size} failed`
-)
-process.exit(failed.size === 0 && names.size > 0 ? 0 : 1)
+console.log(`${assertionCount} assertions on ${database} databases`)
+exitWithTotals({ passed: names.size - failed.size, failed: names.size === 0 ? 1 : failed.size })

@@ -9,7 +9,7 @@ import { option, parseOptions } from '../../support/options.js'
 import { expect } from '../../harness.js'
 import { insideNamespace, ip, NamespaceMachine, run } from '../../process/namespaces.js'
 import { sendHttp, each, eventually, retryUntilOk } from '../../process/processes.js'
-import { runChecks } from '../checks.js'
+import { runChecks, exitWithoutNamespaces } from '../checks.js'
 import type { Check } from '../checks.js'
 import { cacheOf } from '../fetched.js'
 import { addLatency } from './latency.js'
@@ -112,10 +112,7 @@ const hasNames = args.some((word) => ['long', 'slow', 'fall'].includes(word))
 if ((args.includes('kubo') || !hasNames) && !args.includes('--kubo') && !existsSync(KUBO))
   run('micromamba', ['create', '-y', '-q', '-p', cacheOf('kubo'), '-c', 'conda-forge', 'kubo'])
 const cannot = insideNamespace(import.meta.url)?.cannot
-if (cannot !== undefined) {
-  console.log(`skipped: no machines can be made here: ${cannot}\n0 passed, 0 failed`)
-  process.exit(0)
-}
+if (cannot !== undefined) exitWithoutNamespaces(cannot)
 ip('link', 'set', 'lo', 'up')
 const machines = [await NamespaceMachine.make(1), await NamespaceMachine.make(2), await NamespaceMachine.make(3)]
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { insideNamespace } from '../../process/namespaces.js'
 import { eventually } from '../../process/processes.js'
-import { runMain } from '../checks.js'
+import { runMain, exitWithoutNamespaces, exitWithTotals } from '../checks.js'
 import { NetworkTestCluster } from './cluster.js'
 import { FAULTS } from './faults.js'
 import type { Fault } from './faults.js'
@@ -118,8 +118,7 @@ async function main(faults: readonly Fault[], logs: string | undefined): Promise
     await cluster.killAll()
     lab.end()
   }
-  console.log(`${faults.length - failed} passed, ${failed} failed`)
-  return failed === 0 ? 0 : 1
+  return exitWithTotals({ passed: faults.length - failed, failed })
 }
 
 function lacking(): string | undefined {
@@ -139,10 +138,6 @@ await runMain(USAGE, async () => {
   const faults = FAULTS.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
   if (faults.length === 0) throw new UsageError(`no fault has ${words.join(' or ')} in its name`)
   const cannot = lacking() ?? insideNamespace(import.meta.url)?.cannot
-  if (cannot !== undefined) {
-    console.log(`skipped: no machines can be made here: ${cannot}`)
-    console.log('0 passed, 0 failed')
-    return 0
-  }
+  if (cannot !== undefined) exitWithoutNamespaces(cannot)
   return await main(faults, logs)
 })

@@ -7,6 +7,7 @@
 import { lstatSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { temporaryDirectory } from '../../process/processes.js'
+import { exitWithTotals, reportCheck } from '../checks.js'
 import { CHECKS, ROOT } from './checks.js'
 import { LIBRARY_CHECKS, TOOL_CHECKS } from './library.js'
 import { waitForOutput, start, InstallSandbox } from './install-sandbox.js'
@@ -22,27 +23,13 @@ const SETUPS: readonly Setup[] = [
   { node: '24', npm: '12', isGlobal: false }
 ]
 
-let passed = 0
-let failed = 0
-
-/** Runs one step, and prints and counts its outcome. Returns the step's result, or undefined if it failed. */
-async function step<Result>(name: string, body: () => Result | Promise<Result>): Promise<Result | undefined> {
-  const startMs = performance.now()
-  const line = (verdict: string): string => `${verdict} ${name}  ${((performance.now() - startMs) / 1000).toFixed(1)} s`
-  try {
-    const result = await body()
-    passed++
-    console.log(line('ok  '))
-    return result
-  } catch (error) {
-    failed++
-    const text =
-      error instanceof Error
-        ? [error.message, 'details' in error && typeof error.details === 'string' ? error.details : ''].join('\n')
-        : String(error)
-    console.log(`${line('FAIL')}\n${text.trimEnd().replace(/^/gm, '     | ')}`)
-    return undefined
-  }
+/** Runs a check whose result later checks need. Returns undefined if it failed. */
+async function step<Result>(name: string, body: () => Promise<Result>): Promise<Result | undefined> {
+  let result: Result | undefined
+  await reportCheck(name, async () => {
+    result = await body()
+  })
+  return result
 }
 
 async function pack(): Promise<string> {
@@ -76,8 +63,7 @@ if (archive !== undefined) {
     if (sandbox === undefined) continue
     console.log(titleOf(setup))
     const checks = { ...CHECKS, ...LIBRARY_CHECKS, ...(setup === SETUPS.at(-1) ? TOOL_CHECKS : {}) }
-    for (const [name, check] of Object.entries(checks)) await step(name, () => check(sandbox))
+    for (const [name, check] of Object.entries(checks)) await reportCheck(name, () => check(sandbox))
   }
 }
-console.log(`${passed} passed, ${failed} failed`)
-process.exit(failed === 0 ? 0 : 1)
+exitWithTotals()

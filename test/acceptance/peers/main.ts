@@ -1,7 +1,7 @@
 /** How nodes find and reach each other, with real processes in network namespaces. */
 import { parseOptions } from '../../support/options.js'
 import { insideNamespace, ip } from '../../process/namespaces.js'
-import { runChecks } from '../checks.js'
+import { runChecks, exitWithoutNamespaces } from '../checks.js'
 import { LAN_CHECKS } from './lan.js'
 import { NAME_CHECKS } from './names.js'
 import { RELAY_CHECKS } from './relays.js'
@@ -15,9 +15,6 @@ ${Object.entries(CHECKS)
   .join('\n')}`
 
 const cannot = process.getuid?.() === 0 ? insideNamespace(import.meta.url)?.cannot : 'only root may'
-if (cannot !== undefined) {
-  console.log(`skipped: no machines can be made here: ${cannot}\n0 passed, 0 failed`)
-  process.exit(0)
-}
+if (cannot !== undefined) exitWithoutNamespaces(cannot)
 ip('link', 'set', 'lo', 'up')
 await runChecks(USAGE, () => ({ checks: CHECKS, names: parseOptions({}, { allowWords: true }).words }))

@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process'
 import { each, endWithTests, temporaryDirectory } from '../../process/processes.js'
+import { exitWithoutNamespaces, exitWithTotals, reportCheck } from '../checks.js'
 import { CLUSTER_RECIPES } from './cluster-recipes.js'
 import { CONTAINER_RECIPE } from './container.js'
 import { KUBERNETES_RECIPE } from './kubernetes.js'
@@ -44,26 +45,16 @@ const RECIPES = [
   NOTHING_UNREAD
 ]
 
-const totals = { passed: 0, failed: 0 }
-
 async function followAndReport({ name, lacking, follow }: Recipe): Promise<void> {
   const lack = lacking?.()
   if (lack !== undefined) return console.log(`skipped: ${name}: ${lack}`)
-  const startMs = performance.now()
-  const timed = (): string => `${name}  ${((performance.now() - startMs) / 1000).toFixed(0)} s`
   const site = await VirtualLan.make()
-  try {
-    const remark = await follow(site)
-    totals.passed++
-    console.log(`ok   ${timed()}  ${remark}`.trimEnd())
-  } catch (error) {
-    totals.failed++
-    console.log(
-      `FAIL ${timed()}\n${`${error instanceof Error ? error.stack : String(error)}\n${site.logs}`.replace(/^/gm, '     | ')}`
-    )
-  } finally {
-    await site.end()
-  }
+  await reportCheck(
+    name,
+    () => follow(site),
+    () => site.logs
+  )
+  await site.end()
 }
 
 /**
@@ -113,8 +104,7 @@ const lack =
         'setsid --version'
       )
     : 'only root may make namespaces'
-if (lack !== undefined) console.log(`skipped: no machines can be made here: ${lack}`)
-else if (process.env[INSIDE] === undefined) process.exit(await runInMemory())
-else await each(chosen, CONCURRENCY, followAndReport)
-console.log(`${totals.passed} passed, ${totals.failed} failed`)
-process.exit(totals.failed === 0 ? 0 : 1)
+if (lack !== undefined) exitWithoutNamespaces(lack)
+if (process.env[INSIDE] === undefined) process.exit(await runInMemory())
+await each(chosen, CONCURRENCY, followAndReport)
+exitWithTotals()

@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { existsSync, readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { endWithTests } from '../../process/processes.js'
+import { exitWithTotals } from '../checks.js'
 import { CHROMIUM } from './chromium.js'
 
 const filters = process.argv.slice(2)
@@ -19,8 +20,8 @@ const error = !existsSync(CHROMIUM)
     ? `no file in test/acceptance/ui has ${filters.join(' or ')} in its name`
     : undefined
 if (error !== undefined) {
-  console.log(`${error}\n0 passed, 1 failed`)
-  process.exit(1)
+  console.log(error)
+  exitWithTotals({ passed: 0, failed: 1 })
 }
 
 let passed = 0
@@ -43,5 +44,4 @@ for (const name of names.sort()) {
   passed += good
   failed += Math.max(total - good, code === 0 && total > 0 ? 0 : 1)
 }
-console.log(`${passed} passed, ${failed} failed`)
-process.exit(failed === 0 ? 0 : 1)
+exitWithTotals({ passed, failed })
