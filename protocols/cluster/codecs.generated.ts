@@ -6636,7 +6636,7 @@ export const bootstrapStatusCodec = messageCodec('bootstrap status', writeBootst
 
 const fieldByClusterMessageKind = {
   hello: 1,
-  refuse: 2,
+  reject: 2,
   'bootstrap-propose': 3,
   'bootstrap-accept': 4,
   'map-request': 5,
@@ -6680,7 +6680,7 @@ const clusterMessageDecoders: FrameCodec<ClusterMessage>['decoders'] = [
   readHello,
   (reader) => {
     const body = readRejection(reader)
-    return body && { kind: 'refuse', ...body }
+    return body && { kind: 'reject', ...body }
   },
   readBootstrapPropose,
   readBootstrapAccept,
@@ -6766,7 +6766,7 @@ export function writeClusterMessage(writer: Writer, message: ClusterMessage): vo
       writer.end(begun1)
       break
     }
-    case 'refuse': {
+    case 'reject': {
       const begun2 = writer.begin(2)
       writeRejection(writer, message)
       writer.end(begun2)
@@ -7010,7 +7010,7 @@ export const clusterMessageCodec = {
           writeHello(writer, message)
           break
         }
-        case 'refuse': {
+        case 'reject': {
           writeRejection(writer, message)
           break
         }

@@ -1489,7 +1489,7 @@ export interface BootstrapStatus {
 /** One message of the cluster protocol. The kinds in `ForwardableMessage` may be relayed by another member. */
 export type ClusterMessage =
   | Hello
-  | ({ readonly kind: 'refuse' } & Rejection)
+  | ({ readonly kind: 'reject' } & Rejection)
   | BootstrapPropose
   | BootstrapAccept
   | MapRequest

@@ -13,7 +13,7 @@ import { KEY_SIZE_BYTES_MAX, TIME_MS_MAX, TREE_RECORD_SIZE_BYTES_MAX, VALUE_SIZE
 import { collectionTypeOf, VALUE_TYPES } from './stored-value.js'
 import type { CollectionType } from './stored-value.js'
 
-const KIND = { lasting: 0, expiring: 1, deleted: 2 } as const
+const KIND = { persistent: 0, expiring: 1, deleted: 2 } as const
 const HEAD_BYTES = 10
 const EXPIRY_BYTES = 6
 const NUMBER_BYTES = 4
@@ -67,7 +67,7 @@ export function writeSavedKey(
   at: number,
   { bucket, database, key, value, expiresAtMs, part }: SavedKey
 ): number {
-  const kind = value === undefined ? KIND.deleted : expiresAtMs === undefined ? KIND.lasting : KIND.expiring
+  const kind = value === undefined ? KIND.deleted : expiresAtMs === undefined ? KIND.persistent : KIND.expiring
   bytes[at] =
     part === undefined ? kind : kind | (VALUE_TYPES.indexOf(part.type) << TYPE_SHIFT) | (part.isLast ? 0 : HAS_MORE)
   bytes.writeUInt16BE(bucket, at + 1)

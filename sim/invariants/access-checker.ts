@@ -95,7 +95,7 @@ export class AccessChecker {
     if (map?.admission?.revoked.includes(to) !== true) return
     const what =
       channel === 'cluster'
-        ? decodeClusterFrame(payload).find(({ kind }) => kind !== 'hello' && kind !== 'refuse')?.kind
+        ? decodeClusterFrame(payload).find(({ kind }) => kind !== 'hello' && kind !== 'reject')?.kind
         : channel
     if (what !== undefined)
       this.#reporter.report(

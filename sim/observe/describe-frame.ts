@@ -252,8 +252,8 @@ function describeCluster(message: ClusterMessage): string {
       const { name, generation, clusterId, epoch, durableBatch, heardBatch } = message
       return `hello ${name} generation ${generation} cluster ${clusterId?.slice(0, 8) ?? 'none'} epoch ${epoch} batch ${durableBatch} heard ${heardBatch}`
     }
-    case 'refuse':
-      return `refuse ${message.code}: ${message.reason}`
+    case 'reject':
+      return `reject ${message.code}: ${message.reason}`
     case 'bootstrap-propose':
       return `bootstrap-propose ${message.clusterId.slice(0, 8)}${message.supersedes === undefined ? '' : ` instead of ${message.supersedes.slice(0, 8)}`}`
     case 'bootstrap-accept':

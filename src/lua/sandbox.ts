@@ -22,9 +22,9 @@ local READ_ONLY = 'Attempt to modify a readonly table'
 local globals, views = {}, {}
 local hidden = {} -- what getmetatable returns for a view
 
-local function refuse() error(READ_ONLY, 2) end
+local function reject() error(READ_ONLY, 2) end
 local function seal(of, view)
-  view = setmetatable(view or {}, { __index = of, __newindex = refuse, __metatable = hidden })
+  view = setmetatable(view or {}, { __index = of, __newindex = reject, __metatable = hidden })
   views[view] = true
   return view
 end

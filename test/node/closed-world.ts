@@ -98,7 +98,7 @@ export async function intrude(
   nonMember.leave()
   const heard = new Set(
     nonMember.heard.flatMap((message) =>
-      message.kind === 'refuse' ? message.code : ['hello', 'mark', 'welcome'].includes(message.kind) ? [] : message.kind
+      message.kind === 'reject' ? message.code : ['hello', 'mark', 'welcome'].includes(message.kind) ? [] : message.kind
     )
   )
   return `${[...heard].join()}; ${(await world.get(at, 'key 0')).kind === 'value' ? 'kept' : 'deleted'}`

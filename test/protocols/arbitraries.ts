@@ -1098,7 +1098,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   }),
   fc.record(
     {
-      kind: fc.constant('refuse' as const),
+      kind: fc.constant('reject' as const),
       reason: text(200),
       clusterId: maybeClusterId,
       code: rejectionCode,

@@ -346,7 +346,7 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('messages.0.hello.clusterName', ['', 'ä'.repeat(128)]),
       ...each('messages.0.hello.version', [2, Number.MAX_SAFE_INTEGER])
     ])
-    rejected(plain(1), [...each('messages.0.refuse.reason', ['x'.repeat(1025)])])
+    rejected(plain(1), [...each('messages.0.reject.reason', ['x'.repeat(1025)])])
     rejected(plain(2), [...each('messages.0.bootstrapPropose.configuration', ['x'.repeat(65_537), undefined])])
     legal(plain(2), [...each('messages.0.bootstrapPropose.configuration', ['', 'x'.repeat(65_536)])])
     rejected(plain(6), [...each('messages.0.admitRequest.name', ['', '/etc/passwd'])])

@@ -436,7 +436,7 @@ export const clusterSamples: readonly ClusterMessage[] = [
     durableBatch: toBatchNumber(70_000),
     heardBatch: toBatchNumber(69_000)
   },
-  { kind: 'refuse', code: 'name_taken', reason: 'node1 is taken', clusterId: undefined },
+  { kind: 'reject', code: 'name_taken', reason: 'node1 is taken', clusterId: undefined },
   { kind: 'bootstrap-propose', clusterId, configuration: '{}', supersedes: undefined },
   { kind: 'bootstrap-accept', clusterId },
   { kind: 'map-request', epoch: toEpoch(4), changesOnly: false },

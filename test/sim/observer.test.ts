@@ -574,10 +574,10 @@ suite('describeFrame', ({ test }) => {
         encodeClusterFrame([
           { kind: 'map-request', epoch: 4 as never, changesOnly: false },
           { kind: 'admit-request', name },
-          { kind: 'refuse', code: 'name_taken', reason: 'it is bound', clusterId: undefined }
+          { kind: 'reject', code: 'name_taken', reason: 'it is bound', clusterId: undefined }
         ])
       ),
-      'map-request beyond epoch 4; admit-request node1; refuse name_taken: it is bound'
+      'map-request beyond epoch 4; admit-request node1; reject name_taken: it is bound'
     )
   })
 

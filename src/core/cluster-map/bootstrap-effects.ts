@@ -10,7 +10,7 @@ export function reject(
   reason: string,
   clusterId: ClusterId | undefined
 ): BootstrapEffect {
-  return send(peer, { kind: 'refuse', code, reason, clusterId })
+  return send(peer, { kind: 'reject', code, reason, clusterId })
 }
 
 /** Requests a peer's whole map, whatever its epoch is. */

@@ -174,7 +174,7 @@ export class ClusterBootstrapper {
           this.#announce(this.#bootstrapPeers.peers)
           break
         case 'send':
-          if (effect.message.kind === 'refuse')
+          if (effect.message.kind === 'reject')
             this.#cluster.onPeerRejected(effect.peer, effect.message.code, effect.message.reason)
           commit.afterBatch(this.#promiseBatch, () => {
             outbox.cluster(effect.peer, effect.message)

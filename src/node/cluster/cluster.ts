@@ -76,7 +76,7 @@ export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
  * ignored.
  */
 const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
-  'refuse',
+  'reject',
   'bootstrap-propose',
   'bootstrap-accept',
   'bootstrap-status',
@@ -378,7 +378,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     reject(
       encodeClusterFrame([
         this.#handshakes.introduction(peer),
-        { kind: 'refuse', code: 'identity_in_use', reason, clusterId: this.#clusterId }
+        { kind: 'reject', code: 'identity_in_use', reason, clusterId: this.#clusterId }
       ])
     )
     this.#node.outbox.cluster(peer, { kind: 'duplicate-identity', multiaddr: remote })
@@ -501,7 +501,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     const { name, clusterId } = hello
     const isAccepted = this.isAccepted(from)
     switch (message.kind) {
-      case 'refuse':
+      case 'reject':
         // Ignore a rejection that is meant for another process with this identity, or is about an older handshake.
         if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return
         this.#onRejected(from, hello, message.code, message.reason)

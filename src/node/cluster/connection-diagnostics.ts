@@ -167,7 +167,7 @@ export class ConnectionDiagnostics {
     hasNoCluster: boolean
   ): void {
     if (hasNoCluster) this.#blocker = `${name ?? peer} was rejected: ${reason}`
-    this.#logOnce(`refuse ${peer} ${code} ${reason}`, () => {
+    this.#logOnce(`reject ${peer} ${code} ${reason}`, () => {
       const count = code === 'not_invited' || code === 'version' ? ++this.#nonMemberCount : 0
       if (count <= NON_MEMBERS_LOGGED_MAX) this.#log.warn('rejected a peer', { name, peer, code, reason })
       else if (Number.isInteger(Math.log2(count)))

@@ -363,7 +363,7 @@ export class HandshakeManager {
     if (verdict === 'accept') return true
     if (verdict !== 'wait') {
       this.#introduce(peer, link, nowMs) // the peer needs the handshake's epoch to evaluate the rejection
-      outbox.cluster(peer, { kind: 'refuse', ...verdict, clusterId: cluster.introduction.clusterId })
+      outbox.cluster(peer, { kind: 'reject', ...verdict, clusterId: cluster.introduction.clusterId })
       cluster.onPeerRejected(peer, verdict.code, verdict.reason, hello.name)
       link.isShutOut = true
     }
@@ -658,7 +658,7 @@ export class HandshakeManager {
   reject(peer: PeerId, code: RejectionCode, reason: string, mark?: number): void {
     this.#parts.cluster.onPeerRejected(peer, code, reason)
     this.#parts.outbox.cluster(peer, {
-      kind: 'refuse',
+      kind: 'reject',
       code,
       reason,
       clusterId: this.#parts.cluster.introduction.clusterId,
@@ -693,7 +693,7 @@ export class HandshakeManager {
     const { outbox } = this.#parts
     const reason = `the cluster version is ${clusterVersion}, and ${hello.name} runs an older release that knows only ${clusterVersionKnownBy(hello)}: upgrade ${hello.name} (docs/how-to/upgrade.md)`
     outbox.cluster(peer, { ...this.introduction(peer), version: 1, clusterId: undefined })
-    outbox.cluster(peer, { kind: 'refuse', code: 'version', reason, clusterId: undefined })
+    outbox.cluster(peer, { kind: 'reject', code: 'version', reason, clusterId: undefined })
     Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })
     this.#hangUpSoon(link, nowMs)
     return reason

@@ -63,7 +63,7 @@ class PeerOutbox {
   filterForUntrusted(isRevoked: boolean): PeerOutbox {
     const box = new PeerOutbox()
     for (const message of this.cluster)
-      if (!isRevoked || message.kind === 'hello' || message.kind === 'refuse') box.cluster.push(message)
+      if (!isRevoked || message.kind === 'hello' || message.kind === 'reject') box.cluster.push(message)
     if (!isRevoked) for (const message of this.membership) box.membership.push(message)
     return box
   }

@@ -166,7 +166,7 @@ export class CoordinatorClient {
     this.#changes.request({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (response) => {
       if (response.kind === 'rejected')
         outbox.cluster(joining.peer, {
-          kind: 'refuse',
+          kind: 'reject',
           code: response.code,
           reason: response.reason,
           clusterId: cluster.map?.clusterId

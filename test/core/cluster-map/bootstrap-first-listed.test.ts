@@ -175,7 +175,7 @@ suite('the first-listed node', ({ test }) => {
         ...mapOf(X),
         members: mapOf(X).members.map((member) => (member.id === 1 ? { ...member, name: nodeName(50) } : member))
       }),
-      ['refuse configuration_differs']
+      ['reject configuration_differs']
     )
     expect.equal(node.map(mapOf(X)), ['adopt'])
     expect.is(node.phase, 'member')

@@ -156,7 +156,7 @@ export function createRules(faults: Faults): Rules {
             })
           else if (message.kind === 'bootstrap-accept')
             sent.push({ to, input: { kind: 'acceptance', ...sender, clusterId: message.clusterId } })
-          else if (message.kind === 'refuse')
+          else if (message.kind === 'reject')
             sent.push({ to, input: { kind: 'rejection', ...sender, code: message.code, clusterId: message.clusterId } })
           break
         }

@@ -83,7 +83,7 @@ export class BootstrapTestNode {
 
   get reason(): string {
     const effect = this.effects.find((each) => each.kind === 'send')
-    return effect?.kind === 'send' && effect.message.kind === 'refuse' ? effect.message.reason : ''
+    return effect?.kind === 'send' && effect.message.kind === 'reject' ? effect.message.reason : ''
   }
 
   get initialMap(): ClusterMap | undefined {

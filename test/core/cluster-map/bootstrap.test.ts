@@ -16,13 +16,13 @@ suite('a named node', ({ test }) => {
     node.proposal(X)
     const again = new BootstrapTestNode(setupOf(2), { record: node.state.record })
     for (const each of [node, again]) {
-      expect.equal(each.proposal(Y), ['refuse bootstrap_rejected'])
+      expect.equal(each.proposal(Y), ['reject bootstrap_rejected'])
       expect.is(each.reason, `this node accepted cluster ${X} before`)
       expect.is(each.state.record.accepted, X)
-      expect.equal(each.proposal(Y, { supersedes: Y }), ['refuse bootstrap_rejected'])
+      expect.equal(each.proposal(Y, { supersedes: Y }), ['reject bootstrap_rejected'])
       expect.equal(each.proposal(Y, { supersedes: X }), ['persist', 'bootstrap-accept Node1Disk1'])
       expect.equal(each.state.record, { proposed: undefined, accepted: Y, contender: X })
-      expect.equal(each.map(mapOf(X)), ['refuse foreign_cluster'])
+      expect.equal(each.map(mapOf(X)), ['reject foreign_cluster'])
     }
   })
 
@@ -30,7 +30,7 @@ suite('a named node', ({ test }) => {
     const late = new BootstrapTestNode(setupOf(1), { record: { proposed: X }, clusterId: Y })
     expect.equal(
       [late.acceptance(2, X), late.rejection(2, 'foreign_cluster', X), late.acceptance(2, Y)],
-      [['refuse bootstrap_withdrawn'], ['refuse bootstrap_withdrawn'], ['offer-map Node2Disk1']]
+      [['reject bootstrap_withdrawn'], ['reject bootstrap_withdrawn'], ['offer-map Node2Disk1']]
     )
     const node = new BootstrapTestNode(setupOf(2), { record: { accepted: X } })
     expect.equal(
@@ -47,7 +47,7 @@ suite('a named node', ({ test }) => {
 
   test('rejects a different configuration and reports the difference', () => {
     const node = new BootstrapTestNode(setupOf(2))
-    expect.equal(node.proposal(X, { configuration: 'nodes: 4' }), ['refuse configuration_differs'])
+    expect.equal(node.proposal(X, { configuration: 'nodes: 4' }), ['reject configuration_differs'])
     expect.is(node.reason, 'the cluster sections differ: after "nodes: ", here "2", there "4"')
     node.proposal(X, { configuration: 'nodes: 2, replicas: 3' })
     expect.match(node.reason, /after "nodes: 2", here nothing more, there ", replicas: 3"/)
@@ -56,7 +56,7 @@ suite('a named node', ({ test }) => {
 
   test('accepts proposals only from the first-listed node', () => {
     const node = new BootstrapTestNode(setupOf(2))
-    expect.equal(node.proposal(X, { name: nodeName(3) }), ['refuse bootstrap_rejected'])
+    expect.equal(node.proposal(X, { name: nodeName(3) }), ['reject bootstrap_rejected'])
     expect.match(node.reason, /only node1/)
   })
 
@@ -75,7 +75,7 @@ suite('a named node', ({ test }) => {
   test('that has accepted a cluster rejects the maps of other clusters', () => {
     const node = new BootstrapTestNode(setupOf(2))
     node.proposal(X)
-    expect.equal(node.map(mapOf(Y)), ['refuse foreign_cluster'])
+    expect.equal(node.map(mapOf(Y)), ['reject foreign_cluster'])
     expect.equal(node.map(mapOf(X)), ['adopt'])
     expect.is(node.phase, 'member')
     expect.equal(node.map(mapOf(X)), [])
@@ -86,14 +86,14 @@ suite('a named node', ({ test }) => {
       ...mapOf(X, 3),
       members: mapOf(X, 3).members.map((member) => ({ ...member, name: nodeName(member.id + 20) }))
     }
-    expect.equal(new BootstrapTestNode(setupOf(4)).map(nonMembers), ['refuse configuration_differs'])
+    expect.equal(new BootstrapTestNode(setupOf(4)).map(nonMembers), ['reject configuration_differs'])
     expect.equal(new BootstrapTestNode(setupOf(4)).map(mapOf(X, 3)), ['adopt'])
     expect.equal(new BootstrapTestNode(setupOf(3)).map(mapOf(X, 3)), ['adopt'])
   })
 
   test('rejects a map that is invalid', () => {
     const node = new BootstrapTestNode(setupOf(2))
-    expect.equal(node.map({ ...mapOf(X), partitions: [] }), ['refuse configuration_differs'])
+    expect.equal(node.map({ ...mapOf(X), partitions: [] }), ['reject configuration_differs'])
     expect.match(node.reason, /^the map is wrong: /)
   })
 
@@ -103,7 +103,7 @@ suite('a named node', ({ test }) => {
     expect.equal(node.hello(3), [])
     node.proposal(X)
     expect.equal(node.hello(3, X), ['map-request Node3Disk1'])
-    expect.equal(node.hello(3, Y), ['refuse foreign_cluster'])
+    expect.equal(node.hello(3, Y), ['reject foreign_cluster'])
     expect.match(node.reason ?? '', new RegExp(`different clusters, ${X} and ${Y}: .* move its data directory away`))
   })
 
@@ -147,17 +147,17 @@ suite('a member', ({ test }) => {
   test('rejects every proposal and names its cluster, even for the same id: a bootstrap member that still proposes has lost its disk', () => {
     const node = new BootstrapTestNode(setupOf(2), { clusterId: X })
     for (const id of [X, Y]) {
-      expect.equal(node.proposal(id), ['refuse bootstrap_rejected'])
+      expect.equal(node.proposal(id), ['reject bootstrap_rejected'])
       expect.is(node.reason, `this node belongs to cluster ${X}`)
     }
   })
 
   test('rejects nodes of other clusters, by id and by name', () => {
     const node = new BootstrapTestNode(setupOf(2), { clusterId: X })
-    expect.equal(node.hello(3, Y), ['refuse foreign_cluster'])
-    expect.equal(node.hello(3, X, { clusterName: 'other' }), ['refuse foreign_cluster'])
+    expect.equal(node.hello(3, Y), ['reject foreign_cluster'])
+    expect.equal(node.hello(3, X, { clusterName: 'other' }), ['reject foreign_cluster'])
     expect.match(node.reason, /configured for cluster "test", not "other"/)
-    expect.equal(node.map(mapOf(Y)), ['refuse foreign_cluster'])
+    expect.equal(node.map(mapOf(Y)), ['reject foreign_cluster'])
     expect.equal(node.hello(3, X), [])
   })
 })
@@ -192,7 +192,7 @@ suite('a joining node', ({ test }) => {
     const node = new BootstrapTestNode(joiner)
     expect.equal(node.effects, [])
     expect.equal(node.hello(2), [])
-    expect.equal(node.proposal(X), ['refuse bootstrap_rejected'])
+    expect.equal(node.proposal(X), ['reject bootstrap_rejected'])
     expect.equal(node.hello(2, X), ['map-request Node2Disk1'])
     expect.equal(node.map(mapOf(X)), ['adopt'])
   })
@@ -221,6 +221,6 @@ suite('the guarantee of a single cluster', ({ test }) => {
     }
     wiped.step({ kind: 'tick' }, 10_000)
     expect.is(wiped.initialMap?.clusterId, Y)
-    expect.equal(node3.hello(1, Y), ['refuse foreign_cluster'], 'the two clusters never mix')
+    expect.equal(node3.hello(1, Y), ['reject foreign_cluster'], 'the two clusters never mix')
   })
 })

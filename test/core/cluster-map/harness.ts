@@ -53,7 +53,7 @@ export function summarizeEffects(effects: readonly BootstrapEffect[]): string[] 
     switch (effect.kind) {
       case 'send': {
         const { message } = effect
-        return message.kind === 'refuse' ? `refuse ${message.code}` : `${message.kind} ${effect.peer.slice(-10)}`
+        return message.kind === 'reject' ? `reject ${message.code}` : `${message.kind} ${effect.peer.slice(-10)}`
       }
       case 'offer-map':
         return `offer-map ${effect.peer.slice(-10)}`

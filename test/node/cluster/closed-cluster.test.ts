@@ -49,10 +49,10 @@ suite('a closed cluster', ({ test }) => {
     }
     const respondTo = async (name: string, sign: (peer: PeerId) => InviteProof): Promise<string> => {
       const { heard } = await connect(world, 'c', peerOf(name), { epoch: NEWER, invite: sign(peerOf(name)) })
-      return heard.flatMap(({ kind }) => (kind === 'refuse' || kind === 'welcome' ? kind : [])).join()
+      return heard.flatMap(({ kind }) => (kind === 'reject' || kind === 'welcome' ? kind : [])).join()
     }
-    expect.is(await respondTo('copied', () => proofFor(world, later, THIEF)), 'refuse')
-    expect.is(await respondTo('changed', (peer) => proofFor(world, altered, peer)), 'refuse')
+    expect.is(await respondTo('copied', () => proofFor(world, later, THIEF)), 'reject')
+    expect.is(await respondTo('changed', (peer) => proofFor(world, altered, peer)), 'reject')
     expect.is(await respondTo('outsider', (peer) => proofFor(world, { ...later, certificate: ofOutsider }, peer)), '')
     expect.is(await respondTo('invited', (peer) => proofFor(world, later, peer)), 'welcome')
   })
@@ -165,7 +165,7 @@ suite('a closed cluster', ({ test }) => {
         invite: proofFor(world, await invite(world, 'a', label, ttlMs), peerOf(label))
       })
       expect.ok(heard.some(({ kind }) => kind === 'welcome'))
-      return () => heard.some(({ kind }) => kind === 'refuse')
+      return () => heard.some(({ kind }) => kind === 'reject')
     }
     expect.ok(await world.until(await holding('short', 500), 3000))
     for (const label of ['first', 'second']) {

@@ -49,7 +49,7 @@ const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]>
  * that a node runs on an old disk, and the coordinator can remove a member from the cluster map. (`sendMap` does send
  * maps, but they keep the same nodes.)
  */
-const POWERFUL: ReadonlyArray<ClusterMessage['kind']> = ['hello', 'refuse', 'mark', 'map', 'map-changes']
+const POWERFUL: ReadonlyArray<ClusterMessage['kind']> = ['hello', 'reject', 'mark', 'map', 'map-changes']
 
 /**
  * The hostile member never revokes nodes or closes the cluster, which would stop the nodes that a forged map omits. By

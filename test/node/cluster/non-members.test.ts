@@ -63,7 +63,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     const { world, nonMember } = await visited('refusal')
     nonMember.greet()
     nonMember.say({
-      kind: 'refuse',
+      kind: 'reject',
       code: 'disk_rolled_back',
       reason: 'said by nobody',
       clusterId: nonMember.hello?.clusterId
@@ -226,7 +226,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     const { world, nonMember } = await visited('another cluster')
     nonMember.greet({ clusterId: toClusterId('f'.repeat(32)), epoch: toEpoch(99) })
     nonMember.say({
-      kind: 'refuse',
+      kind: 'reject',
       code: 'foreign_cluster',
       reason: 'said by nobody',
       clusterId: toClusterId('f'.repeat(32))
@@ -246,8 +246,8 @@ suite("a member's rejection of a disk", ({ test }) => {
       copy.greet({ name: toNodeName('c'), lineage: { length: 1, marks: [7] } })
       await world.run(2000)
       expect.equal(
-        copy.heard.flatMap((message) => (message.kind === 'welcome' || message.kind === 'refuse' ? message.kind : [])),
-        Array.from({ length: count }).fill('refuse')
+        copy.heard.flatMap((message) => (message.kind === 'welcome' || message.kind === 'reject' ? message.kind : [])),
+        Array.from({ length: count }).fill('reject')
       )
     }
   })
@@ -275,7 +275,7 @@ suite("a member's rejection of a disk", ({ test }) => {
     expect.ok(await world.until(() => greeted.length > 0, 20_000))
     const reject = (mark: number): void => {
       const [frame] = encodeClusterFrames([
-        { kind: 'refuse', code: 'disk_rolled_back', reason: 'it is an old one', clusterId: greeted[0]?.clusterId, mark }
+        { kind: 'reject', code: 'disk_rolled_back', reason: 'it is an old one', clusterId: greeted[0]?.clusterId, mark }
       ])
       world.network.forge(world.node('a').address, world.node('b').address, 'cluster', frame!)
     }
