@@ -23,7 +23,10 @@ export function fieldSet(...fields: readonly number[]): number {
   return fields.reduce((set, field) => set | (1 << field), 0)
 }
 
-/** @throws {DecodeError} if a field of `required` was not seen; it names the lowest one */
+/**
+ * Checks that a decoded message has all its required fields. `seen` and `required` are bit sets of field numbers.
+ * @throws {DecodeError} naming the lowest missing field
+ */
 export function requireFields(message: string, seen: number, required: number): void {
   const missing = required & ~seen
   if (missing !== 0) throw new DecodeError(`${message} lacks field ${31 - Math.clz32(missing & -missing)}`)

@@ -16,7 +16,7 @@ export interface FrameCodec<Message> {
   readonly frameSizeBytesTarget: number
   /** Estimates how many bytes `write` will write. A good estimate avoids copying bytes. */
   sizeGuess(message: Message): number
-  /** Writes the fields of the message's kind. The caller writes the frame and the `oneof` around them. */
+  /** Writes the message's own fields. The caller writes the enclosing frame and `oneof` field. */
   write(writer: Writer, message: Message): void
   /** The field number of the message's kind in the `oneof`. */
   kindField(message: Message): number

@@ -7,7 +7,7 @@
  */
 export const FRAME_MESSAGE_COUNT_MAX = 4096
 
-/** Maximum length of a peer id as text, in bytes: an Ed25519 id has 52, an RSA id 46; `isPeerId` allows 128. */
+/** Maximum length of a peer id as text, in bytes. An Ed25519 id has 52 and an RSA id 46, but `isPeerId` allows 128. */
 export const PEER_ID_SIZE_BYTES_MAX = 128
 /** Bytes of a node's name, which is ASCII (`isNodeName`). */
 export const NODE_NAME_SIZE_BYTES_MAX = 64
@@ -16,8 +16,8 @@ export const CLUSTER_ID_SIZE_BYTES = 32
 /** How many addresses one member may announce. Hardly any host has more than 16 useful ones. */
 export const MULTIADDR_COUNT_MAX = 16
 /**
- * Bytes of one multiaddr (a libp2p address). Most are under 100 bytes. Only one with a very long DNS name (up to 253
- * bytes) would not fit.
+ * Maximum bytes of one multiaddr (a libp2p address). Most are under 100 bytes. Only one with a very long DNS name (up
+ * to 253 bytes) would not fit.
  */
 export const MULTIADDR_SIZE_BYTES_MAX = 256
 /** Bytes of a member's `http://HOST:PORT`. */

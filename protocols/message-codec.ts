@@ -20,11 +20,14 @@ export interface MessageCodec<Value> extends FieldCodec<Value> {
 /** Converts a message whose in-memory type differs from its encoded fields. */
 export interface Conversion<Value, Encoded> {
   toEncoded(value: Value): Encoded
-  /** Like `FieldCodec.read`. */
+  /**
+   * Converts decoded fields to the in-memory type. Returns undefined for a value that only a newer version knows.
+   * @throws {DecodeError}
+   */
   fromEncoded(encoded: Encoded): Value | undefined
 }
 
-/** A message while its reader still adds properties. */
+/** Removes `readonly`, so that a decoder can add properties to a message before returning it. */
 export type Mutable<Value> = { -readonly [Name in keyof Value]: Value[Name] }
 
 export function throwIfInvalid(error: string | undefined): void {

@@ -25,7 +25,10 @@ export interface Suite {
   afterEach(body: Body): void
 }
 
-/** No case or hook gets less time than this. The runner sets it for long files, which may run at a low priority. */
+/**
+ * The minimum time limit of a case or hook, in ms. The runner sets it for files of the tier `long`, which may run at a
+ * low priority.
+ */
 const LIMIT_MS_MIN = Number(process.env['TEST_CASE_LIMIT_MS'] ?? 0)
 const CASE_LIMIT_MS = 120_000
 const HOOK_LIMIT_MS = Math.max(120_000, LIMIT_MS_MIN)
@@ -134,7 +137,7 @@ interface Step {
   readonly limitMs: number
 }
 
-/** Runs steps up to the first failure, and then all cleaning steps. */
+/** Runs `steps` in order until one fails, then runs all `cleaning` steps in any case, and reports every failure. */
 async function runSteps(steps: readonly Step[], cleaning: readonly Step[]): Promise<void> {
   const failures: Error[] = []
   for (const step of steps) {

@@ -10,7 +10,7 @@ const collect: unknown = runInNewContext('gc')
  */
 export function heldMb(): number {
   if (typeof collect !== 'function') throw new Error('no garbage collector to call')
-  // Buffers found dead in one pass are freed in the next.
+  // Collect twice: buffers that one garbage collection finds unreachable are freed only in the next.
   for (let time = 0; time < 2; time++) Reflect.apply(collect, undefined, [])
   const { heapUsed, external } = process.memoryUsage()
   return (heapUsed + external) / 1e6

@@ -2,8 +2,8 @@ import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 /**
- * Runs `body` under umask 000, so that only the modes that the code names keep anything private. Processes that it
- * starts inherit that.
+ * Runs `body` under umask 000, so that a file is private only if the code gives it an explicit mode. Child processes
+ * inherit the umask.
  */
 export async function withoutUmask<Result>(body: () => Result | Promise<Result>): Promise<Result> {
   const before = process.umask(0)

@@ -37,7 +37,7 @@ interface Ended {
 }
 
 const totals = { passed: 0, failed: 0 }
-/** The leaders of the process groups that are running. */
+/** The pids of the test processes that are running. Each leads a process group. */
 const running = new Set<number>()
 
 async function main(filters: readonly string[]): Promise<number> {
@@ -85,7 +85,7 @@ function findTests(): string[] {
 const compiledOf = (file: string): string =>
   join(COMPILED_DIRECTORY, file.slice(SOURCE_DIRECTORY.length + 1).replace(/\.ts$/, '.js'))
 
-/** Groups files into batches, with those known to be slowest first. */
+/** Groups test files into batches that each share one process. The files known to be slowest come first. */
 function batchesOf(files: readonly string[]): string[][] {
   const batches: string[][] = []
   const open = new Map<string, string[]>()

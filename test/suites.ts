@@ -2,7 +2,10 @@ import { CI_SEED_COUNT } from '../sim/nemesis/index.js'
 
 /** Everything that can be run by name: `npm run suite -- NAME` (`suite.ts`). A new suite is a row here. */
 export interface SuiteRow {
-  /** `ci` is in the list of `.ci/run`, `rest` runs with `npm run suite -- rest`, and `tool` only by its name. */
+  /**
+   * When the suite runs. `ci`: it is in the list of `.ci/run`. `rest`: with `npm run suite -- rest`. `tool`: only when
+   * it is named.
+   */
   readonly tier: 'ci' | 'rest' | 'tool'
   readonly about: string
   /**
@@ -12,8 +15,8 @@ export interface SuiteRow {
   /** The suite's timeout in minutes. It does not apply if the suite was given arguments. */
   readonly minutesMax: number
   /**
-   * Set for a CPU-bound suite that a busy machine cannot make fail. It runs beside the suites that are named after it,
-   * on the processor time that they leave while they wait.
+   * Set for a CPU-bound suite that cannot fail just because the machine is busy. Such a suite runs in the background,
+   * concurrently with the suites listed after it, and uses the CPU time that they leave idle.
    */
   readonly isBackground?: true
 }
@@ -28,8 +31,8 @@ const background = (suite: SuiteRow): SuiteRow => ({ ...suite, isBackground: tru
 const acceptance = (path: string): string => `node dist/test/acceptance/${path}.js`
 
 /**
- * Builds a shell command that simulates clusters, each seed with its own combination of profiles, and then single
- * disks.
+ * Builds a shell command that runs the simulator twice: on whole clusters, where each seed has its own combination of
+ * profiles, and then on the segment log of a single disk, for `oneDiskCount` seeds.
  */
 const simulate = (clusterSeeds: string, oneDiskCount: number): string =>
   [`${clusterSeeds} --time 5s --jobs 2 --no-progress`, `segment-log --from $(date +%Y%m%d)000 --seeds ${oneDiskCount}`]

@@ -1,4 +1,7 @@
-/** Which test files `npm test` leaves out. It runs all others, and has five minutes for them on two cores. */
+/**
+ * The tier of a test file. `npm test` runs the `quick` files, and has five minutes for them on two cores. It leaves out
+ * `slow` and `long`.
+ */
 export type Tier = 'quick' | 'slow' | 'long'
 
 /** The files of `npm run suite -- slow`, which CI runs, as path prefixes below `test`. */

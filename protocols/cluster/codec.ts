@@ -14,8 +14,8 @@ import type { ClusterMap, ClusterMessage, Invite, MapCommand, MapEntry } from '.
 const codec: FrameCodec<ClusterMessage> = {
   frameSizeBytesMax: CLUSTER_FRAME_SIZE_BYTES_MAX,
   frameSizeBytesTarget: CLUSTER_FRAME_SIZE_BYTES_TARGET,
-  // A fixed estimate in bytes that covers most messages. Longer ones are rare, so growing the buffer for them costs
-  // little.
+  // Estimate 96 bytes for every message, which is enough for most. Longer messages are rare, so growing the buffer for
+  // them costs little.
   sizeGuess: () => 96,
   ...clusterMessageCodec.kinds
 }

@@ -1,8 +1,11 @@
-/** The statements that are signed for an invite. */
+/** Builds the byte strings that are signed to issue an invite to a cluster, and to prove that a node has one. */
 import type { ClusterId, PeerId } from '../types/index.js'
 import type { InviteCertificate } from './types.generated.js'
 
-/** The statement that an invite's certificate signs. Each statement's first line provides domain separation. */
+/**
+ * The bytes that the issuer of an invite signs to make its certificate. The first line names the kind of statement, so
+ * that a signature cannot be reused for another kind (domain separation).
+ */
 export const certificateStatement = (
   clusterId: ClusterId,
   { key, expiresAtMs, epoch }: Omit<InviteCertificate, 'issuer' | 'signature'>

@@ -18,8 +18,8 @@ export const MAP_MEMBER_COUNT_MAX = 512
 /** The most nodes that `--expect` can wait for, and the most members of the first map that they bootstrap. */
 export const EXPECTED_NODE_COUNT_MAX = 100
 /**
- * The maximum number of promises that a node holds at once to proposers of a new cluster. A node makes an additional
- * promise only after losing contact with a proposer.
+ * To bootstrap a cluster, one node proposes it and the others reply with promises. This is the most promises that a
+ * node has outstanding at once. A node makes an additional promise only after losing contact with a proposer.
  */
 export const BOOTSTRAP_PROMISE_COUNT_MAX = 16
 /**
@@ -49,11 +49,11 @@ export const GROUP_VOTER_COUNT_MAX = 2 * PARTITION_REPLICA_COUNT_MAX
  * members.
  */
 export const GROUP_MEMBER_COUNT_MAX = GROUP_VOTER_COUNT_MAX + PARTITION_REPLICA_COUNT_MAX
-/** Partitions of a map, a power of two. */
+/** Maximum number of partitions in a cluster map. It is a power of two. */
 export const MAP_PARTITION_COUNT_MAX = PARTITION_COUNT_MAX
 /**
- * The most placements in one report: one for each partition of the key space, and one for the group that replicates the
- * cluster map.
+ * The most placements (lists of the members that hold a partition's replicas) in one report: one for each partition of
+ * the key space, and one for the group that replicates the cluster map.
  */
 export const PLACEMENTS_PER_REPORT_MAX = MAP_PARTITION_COUNT_MAX + 1
 
@@ -112,7 +112,7 @@ export const INVITE_COUNT_MAX = MAP_MEMBER_COUNT_MAX
  * node.
  */
 export const REVOKED_COUNT_MAX = 256
-/** Bytes of an invite's private key. */
+/** Bytes of an invite's private key, which is given as the seed of its key pair. */
 export const INVITE_SEED_SIZE_BYTES = 32
 /** Bytes of the cluster's secret in an invite. No secret that the configuration allows is longer. */
 export const INVITE_SECRET_SIZE_BYTES_MAX = 4 * KIB
@@ -152,7 +152,10 @@ export const CLUSTER_FRAME_SIZE_BYTES_TARGET = 256 * KIB
 export const BUCKET_HASH_SIZE_BYTES = 16
 export const BUCKET_HASHES_SIZE_BYTES_MAX = BUCKET_COUNT * BUCKET_HASH_SIZE_BYTES
 export const SCRUB_SOURCE_COUNT_MAX = 64
-/** Findings in one `ScrubReply`, and bytes of a record's key in one. The largest reply has some 800 KiB. */
+/**
+ * Limits of a `ScrubReply`, the result of a check for damaged data: the number of findings, and the bytes of the record
+ * key in each finding. The largest reply has some 800 KiB.
+ */
 export const SCRUB_FINDING_COUNT_MAX = 500
 export const SCRUB_RECORD_SIZE_BYTES_MAX = KIB + 16
 /**
@@ -162,12 +165,12 @@ export const SCRUB_RECORD_SIZE_BYTES_MAX = KIB + 16
 export const ACTIVITY_KEY_COUNT_MAX = 32
 export const ACTIVITY_LOAD_COUNT_MAX = 128
 /**
- * Maximum bytes of each string of a `NamedClient`, and of all clients in one reply (about 1,200 with typical job queue
- * names).
+ * Limits for listing Redis client connections (`NamedClient`): the bytes of each string, and the bytes of all clients
+ * in one reply (about 1,200 clients with typical job queue names).
  */
 export const CLIENT_TEXT_SIZE_BYTES_MAX = KIB
 export const NAMED_CLIENTS_SIZE_BYTES_MAX = 256 * KIB
-/** A `NamedClient` takes at most this many bytes besides its texts. */
+/** Maximum encoded bytes of a `NamedClient` (the description of a Redis client's connection), without its strings. */
 export const NAMED_CLIENT_OVERHEAD_BYTES = 32
 export const NAMED_CLIENT_COUNT_MAX = NAMED_CLIENTS_SIZE_BYTES_MAX / NAMED_CLIENT_OVERHEAD_BYTES
 /**
@@ -178,7 +181,10 @@ export const LATENCY_BOUNDS_MS: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e5, 
   [10, 15, 20, 25, 30, 40, 50, 60, 80].map((step) => (step * scale) / 1000)
 )
 
-/** How many nodes of other clusters a node remembers, and how many addresses of each. */
+/**
+ * Limits of sightings (nodes of other clusters that a node has seen): how many such nodes it remembers, and how many
+ * addresses of each.
+ */
 export const SIGHTING_COUNT_MAX = 8
 export const SIGHTING_ADDRESS_COUNT_MAX = 4
 

@@ -1,4 +1,7 @@
-/** What `disk.proto` cannot state: the functions that its options `check` and `conversion` name. */
+/**
+ * Validation and conversion functions for disk records, referenced by the `check` and `conversion` options in
+ * `disk.proto`.
+ */
 import { validateEdits } from '../cluster/rules.js'
 import { FORMATS } from '../formats.js'
 import type { Conversion } from '../message-codec.js'
@@ -17,7 +20,10 @@ export const nodeRecordConversion: Conversion<NodeRecord, EncodedNodeRecord> = {
 const isWithinLimit = (address: string): boolean => Buffer.byteLength(address) <= KNOWN_ADDRESS_BYTES_MAX
 const isStorable = (address: string): address is Multiaddr => address.startsWith('/') && isWithinLimit(address)
 
-/** Leaves out addresses that are too long or exceed the maximum number: the peer will announce them again. */
+/**
+ * Converts a known peer's record to and from its form on disk. Encoding omits addresses that are too long or exceed the
+ * maximum number. That is harmless, because the peer will announce them again.
+ */
 export const knownPeerConversion: Conversion<KnownPeerRecord, EncodedKnownPeerRecord> = {
   toEncoded: (record) => ({
     ...record,

@@ -65,8 +65,8 @@ function checkOptions(type: Type, { sharedTypes }: Context): void {
 }
 
 /**
- * The declarations of the messages with the option `generate`, the subsets, and all types that they contain, with
- * dependencies first.
+ * Generates the TypeScript declarations of a schema, with dependencies first. They cover the messages with the option
+ * `generate`, the additional unions named by the option `subset`, and all types that these contain.
  */
 export function declarationsOf(root: Root, sharedTypes: ReadonlySet<string>): Declaration[] {
   const messages = messagesIn(root)

@@ -1,4 +1,7 @@
-/** Puts the declarations of `declarations.ts` into two files for each protocol, with their imports. */
+/**
+ * Assembles the generated declarations into source files: for each protocol, one file of types and one of codecs, each
+ * with its imports.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 import { format } from 'oxfmt'

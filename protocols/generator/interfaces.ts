@@ -9,7 +9,10 @@ function declared(name: string, type: string, absent: string | undefined, isLoos
   return absent === 'OMITTED' ? `${name}?: ${type}` : `${name}: ${type}${absent === 'UNDEFINED' ? ' | undefined' : ''}`
 }
 
-/** The message that declares a group's type, which several messages may share. */
+/**
+ * The first message that has a `Group` (fields that form a nested object) of the type `as`. Several messages may share
+ * that type, and it is declared with this one.
+ */
 const firstWithGroup = (as: string, { messages }: Context): Type | undefined =>
   messages.find((type) => groupsOf(type).some((group) => group.as === as))
 

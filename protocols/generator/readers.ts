@@ -1,4 +1,7 @@
-/** Generates the function that reads a message: a variable for each field, one loop over the input, one literal. */
+/**
+ * Generates the function that decodes a message. That function declares a variable for each field, fills the variables
+ * in one loop over the input, and builds the result with one object literal.
+ */
 import protobuf from 'protobufjs'
 import type { Field, Type } from 'protobufjs'
 import {
@@ -51,13 +54,19 @@ function mayHoldUnknown(field: Field): boolean {
 
 const makesMessageUnknown = (field: Field): boolean => option(field, 'newer') === undefined && mayHoldUnknown(field)
 
-/** Whether the message's reader can return undefined. */
+/**
+ * Whether the generated reader of this message can return undefined, which means that only a newer version understands
+ * the content.
+ */
 export function mayBeUnknown(type: Type): boolean {
   if (isCustom(type, 'reader')) return false
   return isOneof(type) || option(type, 'conversion') !== undefined || type.fieldsArray.some(makesMessageUnknown)
 }
 
-/** Whether a list drops unknown items, which still count towards its limit. */
+/**
+ * Whether the reader of a length-limited list drops items that only a newer version understands. Dropped items still
+ * count towards the length limit.
+ */
 const dropsItems = (field: Field): boolean =>
   countMaxOf(field) !== undefined && mayHoldUnknown(field) && option(field, 'newer') !== 'REJECT'
 
@@ -132,7 +141,10 @@ function readField(type: Type, field: Field, context: Context): string {
   return `case ${field.id}: ${body.includes('const item') ? `{${body}}` : body}`
 }
 
-/** Statements that reject a message which lacks a required one of `fields`, or has a list that is too short. */
+/**
+ * Generates the statements that reject a message if one of its required `fields` is missing, or if a list has too few
+ * items.
+ */
 function requirePresence(type: Type, fields: readonly Field[]): string {
   const required = fields.filter(isRequired)
   const minimums = fields.map((field) => {
@@ -149,7 +161,10 @@ interface Property {
   readonly absent?: string | undefined
 }
 
-/** The constants and fields of a group, or those outside all groups. */
+/**
+ * The constant properties and the fields of one nested object (a `Group` in `options.proto`), or those of the top level
+ * if `group` is undefined.
+ */
 const propertiesOf = (type: Type, group: string | undefined, context: Context): Property[] => [
   ...constantsOf(type, group, context),
   ...fieldsIn(type, group).map((field) => ({
@@ -185,7 +200,7 @@ function declareGroup(type: Type, { name, as, absent }: Group, context: Context)
     }`
 }
 
-/** Statements that make the constant `message` of the fields' variables. */
+/** Generates the statements that build the decoded `message` object from the local variables that hold its fields. */
 function declareMessage(type: Type, context: Context): string {
   const [build, conversion] = [option(type, 'build'), option(type, 'conversion')]
   const variables = type.fieldsArray.map(variableOf).join()

@@ -1,9 +1,12 @@
 /** A field format whose values are read, and possibly written, by hand-written functions. */
 export interface Scalar {
   readonly type: string
-  /** An expression that reads and validates the value. */
+  /** Source code of an expression that reads and validates the value. */
   readonly read: string
-  /** A function `(writer, field, value)`. Without it, the value is written as it is. */
+  /**
+   * The name of the function `(writer, field, value)` that writes the value. If absent, the value is written without
+   * conversion.
+   */
   readonly write?: string
 }
 

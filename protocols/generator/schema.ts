@@ -49,7 +49,10 @@ export function ownKind(type: ReflectionObject | null, { fields }: Context): str
 
 export const kindOf = (variant: Field): string => `'${words(variant.name, '-')}'`
 
-/** The properties of a group, or outside all groups, that have a fixed value and are not encoded. */
+/**
+ * The properties of a generated type that have a fixed value and are not encoded.
+ * @param group selects the properties of a nested object (a `Group` in `options.proto`); undefined for the top level
+ */
 export function constantsOf(
   type: Type,
   group: string | undefined,
@@ -89,7 +92,9 @@ export function countMaxOf(field: Field): string | undefined {
   return max === 'Infinity' ? undefined : max
 }
 
-/** Whether the option `as` names a type that has a `FieldCodec`. */
+/**
+ * Whether the field's `as` option (see `options.proto`) names a type that is read and written by a `FieldCodec` object.
+ */
 export function hasCodecObject(field: Field): boolean {
   const as = option(field, 'as')
   if (as === undefined || scalarOf(field) !== undefined) return false
@@ -113,7 +118,7 @@ export function itemType(field: Field, { sharedTypes }: Context): string {
 export const enumLiteral = (type: Enum, value: string): string =>
   `'${value.slice(words(type.name, '_').length + 1).toLowerCase()}'`
 
-/** The field's value that is encoded as 0. */
+/** Source code for the value that the wire number 0 stands for in this field: `0`, `false`, or an enum's zero value. */
 export function zeroOf({ type, resolvedType: inner }: Field): string {
   if (inner instanceof protobuf.Enum) return enumLiteral(inner, inner.valuesById[0] ?? '')
   return type === 'bool' ? 'false' : '0'
@@ -129,7 +134,10 @@ interface Format {
 
 export const formatOf = (name = ''): Format | undefined => (FORMATS as Record<string, Format>)[name]
 
-/** The field's own limits, or else those of its format. */
+/**
+ * A field's validation limits. The field's own options take precedence over those of the format that its `as` option
+ * names.
+ */
 export function limitsOf(field: Field) {
   const format = formatOf(option(field, 'as'))
   return {

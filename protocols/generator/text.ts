@@ -1,6 +1,6 @@
 /** Helpers for the text of generated code. The formatter decides its layout. */
 
-/** What is generated for one message or enum. */
+/** The TypeScript source that is generated for one message or enum: its type declarations and its codec. */
 export interface Code {
   readonly types: string
   readonly codec: string

@@ -22,7 +22,10 @@ function variantDecoder(field: Field, context: Context): string {
   }`
 }
 
-/** Generates a union of these variants of a `oneof`. Its codec's `kinds` are the parts that a `FrameCodec` needs. */
+/**
+ * Generates a union type and its codec for the given variants of a `oneof`. The codec's `kinds` property holds the
+ * functions from which a `FrameCodec` is built.
+ */
 export function generateUnion(
   name: string,
   comment: string | null,
@@ -63,7 +66,10 @@ export function generateUnion(
   }
 }
 
-/** Generates a union of strings, and the tables between them and their numbers. `UNSPECIFIED` is left out. */
+/**
+ * Generates a union of string literals for a protobuf enum, and lookup tables from name to number and back.
+ * `UNSPECIFIED` is left out.
+ */
 export function generateEnum(type: Enum): Code {
   const { name, comment, comments, values } = type
   const names = Object.keys(values).filter((value) => !value.endsWith('_UNSPECIFIED'))

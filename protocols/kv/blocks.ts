@@ -21,7 +21,7 @@ export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
  * idempotency record.
  */
 export const BLOCK_DEADLINE_MS_MAX = 5 * 60_000
-/** Limits of one `POST /v1/blocks`. */
+/** Limits of one `POST /v1/blocks` request: the bytes of its body, and the number of blocks (bulk writes) in it. */
 export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
 export const BLOCKS_COUNT_MAX = 1024
 /** Bytes of a block's header in the body of `POST /v1/blocks`. */
@@ -30,11 +30,20 @@ export const BLOCK_HEADER_BYTES = 19
 const MODES = ['keep', 'replace'] as const
 
 interface BlockContent {
-  /** Starts at 1, and increases with each new block in the idempotency slot. Each bucket has its own slots. */
+  /**
+   * The block's sequence number within its idempotency slot, where the last block is remembered so that a retry is not
+   * applied twice. Starts at 1, and increases with each new block. Each bucket has its own slots.
+   */
   readonly sequence: number
-  /** Unix time in ms. The block is not applied once its partition's logged time is beyond this. */
+  /**
+   * Unix time in ms. The block (bulk write) is not applied once its partition's clock (the time in its log) is beyond
+   * this.
+   */
   readonly deadlineMs: number
-  /** What happens to a key that exists. Only `replace` allows deletions. */
+  /**
+   * What happens to a key that already exists: `keep` leaves it unchanged, and `replace` overwrites it. Only `replace`
+   * allows deletions.
+   */
   readonly mode: (typeof MODES)[number]
   /**
    * The block's keys (at least one), encoded by `encodeSavedKeys`: all of one bucket, in the order of
@@ -58,9 +67,12 @@ export interface Block extends BlockContent {
 
 export interface BlockCounts {
   readonly written: number
-  /** Keys that were left unchanged, because they existed and the mode is `keep`. */
+  /** The number of the block's keys that were left unchanged, because they already existed and the mode is `keep`. */
   readonly kept: number
-  /** Keys that had expired, and were not written. With `replace`, an existing key of that name is deleted. */
+  /**
+   * The number of the block's keys that had already expired, and were not written. In mode `replace`, an existing key
+   * of the same name is deleted.
+   */
   readonly expired: number
   /** The number of deletions whose key existed. */
   readonly deleted: number
@@ -86,13 +98,14 @@ export type BlockResult =
    */
   | ({ readonly kind: 'block'; readonly revision: Revision } & BlockCounts)
   /**
-   * The block (bulk write) was not applied: at the logged time `timeMs`, its deadline had passed or was too far ahead.
+   * The block (bulk write) was not applied, because its deadline had passed or was too far ahead. `timeMs` is the
+   * partition's clock (the time in its log) at that moment.
    */
   | { readonly kind: 'untimely'; readonly timeMs: number }
 
 /**
- * Builds a bulk deletion that a node issues itself. It needs no idempotency slot or deadline: only that node retries
- * it, so the node's session deduplicates it.
+ * Builds a block (bulk write) of deletions that a node issues itself. The block needs no idempotency slot or deadline:
+ * only that node retries it, so the node's session deduplicates it.
  */
 export const plainBlock = (keys: Uint8Array): Block => ({
   slot: new Uint8Array(0),
@@ -119,7 +132,7 @@ export function blockKeyCount({ keys }: Block): number {
   return at.count
 }
 
-/** The body of `POST /v1/blocks`. */
+/** Encodes blocks (bulk writes) as the body of `POST /v1/blocks`. */
 export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer<ArrayBuffer> {
   const body = Buffer.allocUnsafe(blocks.reduce((sum, { keys }) => sum + BLOCK_HEADER_BYTES + keys.length, 0))
   let at = 0
@@ -212,7 +225,7 @@ export function compareBytes(
 /** An upper bound on the bytes that `writeBlock` writes. */
 export const blockSizeGuess = ({ slot, keys }: Block): number => 40 + slot.length + keys.length
 
-/** Builds a block of its decoded fields. @throws {DecodeError} */
+/** Builds a `Block` (bulk write) from its decoded fields. @throws {DecodeError} */
 export function buildBlock(
   slot: Uint8Array,
   sequence: number,

@@ -38,13 +38,16 @@ export function changeBytes({ key, value, previous }: Change): number {
   )
 }
 
-/** An upper bound on the bytes of an encoded span. */
+/** An upper bound on the encoded bytes of a `ChangeSpan`: all changes to a range of buckets between two revisions. */
 export const spanBytes = ({ changes }: ChangeSpan): number =>
   changes.reduce((bytes, change) => bytes + changeBytes(change), CHANGE_OVERHEAD_BYTES)
 
 export const changeSizeGuess = (change: Change): number => changeBytes(change) - CHANGE_OVERHEAD_BYTES
 
-/** Returns an error message if a change lies outside of its span, or out of order. */
+/**
+ * Returns an error message if one of the `changes` lies outside the span's range of buckets or revisions, or is out of
+ * order.
+ */
 export function validateSpan({ range: { first, last }, after, upTo, changes }: ChangeSpan): string | undefined {
   if (after > upTo) return `a span of changes from revision ${after} to ${upTo}`
   let least = after + 1
@@ -56,7 +59,7 @@ export function validateSpan({ range: { first, last }, after, upTo, changes }: C
   return undefined
 }
 
-/** Builds a change of its decoded fields. @throws {DecodeError} if they do not fit its kind */
+/** Builds a `Change` from its decoded fields. @throws {DecodeError} if the fields do not match the kind of change */
 export function buildChange(
   bucket: Bucket,
   database: number,

@@ -164,7 +164,7 @@ function writeResponse(writer: Writer, response: KvResponseMessage): void {
   else if (response.kind === 'missing') writeMissingResponse(writer, response)
   else if (response.kind === 'query') writeQueryResponse(writer, response)
   else if (response.kind === 'failed') writeFailedResponse(writer, response)
-  // TypeScript does not narrow a response by the kind of its result.
+  // The casts are needed because TypeScript does not narrow the type of `response` by `response.result.kind`.
   else if (response.result.kind === 'set') writeSetResponse(writer, response as SetResponse)
   else if (response.result.kind === 'delete') writeDeleteResponse(writer, response as DeleteResponse)
   else if (response.result.kind === 'expired') writeExpiredResponse(writer, response as ExpiredResponse)
@@ -245,7 +245,7 @@ export function encodeCommandEntry(entry: CommandEntry): Buffer {
  */
 export const decodeCommandEntry = (payload: Uint8Array): CommandEntry => readCommandEntry(new Reader(payload))
 
-/** The encoding is canonical: equal transactions give equal bytes. */
+/** Encodes a transaction. The encoding is canonical: equal transactions give equal bytes. */
 export const encodeTransaction = (transaction: Transaction): Buffer =>
   encode(transactionCodec, transaction, transactionSizeGuess(transaction))
 

@@ -17,7 +17,7 @@ export type WriteOperation =
   | { readonly op: 'set'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly op: 'delete'; readonly key: Uint8Array }
 
-/** What a command does. */
+/** The change that a write command requests: a set or delete, a transaction, a bulk write, and so on. */
 export type LoggedWrite =
   | WriteOperation
   | { readonly op: 'transaction'; readonly transaction: Transaction }
@@ -85,7 +85,9 @@ function writeSizeGuess(write: LoggedWrite): number {
   }
 }
 
-/** Builds a command of its decoded fields. @throws {DecodeError} if they do not fit its operation */
+/**
+ * Builds a `Command` from its decoded fields. @throws {DecodeError} if the fields do not match the command's operation
+ */
 export function buildCommand(
   sequence: number,
   op: CommandOp,

@@ -12,7 +12,7 @@ export function writeKey(writer: Writer, field: number, key: Uint8Array): void {
 /** Reads the key of a plain get, set or delete, which is UTF-8. */
 export const readKey = (reader: Reader): Uint8Array => notEmpty(reader.utf8(KEY_SIZE_BYTES_MAX))
 
-/** Reads a key of any bytes. */
+/** Reads a non-empty key that may contain any bytes, unlike `readKey`, which requires UTF-8. */
 export const readAnyKey = (reader: Reader): Uint8Array => notEmpty(reader.bytes(KEY_SIZE_BYTES_MAX))
 
 function notEmpty(key: Uint8Array): Uint8Array {
@@ -53,7 +53,9 @@ export function readInteger(reader: Reader): bigint {
   return new DataView(bytes.buffer, bytes.byteOffset, 8).getBigInt64(0)
 }
 
-/** Rounds down to integer ms, so that the receiver does not wait longer than the client. */
+/**
+ * Writes a request's timeout. Rounds it down to integer ms, so that the receiver does not wait longer than the client.
+ */
 export function writeTimeoutMs(writer: Writer, field: number, timeoutMs: number): void {
   writer.uint(field, Math.min(Math.max(Math.floor(timeoutMs), 0), KV_TIMEOUT_MS_MAX))
 }

@@ -36,15 +36,24 @@ export const ENTRY_ORIGIN_COUNT_MAX = 1024
 export const ENTRY_COMMAND_COUNT_MAX = 16_384
 /** Maximum number of records that one log entry removes because they have expired or were cleared. */
 export const ENTRY_REMOVAL_COUNT_MAX = 1000
-/** Maximum bytes of the key of a stored record: a client's key, with its database and generation. */
+/**
+ * Maximum bytes of the key of a stored record: a client's key, plus its database and that database's generation (how
+ * often it was cleared).
+ */
 export const RECORD_KEY_SIZE_BYTES_MAX = KEY_SIZE_BYTES_MAX + 16
-/** Bytes of a record as it is stored: a value, or the first result of a transaction, with its header. */
+/**
+ * Maximum bytes of a stored record, including its header. A record holds a value, or a transaction's result that is
+ * kept for retries.
+ */
 export const RECORD_SIZE_BYTES_MAX = 2 * MIB
 /** The most records in one repair request. The receiver reads them without yielding. */
 export const REPAIR_RECORD_COUNT_MAX = 128
 /** Upper bound of the bytes of one command in a log entry, without its key and value. */
 export const COMMAND_OVERHEAD_SIZE_BYTES_MAX = 24
-/** Upper bound of the bytes of one origin in a log entry, without its commands. */
+/**
+ * A log entry groups its commands by origin (the process that received them from clients). This is an upper bound on
+ * the encoded bytes of one such group, without its commands.
+ */
 export const ORIGIN_OVERHEAD_SIZE_BYTES_MAX = 160
 
 /** The highest number of a database. */
@@ -60,8 +69,8 @@ export const STEP_SIZE_BYTES_MAX = 4 * MIB + 64 * 1024
 /** Maximum bytes of a program, with the texts of its scripts. */
 export const PROGRAM_SIZE_BYTES_MAX = 7 * MIB
 /**
- * Maximum bytes of a step's reply plus its published messages. Lower for writes, whose output is logged and kept in the
- * session for retries.
+ * Maximum bytes of the output of one Redis command or `MULTI`: its reply plus the messages that it publishes. Lower for
+ * writes, whose output is logged and kept in the session for retries.
  */
 export const STEP_OUTPUT_BYTES_MAX = { read: 6 * MIB, write: 2 * MIB + 64 * 1024 } as const
 /** Maximum bytes of one element of a collection, with its field or fields. */
@@ -73,13 +82,13 @@ export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
 /** The maximum key count of a scan query: a client's largest page, plus one key to detect whether more pages follow. */
 export const SCAN_COUNT_MAX = 10_001
 /**
- * A page of a scan ends after the key with which its keys and values exceed this many bytes. With one more value, it
- * still fits into a frame.
+ * The size limit of one page of a scan. The page ends with the first key that takes its keys and values over this many
+ * bytes. Even with that last value, the page fits into a frame.
  */
 export const SCAN_BYTES_MAX = 4 * MIB
 /**
- * Maximum bytes of the cursor of a `HeldQuery`, which holds a bucket, a count, a position in a collection, and a
- * record's key.
+ * Maximum bytes of the cursor of a `HeldQuery`, which requests a page of an export from the node that holds the export.
+ * The cursor contains a bucket, a count, a position in a collection, and a record's key.
  */
 export const HELD_CURSOR_BYTES_MAX = KEY_SIZE_BYTES_MAX + 48
 /** The most request ids in an inquiry (a check whether forwarded requests were lost) or in its reply. */
@@ -97,7 +106,10 @@ export const INTEGER_MAX = 2n ** 63n - 1n
  * the command only once its cluster has reached it (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
  */
 export const CLUSTER_VERSION_KNOWN = 2
-/** The cluster version from which logs may contain `Patch.overwrites`. */
+/**
+ * The first cluster version in which log entries may contain `Patch.overwrites` (changes of single bytes in a stored
+ * record).
+ */
 export const CLUSTER_VERSION_OVERWRITES = 2
 /** The first cluster version in which a node may batch several calls into one program (`Program.callLengths`). */
 export const CLUSTER_VERSION_BATCHES = 2

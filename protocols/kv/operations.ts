@@ -8,8 +8,8 @@ import { collectionTypeOf } from './stored-value.js'
 import type { CollectionType, StoredValue } from './stored-value.js'
 
 /**
- * When a key expires: `ms` after the logged time of the transaction's entry, or at a Unix time in ms. Both are
- * integers.
+ * When a key expires: `ms` after the time that the master wrote into the transaction's log entry, or at a Unix time in
+ * ms. Both are integers.
  */
 export type Expiry = { readonly kind: 'after'; readonly ms: number } | { readonly kind: 'at'; readonly ms: number }
 
@@ -75,7 +75,7 @@ export interface KeyEditor {
   /** Gives the key a value, and a new revision. Without `typeTag` it is a string. */
   put(value: Uint8Array, expiresAtMs: number | undefined, typeTag?: number): void
   delete(): void
-  /** Changes only the expiry. Call `mayRewrite` first. */
+  /** Changes only the key's expiry. This rewrites the stored value, so call `mayRewrite` first. */
   setExpiry(found: StoredValue, expiresAtMs: number | undefined): void
   /**
    * Charges the existing value to the transaction's limit of rewritten bytes. Returns false if the limit is reached.
@@ -240,7 +240,10 @@ export const hasExpiry = ({ expiry }: AnyOperation): boolean => typeof expiry ==
 /** The size in bytes of the operation's value, or 0 if it has none. */
 export const givenValueBytes = ({ value }: AnyOperation): number => value?.length ?? 0
 
-/** Whether an operation with these fields may have this expiry, or none. */
+/**
+ * Whether an operation may be given `expiry`, according to its field definitions. An undefined `expiry` is allowed
+ * unless the operation requires one.
+ */
 export function allowsExpiry({ expiry: allowed }: OperationFields, expiry: AnyOperation['expiry']): boolean {
   if (expiry === undefined) return allowed !== 'required'
   return expiry === 'keep' ? allowed === 'optional-or-keep' : allowed !== undefined
@@ -272,7 +275,10 @@ export function parseInteger(value: Uint8Array): bigint | undefined {
   return integer === undefined || integer < INTEGER_MIN || integer > INTEGER_MAX ? undefined : integer
 }
 
-/** Adds `expiresAtMs` to a new object, unless it is undefined. */
+/**
+ * Sets `expiresAtMs` on a newly created object, and returns the object. If `expiresAtMs` is undefined, the property is
+ * omitted.
+ */
 export function withExpiry<const Fields extends object>(
   fields: Fields,
   expiresAtMs: number | undefined

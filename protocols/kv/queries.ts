@@ -8,7 +8,10 @@ import { SCAN_OVERHEAD_BYTES_MAX, scanQuerySizeGuess, scanResultSizeGuess } from
 import { transactionSizeGuess } from './transaction-codec.js'
 import type { Query, QueryResult } from './types.generated.js'
 
-/** An upper bound on the encoded size of a backup query or result, excluding its byte-array fields. */
+/**
+ * An upper bound on the encoded size of a request or response of an export (a backup's read of a partition), excluding
+ * byte-array fields.
+ */
 const HELD_OVERHEAD_BYTES_MAX = 128
 
 /** An upper bound on a query's encoded size, in bytes. */

@@ -40,7 +40,7 @@ for (const [reason, { number }] of Object.entries(INVALID_REASONS)) reasonByNumb
 const numberByRejection = { idempotency_key_reused: 1, idempotency_full: 2, superseded: 3 } as const
 const rejectionByNumber = namesByNumber(numberByRejection)
 
-/** The bytes of the values in a result. */
+/** The total size in bytes of the values that a result contains. */
 export function resultValueBytes(result: StoreResult): number {
   let bytes = result.kind === 'program' ? (result.output?.length ?? 0) : 0
   if (result.kind === 'committed')
@@ -122,7 +122,7 @@ export function writeOperationResult(writer: Writer, result: OperationResult): v
   if (result.kind === 'add') writeInteger(writer, 6, result.sum)
 }
 
-/** Builds a result of its decoded fields, whose meanings `kv.proto` lists. @throws {DecodeError} */
+/** Builds a `StoreResult` from its decoded fields. `kv.proto` lists the fields' meanings. @throws {DecodeError} */
 export function buildStoreResult(
   kind: number,
   revision: Revision,
@@ -159,7 +159,10 @@ export function buildStoreResult(
   }
 }
 
-/** Like `buildStoreResult`, for the result of one operation. */
+/**
+ * Builds the result of one transaction operation from its decoded fields. The meaning of the field `third` depends on
+ * `kind` (see `kv.proto`).
+ */
 export function buildOperationResult(
   kind: number,
   revision: Revision,

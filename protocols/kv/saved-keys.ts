@@ -37,14 +37,19 @@ export interface SavedKey {
   readonly bucket: number
   readonly database: number
   readonly key: Uint8Array
-  /** Undefined for a deleted key in an incremental backup, and for a lost value in a page of an export. */
+  /**
+   * The key's value. Undefined for a deleted key in an incremental backup, and for a lost value in a page of an export.
+   */
   readonly value: Uint8Array | undefined
   /** Unix time in ms. Undefined if the key does not expire. */
   readonly expiresAtMs: number | undefined
   readonly part?: Part
 }
 
-/** Whether a saved key counts as a new key: a string, or the first part of a collection. */
+/**
+ * Whether a record of a backup is the first one of its key: a string, or the first part of a collection (which may be
+ * saved in several parts).
+ */
 export const beginsKey = ({ part }: { readonly part?: Part | undefined }): boolean => (part?.number ?? 0) === 0
 
 export const savedKeyBytes = ({ key, value, expiresAtMs, part }: SavedKey): number =>
@@ -127,7 +132,11 @@ export class SavedKeyCursor {
     this.next()
   }
 
-  /** @returns false if there is no further key @throws {DecodeError} */
+  /**
+   * Advances the cursor to the next key.
+   * @returns false if there is no further key
+   * @throws {DecodeError}
+   */
   next(): boolean {
     const { bytes, end: at } = this
     if (at === bytes.length) return false

@@ -10,12 +10,13 @@ import type { CollectionType } from './stored-value.js'
 import type { FoundKey, ScanQuery, ScanResult } from './types.generated.js'
 
 /**
- * Upper bounds on the encoded size, excluding keys and values, of a scan query or result, and (next) of one found key.
+ * Upper bound on the encoded size of a scan query or result, excluding keys and values. `FOUND_OVERHEAD_BYTES_MAX` is
+ * the same bound for each key in a result.
  */
 export const SCAN_OVERHEAD_BYTES_MAX = 64
 const FOUND_OVERHEAD_BYTES_MAX = 32
 
-/** The bytes of a key and its value, as `bytesMax` counts them. */
+/** The bytes that a found key and its value count towards a scan's `bytesMax` limit. */
 export const foundBytes = ({ key, value, valueBytes }: FoundKey): number =>
   key.length + (value?.length ?? valueBytes ?? 0)
 
@@ -30,7 +31,10 @@ export function scanResultSizeGuess({ keys, after }: ScanResult): number {
   return sizeBytes
 }
 
-/** Only the receiver checks these limits: they derive from a client's input, which must not fail an assertion. */
+/**
+ * Returns an error message if a scan query exceeds its limits. Only the receiver calls this: the sender would check
+ * with an assertion, and the query derives from a client's input, which must not crash a node.
+ */
 export function validateScanQuery({ span, countMax, bytesMax }: ScanQuery): string | undefined {
   if (countMax < 1 || countMax > SCAN_COUNT_MAX || bytesMax > SCAN_BYTES_MAX)
     return `a scan for ${countMax} keys and ${bytesMax} bytes`
@@ -45,7 +49,7 @@ export const foundCollection = (
   expiresAtMs: number | undefined
 ): FoundKey => withExpiry({ key, revision, type }, expiresAtMs)
 
-/** A key with the size of its value, in place of the value. */
+/** Builds a scan result's `FoundKey` that has only the size of the value, not the value itself. */
 export const foundKeyWithSize = (
   key: Uint8Array,
   revision: Revision,

@@ -51,7 +51,10 @@ export function validateTransaction(transaction: Transaction): string | undefine
     : undefined
 }
 
-/** Builds a check of its decoded fields. @throws {DecodeError} if they do not fit its kind */
+/**
+ * Builds a transaction's `Check` from its decoded fields. @throws {DecodeError} if the fields do not match the kind of
+ * check
+ */
 export function buildCheck(
   kind: CheckKind,
   key: Uint8Array,
@@ -69,7 +72,10 @@ export function buildCheck(
   throw new DecodeError(`a check "${kind}" with the wrong fields`)
 }
 
-/** Builds an operation of its decoded fields. @throws {DecodeError} if they are not those of its definition */
+/**
+ * Builds a transaction's `Operation` from its decoded fields.
+ * @throws {DecodeError} if the fields differ from those that `OPERATIONS` defines for the operation
+ */
 export function buildOperation(
   number: number,
   key: Uint8Array,

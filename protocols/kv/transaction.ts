@@ -39,9 +39,11 @@ export type TransactionResult =
   /** The operation with this index is impossible, and nothing changed. */
   | { readonly kind: 'invalid'; readonly operation: number; readonly reason: InvalidReason }
   /**
-   * Nothing changed: the idempotency key belongs to another transaction, or the partition has no capacity for more
-   * idempotency keys, or the slot has a higher sequence number. In the last case an earlier attempt may have been
-   * applied.
+   * The transaction was rejected, and changed nothing. The reason is one of:
+   * - `idempotency_key_reused`: the idempotency key belongs to another transaction.
+   * - `idempotency_full`: the partition has no capacity for more idempotency keys.
+   * - `superseded`: the idempotency key was since used with a higher sequence number. An earlier attempt of this
+   * transaction may have been applied.
    */
   | { readonly kind: 'rejected'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' | 'superseded' }
 
@@ -63,11 +65,11 @@ export type StoreResult =
   | TransactionResult
   | BlockResult
   | ProgramResult
-  /** `keyCount` keys were cleared, in the buckets up to `last`. */
+  /** A database was cleared in the requested buckets up to the bucket `last`, which removed `keyCount` keys. */
   | { readonly kind: 'cleared'; readonly revision: Revision; readonly keyCount: number; readonly last: Bucket }
   | { readonly kind: 'time-logged' }
 
-/** Whether a transaction can change nothing. Such a transaction is not logged. */
+/** Whether none of a transaction's operations writes. Such a transaction is not logged. */
 export const isReadOnly = ({ operations }: Transaction): boolean => !operations.some(isWriting)
 
 /** The bytes of a transaction's keys and values. */

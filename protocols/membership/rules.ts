@@ -1,4 +1,7 @@
-/** The functions that the options in `membership.proto` name. */
+/**
+ * Size estimates and conversions for membership messages. Options in `membership.proto` refer to these functions by
+ * name.
+ */
 import type { Conversion } from '../message-codec.js'
 import type { MemberRecord } from './types.generated.js'
 
@@ -26,7 +29,10 @@ function dropStrayAccuser(record: MemberRecord): MemberRecord {
   return rest
 }
 
-/** Only the record of a suspect has an accuser. */
+/**
+ * Drops the `accuser` (the member that raised a suspicion) from a member record when it is encoded or decoded, unless
+ * the member is suspected.
+ */
 export const recordConversion: Conversion<MemberRecord, MemberRecord> = {
   toEncoded: dropStrayAccuser,
   fromEncoded: dropStrayAccuser

@@ -4,7 +4,10 @@ import { pubSubFrameCodec } from './codecs.generated.js'
 import { PUBSUB_FRAME_SIZE_BYTES_MAX } from './limits.js'
 import type { LinkItem, PubSubFrame } from './types.generated.js'
 
-/** An upper bound on an item's tags and lengths, and an estimate of its memory overhead. */
+/**
+ * Bytes charged for each item of a pub/sub frame besides its content: an upper bound on its tags and lengths, which
+ * also serves as an estimate of its memory overhead.
+ */
 const ITEM_OVERHEAD_BYTES = 64
 const HEADER_BYTES_MAX = 384
 

@@ -59,7 +59,10 @@ export class Writer {
   #buffer: Buffer
   #length = 0
   readonly #referencedBytesMin: number | undefined
-  /** The values that were not copied, in order. */
+  /**
+   * The large values that the writer refers to instead of copying them into its buffer, in the order in which they were
+   * written.
+   */
   #references: Reference[] | undefined
   #referencedBytes = 0
 
@@ -208,7 +211,7 @@ export class Writer {
     return this
   }
 
-  /** Writes the length in front of a message. Exactly enough space has been left for it. */
+  /** Writes a nested message's length prefix as a varint. The caller has left exactly enough space for it. */
   #lengthVarint(size: number): void {
     let at = this.#length
     for (; size >= 0x80; size = Math.floor(size / 0x80)) this.#buffer[at++] = (size % 0x80) | 0x80
@@ -306,7 +309,7 @@ export class Reader {
     return this.varint()
   }
 
-  /** Any varint except 0 is true, as in every protobuf reader. */
+  /** Reads a boolean. Any varint except 0 is true, as in every protobuf reader. */
   bool(): boolean {
     return this.uint() !== 0
   }
@@ -356,7 +359,7 @@ export class Reader {
     )
   }
 
-  /** A reader for the sub-message. */
+  /** Reads the length of a nested message, and returns a reader for that message's fields. */
   message(): Reader {
     const start = this.#span(Number.MAX_SAFE_INTEGER)
     const inner = new Reader(this.#bytes, start, this.#at)

@@ -9,7 +9,10 @@ export interface DatabaseCounts {
    * How often the database has been cleared in this bucket. Each generation's keys are stored under a separate prefix.
    */
   readonly generation: number
-  /** The keys of this generation, and the bytes of these keys and their values. */
+  /**
+   * The number of keys written since the database was last cleared in this bucket (its current generation), and the
+   * bytes of these keys and their values.
+   */
   readonly keyCount: number
   readonly sizeBytes: number
   /** The number of keys that were cleared but are still on disk. `clearedBytes` is their size. */
@@ -25,11 +28,17 @@ export interface BucketCounts {
   readonly idempotencyBytes: number
 }
 
-/** The counters of one database's tree records in one bucket. The collections' root records are excluded. */
+/**
+ * Collections (hashes, lists, sets and so on) are stored as trees of records. These are the counters of one database's
+ * tree records in one bucket. The collections' root records are excluded.
+ */
 export interface TreeCounts {
   readonly bucket: Bucket
   readonly database: number
-  /** Bytes of tree records, including those of deleted trees that are still on disk. Never 0. */
+  /**
+   * Bytes of the records in which collections are stored as trees, including those of deleted collections that are
+   * still on disk. Never 0.
+   */
   readonly treeBytes: number
   /** The number of deleted collections whose tree records still await garbage collection. */
   readonly garbageCount: number
@@ -41,11 +50,11 @@ export interface TreeCounts {
  * minus all other entries.
  */
 export interface Catalog {
-  /** The partition's logged time, as Unix time in ms. */
+  /** The partition's logged time (the clock that its master writes into the log), as Unix time in ms. */
   readonly timeMs: number
   readonly databases: readonly DatabaseCounts[]
   readonly buckets: readonly BucketCounts[]
-  /** The counters of the collections' tree records. Absent if there are none. */
+  /** The counters of the records in which collections are stored as trees. Absent if there are no such records. */
   readonly trees?: readonly TreeCounts[]
   /**
    * Deduplication sessions last used up to this time were dropped: the highest `CommandEntry.forgetMs` so far, if any.
@@ -58,7 +67,10 @@ const END_OF_BUCKETS = BUCKET_COUNT
 /** An out-of-range bucket number that marks the start of the `TreeCounts` in an encoded catalog. */
 const TREE_COUNTS = BUCKET_COUNT + 1
 
-/** Writes a catalog as a run of varints, because there may be 66,560 entries. */
+/**
+ * Writes a catalog (a partition's key and byte counters) as one field of untagged varints. This is more compact than a
+ * message per entry, which matters because there may be 66,560 entries.
+ */
 export function writeCatalog(
   writer: Writer,
   field: number,

@@ -20,11 +20,16 @@ export const LINEAGE_MARK_MAX = 2 ** 48
 export interface Lineage {
   /** The total number of marks (random numbers, added at node starts), including those no longer stored. */
   readonly length: number
-  /** The newest marks, up to `LINEAGE_MARK_COUNT_MAX`, oldest first. */
+  /**
+   * The newest marks (random numbers, added at node starts), oldest first. At most `LINEAGE_MARK_COUNT_MAX` are kept.
+   */
   readonly marks: readonly number[]
 }
 
-/** One mark and its position in its lineage, from 1. */
+/**
+ * One of the random numbers (marks) that a node adds to its disk at startup, and its position among all marks of that
+ * disk, from 1.
+ */
 export interface LineageMark {
   readonly position: number
   readonly mark: number

@@ -15,7 +15,7 @@ export interface SimArguments {
   readonly timeUs: number | undefined
   readonly scenario: string | undefined
   readonly list: boolean
-  /** Whether the list is printed as JSON. */
+  /** Whether the output of `--list` is printed as JSON. */
   readonly json: boolean
   readonly trace: boolean
   readonly report: string | undefined
@@ -25,7 +25,7 @@ export interface SimArguments {
   readonly shrink: string | undefined
   readonly firstFailure: boolean
   readonly jobs: number
-  /** Run the earlier failures that are kept in sim/seeds. */
+  /** Whether to rerun the scenarios of earlier failures, which are saved in sim/seeds. */
   readonly kept: boolean
   /** Run this many seeds derived from the commit, and as many derived from the date. */
   readonly fresh: number | undefined

@@ -91,7 +91,7 @@ export class ByteMap implements ByteImage {
   }
 }
 
-/** The range of one key. */
+/** Returns the key range that contains only `key`. */
 export const singleKeyRange = (key: Uint8Array): KeyRange => ({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })
 
 /** Converts a key to latin1 text, which has the same equality and order as the bytes. */

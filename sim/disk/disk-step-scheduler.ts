@@ -24,14 +24,20 @@ export class DiskStepScheduler {
    */
   #step: () => void
 
-  /** @param run does one step, and calls `schedule` for the next one */
+  /**
+   * @param run performs the disk's next action (a flush, a callback or a read), and calls `schedule` if more work
+   * remains
+   */
   constructor(defer: DeferStep, run: () => void) {
     this.#defer = defer
     this.#run = run
     this.#step = this.#newStep()
   }
 
-  /** Schedules a step, unless one is scheduled already. */
+  /**
+   * Schedules the disk's next action, unless one is scheduled already. `factor` multiplies the usual delay for this
+   * `kind` of action.
+   */
   schedule(kind: StepKind, factor: number): void {
     if (this.#isScheduled) return
     this.#isScheduled = true

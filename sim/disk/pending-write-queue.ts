@@ -10,8 +10,8 @@ interface Clear {
   readonly range: KeyRange
   readonly done: DiskDone
   /**
-   * The keys that were in the range when the clear began. No further keys appear in the range, because writes into it
-   * wait.
+   * The keys that were in the range when its deletion began. No further keys appear in the range, because writes into
+   * the range wait until the deletion has ended.
    */
   readonly keys: readonly Uint8Array[]
   deletedCount: number
@@ -40,14 +40,17 @@ export class PendingWriteQueue {
   readonly #clearKeysMax: number
   readonly #keysIn: (range: KeyRange) => Uint8Array[]
   #jobs: Job[] = []
-  /** The clear in progress. */
+  /** The range deletion (`clear`) that is in progress, if any. */
   #clear: Clear | undefined
   /** Callbacks of writes and clears that are finished or have failed, in the order in which they must be called. */
   #dueCallbacks: Array<{ readonly done: DiskDone; readonly error: DiskError | undefined }> = []
   /** The error of the first failed write. All further writes and clears fail with this error until the process ends. */
   #failure: DiskError | undefined
 
-  /** @param keysIn returns the keys of a range that are on the medium */
+  /**
+   * @param clearKeysMax the most keys that a range deletion removes in one write
+   * @param keysIn returns the keys of a range that are stored on the simulated disk
+   */
   constructor(clearKeysMax: number, keysIn: (range: KeyRange) => Uint8Array[]) {
     this.#clearKeysMax = clearKeysMax
     this.#keysIn = keysIn
@@ -94,7 +97,9 @@ export class PendingWriteQueue {
     return true
   }
 
-  /** Calls the next callback. Returns false if there is none. */
+  /**
+   * Calls the callback of the oldest write or clear that has finished or failed. Returns false if no callback is due.
+   */
   callBack(): boolean {
     const outcome = this.#dueCallbacks.shift()
     outcome?.done(outcome.error)
@@ -127,7 +132,10 @@ export class PendingWriteQueue {
     if (error !== undefined) this.#fail(error, undefined)
   }
 
-  /** Fails everything that is pending, in the order of the calls. */
+  /**
+   * Fails all pending writes and clears with `error`, in the order in which they were submitted. `writing` is the
+   * callback of the write that has just failed, if any.
+   */
   #fail(error: DiskError, writing: DiskDone | undefined): void {
     this.#failure = error
     const failed = [this.#clear?.done, writing, ...this.#jobs.map((job) => job.done)]

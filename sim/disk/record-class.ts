@@ -9,7 +9,7 @@ import type { ByteImage } from './byte-map.js'
  */
 export type RecordClass = 'log' | 'data' | 'meta'
 
-/** Sorts after every key: it is longer than any key, and all its bytes have the highest value. */
+/** Sorts after every key on disk, because no key begins with the byte 0xff. */
 const MAX_KEY = Buffer.alloc(64, 0xff)
 const META = metaRange()
 /** The log records of all partitions share their first byte. */

@@ -22,7 +22,8 @@ import type { DiskImage, OpenDisk } from './virtual-disk.js'
 import { VirtualFiles } from './virtual-files.js'
 
 /**
- * The maximum extra delay, in µs, of one in four database steps. It makes appends overlap with checkpoints and surveys.
+ * The maximum extra delay, in µs, that one in four database operations gets. The delay makes appends to the log overlap
+ * with its background work: checkpoints, and the cleaner's sampling of segments.
  */
 const DATABASE_LAG_US_MAX = 30_000
 const NO_LIMIT = 2 ** 30
@@ -54,15 +55,18 @@ export class SegmentDisk extends VirtualDisk {
    */
   #model: ByteMap | undefined
   #process: CheckedLog | undefined
-  /** The log of `#process`. While no process runs, a log that only `badRecords` reads. */
+  /**
+   * The `SegmentLog` that the running process uses. While no process runs, a temporary one that is opened only to
+   * inspect records, as `badRecords` does.
+   */
   #log: SegmentLog | undefined
   /** Whether corruption has been injected. From then on, reads may fail as `corrupt`. */
   #isCorrupted = false
-  /** The keys whose records were ever altered in the database, by `idOf`. */
+  /** The keys (converted by `idOf`) of all records that fault injection has ever changed in the database. */
   readonly #altered = new Set<string>()
   /** File operations that wait for a disk stall to end; undefined if the disk is not stalled. */
   #stalled: Array<() => void> | undefined
-  /** While true, reads call back at once. */
+  /** True while `#scan` runs. Reads then call back synchronously, without taking virtual time. */
   #isScanning = false
   /**
    * Whether `#model` includes a batch that may exist only in the page cache. It is durable once the next process
@@ -271,7 +275,10 @@ export class SegmentDisk extends VirtualDisk {
     return outcome
   }
 
-  /** Checks that a start would find all acknowledged batches, and the unfinished one completely or not at all. */
+  /**
+   * Checks that a restart would recover all acknowledged batches (atomic writes), and would recover the `unfinished`
+   * batch either completely or not at all.
+   */
   #checkRecovery(unfinished: Batch | undefined, isKilled: boolean): void {
     const { readFailure } = this.#files
     this.failReads(undefined)

@@ -13,7 +13,7 @@ export interface MediumHooks {
   readonly onCleared?: ((keys: readonly Uint8Array[]) => void) | undefined
 }
 
-/** How a write fails. */
+/** An injected failure of a disk write. */
 interface Failure {
   readonly error: DiskError
   /** Whether the data are on the disk after a restart although the write failed. */

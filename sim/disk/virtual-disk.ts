@@ -92,7 +92,7 @@ export class VirtualDisk implements Disk {
     )
   }
 
-  /** To be called when a process starts. @throws {DiskError} */
+  /** Returns the disk handle for a node's process. To be called when the process starts. @throws {DiskError} */
   open(): OpenDisk {
     return this
   }
@@ -303,7 +303,10 @@ export class VirtualDisk implements Disk {
     this.#reads.failure = error
   }
 
-  /** Replaces a record, or deletes it, without a write. */
+  /**
+   * Replaces a record, or deletes it if `value` is undefined. This is for fault injection, so it bypasses the write
+   * queue and the hooks.
+   */
   alter(key: Uint8Array, value: Uint8Array | undefined): void {
     this.#medium.writePart([value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }])
   }

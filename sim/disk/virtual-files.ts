@@ -55,8 +55,9 @@ class VirtualFile {
 }
 
 /**
- * The files of a simulated node's log. They outlive its processes. Each change takes two steps, and a crash may come
- * before, between or after them.
+ * The segment files of a simulated node's log, which survive restarts of the node. Each change takes two simulation
+ * steps: it first reaches the page cache, and then becomes durable. A crash may come before, between or after these
+ * steps.
  */
 export class VirtualFiles implements SegmentFiles {
   /** While true, writes and new files wait, as they do on a full disk. */
@@ -81,7 +82,7 @@ export class VirtualFiles implements SegmentFiles {
   #toCache: (() => void) | undefined
   #session = 0
 
-  /** @param defer runs a step later, in any order */
+  /** @param defer schedules one step of a file operation to run later. Scheduled steps may run in any order. */
   constructor(defer: (step: () => void, isRead: boolean) => void, random: Prng) {
     this.#defer = defer
     this.#random = random

@@ -33,7 +33,9 @@ export class AccessChecker {
     this.#held.set(peer, [...(this.#held.get(peer) ?? []), key])
   }
 
-  /** A map has become durable on a node. */
+  /**
+   * Checks a cluster map that has become durable on a node against the invariants of invites, revocations and tokens.
+   */
   onMapStored(node: string, map: MapView): void {
     const before = this.newest ?? map
     if (map.epoch < before.epoch) return

@@ -1,6 +1,6 @@
 /** Maximum number of applied indexes that are remembered for one partition. */
 const STATES_MAX = 16_384
-/** After this many new applied indexes, old ones are dropped. */
+/** Each time this many new applied indexes have been recorded, the states of old indexes are dropped. */
 const PRUNE_EVERY = 1024
 
 /** A replica's state at one applied index. */

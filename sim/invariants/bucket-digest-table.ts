@@ -18,8 +18,8 @@ export class BucketDigestTable {
   /** Maps the hash of each record's key to the hash that the record adds to its bucket's sum. */
   readonly #records = new Map<number, number>()
   /**
-   * Each bucket's sum of record hashes: first for all front storage areas, then for all back ones. `#counts` has the
-   * same order.
+   * The sum of record hashes for each of a bucket's two key ranges on disk: first the front ranges of all buckets, then
+   * the back ranges. `#counts` has the same order.
    */
   readonly #sums = new Array<number>(2 * BUCKET_COUNT).fill(0)
   readonly #counts = new Array<number>(2 * BUCKET_COUNT).fill(0)
@@ -59,7 +59,11 @@ export class BucketDigestTable {
   }
 
   /**
+   * Stores or deletes the hash of a record, and updates its bucket's sum of hashes and key count.
+   * @param key the hash of the record's key
    * @param hash the record's hash, or 0 if the record was deleted
+   * @param isBack whether the record is in the second of its bucket's two key ranges on disk
+   * @param isKey whether the record holds a client's key, rather than internal data
    * @returns the replica that the record belongs to
    */
   put(bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): ReplicaModel | undefined {

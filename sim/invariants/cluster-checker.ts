@@ -88,7 +88,10 @@ export class ClusterChecker implements ClusterHistory {
     node.batch = number
   }
 
-  /** A hard state (term, vote and commit index) becomes durable. */
+  /**
+   * Checks a hard state (term, vote and commit index) that has become durable against the replica's previous one.
+   * @param when text to append to the description of a violation
+   */
   hardState(replica: ReplicaModel, term: number, vote: number, commitIndex: number, when = ''): void {
     const { node, partition } = replica
     const reporter = this.#reporter
@@ -131,7 +134,10 @@ export class ClusterChecker implements ClusterHistory {
       )
   }
 
-  /** Log entries become durable. To be called before they are added to `replica.log`. */
+  /**
+   * Checks log entries that have become durable against those that other replicas have at the same index and term. To
+   * be called before the entries are added to `replica.log`.
+   */
   entries(
     replica: ReplicaModel,
     first: number,
@@ -154,7 +160,7 @@ export class ClusterChecker implements ClusterHistory {
     }
   }
 
-  /** A batch is durable: checks the replica's new state. */
+  /** Checks a replica's new state after a batch (an atomic disk write) has become durable. */
   settle(node: NodeModel, replica: ReplicaModel): void {
     const { changes, partition } = replica
     replica.changes = 0
@@ -232,7 +238,10 @@ export class ClusterChecker implements ClusterHistory {
     return isMerged || found.map?.partitions.some(({ id }) => id === partition) === false
   }
 
-  /** Entries were removed from a disk, but not by compaction. */
+  /**
+   * Checks that no committed entry was lost when entries were removed from a replica's log on disk, other than by
+   * compaction. `before` is the log before the removal.
+   */
   #checkRemoved(
     history: PartitionHistory,
     replica: ReplicaModel,

@@ -14,7 +14,7 @@ export interface SeenConfiguration {
  * entry.
  */
 export class ConfigurationHistory {
-  /** Ascending by index. */
+  /** All Raft configurations seen so far, sorted by log index. */
   readonly #seen: SeenConfiguration[] = []
 
   record(configuration: SeenConfiguration): void {
@@ -51,7 +51,7 @@ export class MemberNameTable {
     for (const [id, peer] of map.peers) this.#peers.set(id, peer)
   }
 
-  /** Returns undefined if the member's node has not joined yet. */
+  /** The peer id of a member. Undefined if the member's node has not joined yet. */
   peerOf(member: number): PeerId | undefined {
     return this.#peers.get(member)
   }

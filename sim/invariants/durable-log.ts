@@ -5,9 +5,9 @@ import { RunLengthTermLog } from './run-length-term-log.js'
  * (`src/node/persistence/raft-log-store.ts`).
  */
 export interface LogRecord {
-  /** The first index, from the record's key. */
+  /** The index of the record's first log entry, taken from the record's key. */
   readonly first: number
-  /** The last index; `first - 1` if there are no entries. */
+  /** The index of the record's last log entry; `first - 1` if the record has no entries. */
   readonly last: number
   /**
    * A flat list of pairs, one for each term in the record: the index of the term's first entry, then the term. Nearly
@@ -22,7 +22,9 @@ export interface LogRecord {
  * constant time; after any other change the log is rebuilt from the records.
  */
 export class DurableLog {
-  /** The log that a restart would find. Valid after a call of `settle`. */
+  /**
+   * The terms of the entries that a restart would find, run-length encoded. Up to date only after a call of `settle`.
+   */
   runs = new RunLengthTermLog()
   /** The index of the first missing entry, or 0 if the log has no gap. A gap would keep the replica from starting. */
   gapAt = 0

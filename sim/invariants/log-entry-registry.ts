@@ -30,8 +30,9 @@ export class LogEntryRegistry {
   }
 
   /**
+   * Records a log entry, and compares it with the first entry that was seen with this index and term.
    * @param previousTerm the term of the preceding entry, or -1 if it is not known
-   * @returns how the entry differs from the first one seen with this index and term, or undefined if it does not differ
+   * @returns how the two entries differ, or undefined if they do not
    */
   record(index: number, term: number, previousTerm: number, hash: number): string | undefined {
     const first = this.#byIndex.get(index)

@@ -154,7 +154,7 @@ export const RUN_GUARANTEES = {
   /** No request is still in progress, and a node keeps per-peer state only for the peers that it knows. */
   'counted-out': 'an idle node keeps no data of finished requests',
   /**
-   * Applies only to runs on the real log (`segments`). Checked at every read and every crash, by
+   * Applies only to runs on the production `SegmentLog` (profile `segments`). Checked at every read and every crash, by
    * `sim/disk/segment-disk.ts`.
    */
   'disk-contract': 'the real log gives back what it has acknowledged, and fails only after a fault',

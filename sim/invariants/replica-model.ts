@@ -3,14 +3,14 @@ import type { CommandName } from '../observe/facts.js'
 import { DurableLog } from './durable-log.js'
 import { add, subtract } from './hash-sum.js'
 
-/** Number of terms for which a voter's votes are remembered. */
+/** For how many terms the checker remembers which candidate a replica voted for. */
 const VOTES_MAX = 64
 
 /** The durable state of one partition on one node's disk, and what the node has reported and sent about it. */
 export class ReplicaModel {
   readonly node: string
   readonly partition: number
-  // The following fields mirror the disk.
+  // The following fields hold the values that are durable on the node's disk.
   term = 0
   /** The id of the member that this replica voted for, or 0 if it has not voted. */
   vote = 0
@@ -58,7 +58,7 @@ export class ReplicaModel {
    * the entries up to there.
    */
   voteFloor = 0
-  /** Whether the disk has a record of where its log starts. */
+  /** Whether the disk has the record that says where this replica's Raft log starts. */
   hasStart = false
   hasRetiredRecord = false
   /**
@@ -88,7 +88,7 @@ export class ReplicaModel {
   reportedTerm = 0
   reportedCommit = 0
 
-  /** The number of the node's current process. */
+  /** The sequence number of the node's current process, which changes with each restart. */
   process: number
 
   constructor(node: string, partition: number, process: number) {
@@ -97,7 +97,9 @@ export class ReplicaModel {
     this.process = process
   }
 
-  /** The group has removed the replica: deletes everything except term and vote. */
+  /**
+   * To be called when the Raft group has removed this replica. Resets everything in the model except the term and vote.
+   */
   retire(): void {
     this.isRetired = true
     this.hasStart = false
@@ -125,7 +127,11 @@ export class ReplicaModel {
     ].filter((each) => each !== '')
   }
 
-  /** @param added the record's hash, or 0 if the record was deleted */
+  /**
+   * Stores or deletes the hash of a session or cluster map record, and updates the sum `recordHash`.
+   * @param key the hash of the record's key
+   * @param added the record's hash, or 0 if the record was deleted
+   */
   putRecord(key: number, added: number): void {
     const before = this.records.get(key)
     if (before !== undefined) this.recordHash = subtract(this.recordHash, before)
@@ -137,7 +143,10 @@ export class ReplicaModel {
     this.recordHash = add(this.recordHash, added)
   }
 
-  /** @returns the candidate that it has already voted for in this term, if any */
+  /**
+   * Records that this replica has sent its vote for `term` to `candidate`, unless it has already voted in that term.
+   * @returns the candidate of the earlier vote, if any
+   */
   voteFor(term: number, candidate: string): string | undefined {
     const before = this.votes.get(term)
     if (before !== undefined) return before
@@ -181,7 +190,7 @@ export class ReplicaModel {
   }
 }
 
-/** Which parts of a replica a batch changed. */
+/** Bit flags for the parts of a replica that a batch (an atomic disk write) has changed. */
 export const CHANGED = {
   hardState: 1,
   log: 2,

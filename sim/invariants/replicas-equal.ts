@@ -21,7 +21,7 @@ import {
 import type { DiskEntry } from '../../src/ports/index.js'
 import type { MapView } from './node-model.js'
 
-/** Reads a range of a durable disk. */
+/** Reads the durable entries in a key range of a node's disk. */
 export type ReadDisk = (range: KeyRange) => DiskEntry[]
 
 /** How one replica differs from another, or from the map, at the end of a run. */
@@ -31,7 +31,7 @@ export interface ReplicaDifference {
   readonly text: string
 }
 
-/** The content of a replica's state record. */
+/** A replica's decoded state record (applied position and buckets), for comparing it with other replicas. */
 interface Position {
   readonly text: string
   readonly slice: Slice | undefined

@@ -7,7 +7,10 @@ export class RunLengthTermLog {
   #base: number
   #baseTerm: number
   #last: number
-  /** The first index of each run, ascending; `#terms` has the terms. */
+  /**
+   * For each run of consecutive entries with the same term, the index of its first entry, in ascending order. `#terms`
+   * has the runs' terms.
+   */
   #firsts: number[] = []
   #terms: number[] = []
 
@@ -26,7 +29,7 @@ export class RunLengthTermLog {
     return this.#baseTerm
   }
 
-  /** The last index; the base if there are no entries. */
+  /** The index of the last entry, or `base` if there are no entries. */
   get last(): number {
     return this.#last
   }
@@ -42,13 +45,18 @@ export class RunLengthTermLog {
     return run < 0 ? this.#baseTerm : this.#terms[run]!
   }
 
-  /** The last index of the run that holds `index`; if `index` is the base, the base itself. */
+  /**
+   * The index of the last entry that has the same term as the entry `index`. If `index` equals `base`, returns `base`.
+   */
   runEnd(index: number): number {
     const run = this.#runOf(index)
     return run < 0 ? this.#base : (this.#firsts[run + 1] ?? this.#last + 1) - 1
   }
 
-  /** Searches from the end, because most lookups are for recent entries. */
+  /**
+   * The position in `#firsts` of the run of equal terms that contains the entry `index`. Searches from the end, because
+   * most lookups are for recent entries.
+   */
   #runOf(index: number): number {
     let run = this.#firsts.length - 1
     while (run >= 0 && this.#firsts[run]! > index) run--
@@ -88,7 +96,7 @@ export class RunLengthTermLog {
     this.#last = Math.max(this.#base, from - 1)
   }
 
-  /** Drops the entries up to `to`, which becomes the base. */
+  /** Drops the entries up to and including the index `to`, which becomes the new `base`. */
   compact(to: number): void {
     if (to <= this.#base) return
     const term = this.termAt(Math.min(to, this.#last))

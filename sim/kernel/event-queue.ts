@@ -38,7 +38,7 @@ export class Timeline {
   }
 }
 
-/** Virtual time in integer microseconds. */
+/** The simulation's queue of scheduled events, with its virtual clock in integer microseconds. */
 export class EventQueue extends Timeline {
   get nowUs(): number {
     return this.now

@@ -18,15 +18,18 @@ export class KeyedRandom {
   }
 
   /**
-   * Uniform in 0 … 2^32 - 1. `event` is below 2^32; `purpose` is a small number that distinguishes the choices of one
-   * event.
+   * Returns a uniform random integer in 0 … 2^32 - 1. `event` is below 2^32; `purpose` is a small number that
+   * distinguishes the choices of one event.
    */
   uint32(event: number, purpose: number): number {
     const mixed = finish(Math.imul(event, 0x9e3779b1) ^ this.#a)
     return finish(mixed ^ Math.imul(purpose + 1, 0x85ebca6b) ^ this.#b)
   }
 
-  /** True for one in `count` events on average; never if `count` is 0. */
+  /**
+   * Returns true with probability 1 / `count`, and always false if `count` is 0. `event` and `purpose` select the
+   * random number, as in `uint32`.
+   */
   oneIn(count: number, event: number, purpose: number): boolean {
     return count > 0 && Math.floor((this.uint32(event, purpose) / 0x100000000) * count) === 0
   }
@@ -38,7 +41,10 @@ function finish(word: number): number {
   return (word ^ (word >>> 16)) >>> 0
 }
 
-/** The table `EXPONENTIAL` below has `STEPS` entries, so it takes `STEP_BITS` random bits to select one. */
+/**
+ * Number of entries in `EXPONENTIAL`, the table of quantiles of the exponential distribution. It takes `STEP_BITS`
+ * random bits to select one.
+ */
 const STEPS = 256
 const STEP_BITS = 8
 /**
@@ -77,7 +83,10 @@ export function exponential(mean: number, random: number): number {
 }
 
 const TAIL_BITS = 12
-/** The results of `heavyTail` range from `max` / `TAIL_ROOT`^2 to `max`. */
+/**
+ * The square root of the ratio between the largest and the smallest result of `heavyTail`, which range from `max` /
+ * `TAIL_ROOT`^2 to `max`.
+ */
 const TAIL_ROOT = 8
 
 /**

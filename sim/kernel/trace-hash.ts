@@ -53,7 +53,7 @@ export class TraceHash {
     this.#b ^= this.#b >>> 13
   }
 
-  /** 16 hex digits. */
+  /** Returns the hash of everything mixed in so far, as 16 hex digits. */
   digest(): string {
     return hex(finish(this.#a)) + hex(finish(this.#b))
   }

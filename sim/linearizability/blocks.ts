@@ -7,25 +7,33 @@ import type { RegisterOperation } from './register.js'
  */
 export interface Block {
   readonly kind: 'value' | 'delete' | 'missing'
-  /** The time of the latest call in the block. A block with a return before this time must come before this block. */
+  /**
+   * The latest time at which one of this block's operations was called. Any block with an operation that returned
+   * before this time must be linearized before this block.
+   */
   readonly lastCall: number
   /**
-   * The time of the earliest return in the block. A block with a call after this time must come after this block. The
-   * time is Infinity for a delete with an unknown outcome; a linearization is allowed to omit such a delete.
+   * The earliest time at which one of this block's operations returned. Any block with an operation called after this
+   * time must be linearized after this block. The time is Infinity for a delete with an unknown outcome; a
+   * linearization is allowed to omit such a delete.
    */
   readonly firstReturn: number
   /**
    * The indexes of the block's operations in the history: the `set` first, then the gets in the order of their calls.
    */
   readonly positions: readonly number[]
-  /** False if the value was never set, or if a get returned it before it was set. */
+  /**
+   * Whether the block's operations can be linearized at all. False if its gets returned a value that was never set, or
+   * returned the value before it was set.
+   */
   readonly isPossible: boolean
   isPlaced: boolean
 }
 
 /**
- * The blocks of a history. Gets without a response are left out. Sets with unknown outcome are also left out if their
- * value was never read, because it is possible that they never took effect.
+ * Groups a history's operations into blocks, which are adjacent in every linearization (see `Block`). Gets without a
+ * response are left out. Sets with unknown outcome are also left out if their value was never read, because it is
+ * possible that they never took effect.
  * @returns undefined if a value was set twice
  */
 export function toBlocks(history: readonly RegisterOperation[]): Block[] | undefined {

@@ -11,8 +11,8 @@ import { orderUniqueWrites } from './unique-writes.js'
  */
 const FIRST_ROUND_STEPS = 20_000
 /**
- * The budget grows by this factor in each round. Each round starts from scratch, but all earlier rounds together cost a
- * third of the last one.
+ * The linearizability search is retried with a growing budget of steps, multiplied by this factor each time. Each
+ * attempt starts from scratch, but all earlier attempts together cost a third of the last one.
  */
 const ROUND_GROWTH = 4
 
@@ -97,7 +97,11 @@ function searchRegister(history: readonly RegisterOperation[], limits: CheckLimi
   }
 }
 
-/** @param decided results that are already known; this function adds the new results */
+/**
+ * Searches each key's history for a linearization. Keys that exhaust their budget of steps are retried with a larger
+ * budget, until all are decided, one is illegal, or `limits` is reached.
+ * @param decided results that are already known; this function adds the new results
+ */
 function searchInRounds<Operation>(
   histories: ReadonlyMap<string, readonly Operation[]>,
   decided: Map<string, CheckResult>,

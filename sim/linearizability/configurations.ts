@@ -1,6 +1,6 @@
 /** The initial row count of the table of visited search states (one row per state). */
 const ROWS_START = 256
-/** Slots of the hash table per row, so that at most half of them are used. */
+/** Hash table slots per stored search state (row), so that the table is at most half full. */
 const SLOTS_PER_ROW = 2
 const WORD_BYTES = 4
 
@@ -30,7 +30,7 @@ export class VisitedConfigurationSet {
     this.#slots = new Int32Array(ROWS_START * SLOTS_PER_ROW)
   }
 
-  /** Adds an operation to the current set, or removes it if it is already there. */
+  /** Adds an operation to the set of operations linearized so far, or removes it if it is already in the set. */
   toggle(operation: number): void {
     const word = operation >>> 5
     this.#bits[word] = this.#bits[word]! ^ (1 << (operation & 31))
@@ -38,8 +38,9 @@ export class VisitedConfigurationSet {
   }
 
   /**
-   * Stores the current configuration.
-   * @param otherBytes memory used elsewhere, which counts towards the limit
+   * Marks the current set of linearized operations, together with the model's `state`, as visited.
+   * @param otherBytes memory used elsewhere, which counts towards the memory limit
+   * @returns `known` if this combination was visited before, and `full` if the memory limit is reached
    */
   add(state: number, otherBytes: number): 'new' | 'known' | 'full' {
     const hash = (this.#hash ^ mix(~state)) >>> 0

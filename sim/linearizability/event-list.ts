@@ -45,12 +45,12 @@ export class EventList {
     return this.#next[node]!
   }
 
-  /** If the node is a call, returns the index of its operation. Otherwise returns -1. */
+  /** If this list node is a call event, returns the index of its operation. Otherwise returns -1. */
   called(node: number): number {
     return node <= this.#count ? node - 1 : -1
   }
 
-  /** If the node is a return, gives the index of its operation. Otherwise the result is out of range. */
+  /** If this list node is a return event, returns the index of its operation. Otherwise the result is out of range. */
   returned(node: number): number {
     return node - 1 - this.#count
   }

@@ -26,7 +26,10 @@ export interface Model<State extends string | number | undefined, Operation exte
   isRead(operation: Operation): boolean
 }
 
-/** `unknown` means that the search reached a limit. */
+/**
+ * The result of a linearizability check. `illegal` means not linearizable, and `unknown` means that the search reached
+ * a limit.
+ */
 export type Verdict = 'ok' | 'illegal' | 'unknown'
 
 export interface CheckResult {
@@ -38,8 +41,8 @@ export interface CheckResult {
    */
   readonly order: readonly number[]
   /**
-   * If there is no linearization, this is the position of an operation that returned, but that cannot be placed after
-   * `order`.
+   * If there is no linearization: the index in the history of an operation that returned, but that cannot follow the
+   * operations in `order`.
    */
   readonly offender: number | undefined
   /** The limit that was reached, if the verdict is `unknown`. */
@@ -48,8 +51,8 @@ export interface CheckResult {
 
 export interface CheckLimits {
   /**
-   * Maximum number of attempts to place an operation, per history. A higher limit lets the search decide harder
-   * histories. A million attempts take about a second.
+   * Maximum number of attempts to append an operation to a linearization, per history. A higher limit lets the search
+   * decide harder histories. A million attempts take about a second.
    */
   readonly stepsMax: number
   /**

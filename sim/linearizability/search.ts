@@ -24,23 +24,26 @@ export function searchLinearization<State extends string | number | undefined, O
 class LinearizationSearch<State extends string | number | undefined, Operation extends Interval> {
   readonly #model: Model<State, Operation>
   readonly #limits: CheckLimits
-  /** Sorted by time of call, without the reads that never returned. */
+  /** The operations to linearize, sorted by call time. Reads that never returned are left out. */
   readonly #operations: readonly Operation[]
-  /** The position of each operation in the history. */
+  /** For each element of `#operations`, its index in the caller's history. */
   readonly #positions: readonly number[]
   readonly #isRead: Uint8Array
   readonly #events: EventList
   readonly #configurations: VisitedConfigurationSet
   readonly #states = new StateInterner<State>()
-  /** The placed operations, and the state before each. */
+  /** The operations in the sequential order built so far. `#stateBefore` has the model's state before each of them. */
   readonly #placed: Int32Array
   readonly #stateBefore: Int32Array
   #depth = 0
   #state: number
-  /** Number of operations that returned and are not placed yet. */
+  /** Number of operations that have returned but are not yet in the sequential order being built. */
   #unplacedCount = 0
   #steps = 0
-  /** The longest order of operations so far, and an operation that could not be placed after it. */
+  /**
+   * The longest valid sequential order of operations found so far. `#offender` is an operation that could not follow
+   * it.
+   */
   #longest = new Int32Array(0)
   #offender: number | undefined
 
@@ -85,13 +88,17 @@ class LinearizationSearch<State extends string | number | undefined, Operation e
     return this.#end('ok', undefined)
   }
 
-  /** Places a write and the reads that match the new state, unless the resulting configuration was visited before. */
+  /**
+   * Appends a write to the sequential order, followed by the reads that match the new state. Rejects the write if the
+   * search has already visited the resulting set of operations and state.
+   */
   #try(operation: number): 'placed' | 'rejected' | 'full' {
     this.#steps++
     const after = this.#model.apply(this.#states.state(this.#state), at(this.#operations, operation))
     if (after === REJECTED) return 'rejected'
     const state = this.#states.number(after)
-    // An operation with unknown outcome that would not change the state need not be placed.
+    // Skip an operation whose outcome is unknown if it would not change the state: the linearization is just as valid
+    // without it.
     if (state === this.#state && at(this.#operations, operation).returnedAt === Infinity) return 'rejected'
     this.#place(operation, state)
     this.#placeReads()
@@ -102,7 +109,9 @@ class LinearizationSearch<State extends string | number | undefined, Operation e
     return added === 'full' ? 'full' : 'rejected'
   }
 
-  /** Places every read that is allowed to come next and whose result matches the current state. */
+  /**
+   * Appends to the sequential order every read that is allowed to come next and whose result matches the current state.
+   */
   #placeReads(): void {
     const state = this.#states.state(this.#state)
     let node = this.#events.first
@@ -127,7 +136,10 @@ class LinearizationSearch<State extends string | number | undefined, Operation e
     this.#configurations.toggle(operation)
   }
 
-  /** Removes the last write and the reads after it. @returns the write; undefined if there is none */
+  /**
+   * Undoes the last write in the sequential order built so far, and the reads after that write.
+   * @returns the write's index; undefined if the order has no write
+   */
   #backtrack(): number | undefined {
     while (this.#depth > 0) {
       this.#depth--

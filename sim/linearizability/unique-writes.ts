@@ -47,7 +47,8 @@ function orderBlocks(blocks: readonly Block[]): number[] | undefined {
 }
 
 /**
- * The blocks that are not placed yet, by kind. A block is ready once all blocks that must come before it are placed.
+ * The blocks (groups of operations that must be adjacent) that are not yet in the linearization, by kind. A block is
+ * ready once all blocks that must come before it are in the linearization.
  */
 class BlockQueue {
   readonly #byReturn: readonly Block[]
@@ -58,10 +59,13 @@ class BlockQueue {
   #missingIndex = 0
   #valueIndex = 0
   #deleteIndex = 0
-  /** Positions of the first two unplaced blocks in `#byReturn`. */
+  /**
+   * Indexes in `#byReturn` of the first two blocks (groups of adjacent operations) that are not yet in the
+   * linearization.
+   */
   #first = 0
   #second = 1
-  /** Number of blocks that must still be placed. */
+  /** Number of blocks (groups of adjacent operations) that must still be added to the linearization. */
   unplacedCount = 0
 
   constructor(blocks: readonly Block[]) {
@@ -79,9 +83,9 @@ class BlockQueue {
 
   nextValue(): Block | undefined {
     if (this.#isReady(this.#values[this.#valueIndex])) return this.#values[this.#valueIndex++]
-    // The other candidates are blocks in which one operation returned before another was called (the paper's
-    // "forward zone"); `#values` omits them. Such a block can come next only if its last call is no later than every
-    // return in the other unplaced blocks.
+    // The remaining candidates are blocks in which one operation returned before another was called (Gibbons and
+    // Korach's "forward zone"); `#values` omits them. Such a block can come next only if its last call is no later than
+    // every return in the other blocks that are not yet linearized.
     const block = this.#byReturn[this.#first]
     return block?.kind === 'value' && block.isPossible && block.lastCall <= this.#returnAt(this.#second)
       ? block

@@ -26,7 +26,10 @@ export class BlockedMemberBuffer {
   readonly #incoming: Array<() => void> = []
   #isStalled = false
 
-  /** Whether the probe loop is blocked in a send. */
+  /**
+   * Whether the blocked member has tried to send a probe. Its probe loop then stands still until the member is
+   * released.
+   */
   get isStalled(): boolean {
     return this.#isStalled
   }

@@ -21,7 +21,7 @@ export interface IntervalCell {
   readonly measuresBytes?: boolean
 }
 
-/** Sums over runs. */
+/** Counters summed over all runs of the experiment in which some members are blocked repeatedly. */
 export interface IntervalTotals {
   /** FP: how often any member considered a healthy member (one that never blocks) dead. */
   falsePositives: number

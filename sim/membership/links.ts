@@ -49,7 +49,7 @@ export class JitteryLinkModel implements LinkModel {
   readonly #random: Prng
   readonly #resets: boolean
 
-  /** @param resets whether, in addition, one message in ten is lost and resets its stream */
+  /** @param resets whether, in addition to the random delays, one message in ten is lost and resets its stream */
   constructor(seed: string, resets: boolean) {
     this.#random = new Prng(`${seed} rough links`)
     this.#resets = resets

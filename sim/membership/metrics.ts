@@ -9,7 +9,7 @@ export function quantile(values: readonly number[], share: number): number {
 
 export const median = (values: readonly number[]): number => quantile(values, 0.5)
 
-/** NaN if there are no values. */
+/** The arithmetic mean; NaN if there are no values. */
 export const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length
 
 /**
@@ -25,7 +25,10 @@ export interface Row {
   readonly isMet: boolean | undefined
 }
 
-/** The target for one figure. */
+/**
+ * The condition that a measured value must meet: within a tolerance of a value, at most a value, exactly a value, or no
+ * condition.
+ */
 export type Target =
   | { readonly kind: 'within'; readonly value: number; readonly tolerance: number }
   | { readonly kind: 'at most'; readonly value: number }

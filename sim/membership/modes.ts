@@ -21,12 +21,16 @@ export interface Mode {
 
 /** Lifeguard's S: the maximum of a member's local health score. */
 const LOCAL_HEALTH_MAX = 8
-/** Longer than any run, so that nothing counts as a stall. */
+/**
+ * A value for `stallMsMax` that turns stall detection off: it is longer than any run, so no member ever concludes that
+ * its own process was paused.
+ */
 const NEVER_STALLED_MS = 1_000_000_000
 
 /**
- * @param tuning overrides α and β, the multipliers of the suspicion timeout. The defaults are 5 and 6 as in the paper,
- * or 4 and 6 for `gokeydb`.
+ * Creates the options for one variant of the membership protocol.
+ * @param tuning overrides α and β, the multipliers of the suspicion timeout. The defaults are 5 and 6 as in the
+ * Lifeguard paper, or 4 and 6 for `gokeydb`.
  */
 export function createMode(
   name: ModeName,

@@ -25,14 +25,14 @@ export class MemberNode {
   isHostUp = true
   /** The seed node through which this member joins the cluster. */
   seed: MemberNode | undefined
-  /** For each other member, the number of the open connection, or 0 if there is none. */
+  /** For each other member, the sequence number that identifies the open connection with it, or 0 if there is none. */
   readonly sessions: Uint32Array
   /**
    * For each other member, the earliest time (µs) at which the next message sent to it can arrive, or Infinity if the
    * connection is broken.
    */
   readonly arrivalsUs: Float64Array
-  /** Messages that wait for a dial, by the other member's index. */
+  /** For each member that is being dialled (by its index), the messages to send once the connection is open. */
   readonly dialling = new Map<number, MembershipMessage[]>()
   /**
    * Keeps this member from telling a suspected member of the suspicion directly (the "buddy system"), so that the news

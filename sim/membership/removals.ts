@@ -15,7 +15,7 @@ export interface RemovalCounts {
   healthyRemovedAtFaulty: number
   /** Number of faulty members that were removed: at some time, all healthy members considered them dead. */
   faultyRemoved: number
-  /** Number of these removed members that a healthy member later considered alive again. */
+  /** Number of removed faulty members (see `faultyRemoved`) that a healthy member later considered alive again. */
   faultyReturned: number
   /** How often a healthy member considered a faulty one alive again. */
   returns: number

@@ -40,7 +40,10 @@ export class SuspicionFilter {
     return kept.length === message.updates.length ? message : { ...message, updates: kept }
   }
 
-  /** How often this update has been sent, including now. */
+  /**
+   * Counts one transmission of a gossip update. Returns how often the update has been sent, including this time, or 0
+   * if it is about this member itself.
+   */
   #note(update: MemberRecord): number {
     if (update.peer === this.#self) return 0
     const entry = this.#entries.get(update.peer)

@@ -4,7 +4,7 @@ import { drawMembers, quietWorld } from './workload.js'
 
 /** Number of members in the experiments of the Lifeguard paper (an extension of SWIM). */
 export const LIFEGUARD_SIZE = 128
-/** Maximum length of a run, ms. */
+/** Maximum virtual time that one run of the experiment simulates, in ms. */
 const LIMIT_MS = 120_000
 /** How often to check whether all members are considered alive again, in ms of virtual time. */
 const CHECK_EVERY_MS = 500

@@ -24,14 +24,14 @@ export interface WorkloadRequest {
 /** The results of a workload. */
 export interface WorkloadReport {
   readonly rows: readonly Row[]
-  /** Total virtual time of the workload's runs, in seconds. */
+  /** Total virtual time simulated in all runs of this membership experiment, in seconds. */
   readonly virtualS: number
 }
 
 /** An experiment, whose results are one or more rows of `src/core/membership/SCALE.md`, "Figures". */
 export interface Workload {
   readonly id: string
-  /** A short description. */
+  /** A short description of what the experiment measures. */
   readonly title: string
   run(request: WorkloadRequest): WorkloadReport
 }

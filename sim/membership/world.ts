@@ -16,7 +16,7 @@ export interface WorldSettings {
   readonly seed: string
   readonly size: number
   readonly mode: Mode
-  /** Defaults to `FaultlessLinkModel`. */
+  /** The delays and losses of messages between members. Defaults to `FaultlessLinkModel`. */
   readonly links?: LinkModel
   /** Whether every message is encoded to determine its size; otherwise sizes are 0. */
   readonly measuresBytes?: boolean
@@ -135,7 +135,9 @@ export class MembershipWorld {
     for (const handle of anomaly.incoming) handle()
   }
 
-  /** Passes an input to a member. */
+  /**
+   * Calls `input` with a member's membership protocol instance, and then handles the output, such as messages to send.
+   */
   act(node: MemberNode, input: (core: Membership) => void): void {
     input(node.running)
     this.#settle(node)

@@ -7,9 +7,9 @@ import type { Edit } from './mutant.js'
 
 /** The directories of the program's sources and of the compiled program. */
 export interface Checkout {
-  /** Contains `src`, `sim/scenarios`, `package.json` and `node_modules`. */
+  /** The package's root directory, which contains `src`, `sim/scenarios`, `package.json` and `node_modules`. */
   readonly root: string
-  /** Contains `src`, `protocols` and `sim`, compiled from the sources at `root`. */
+  /** The build output directory. It contains `src`, `protocols` and `sim`, compiled from the sources at `root`. */
   readonly compiled: string
 }
 

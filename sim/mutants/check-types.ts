@@ -51,7 +51,8 @@ export async function checkTypes(
 }
 
 /**
- * Groups mutants into rounds. No two mutants in a round change the same file, so that each error belongs to one mutant.
+ * Groups mutants (planted bugs) into sets that are type-checked in one compiler run. No two mutants in a set change the
+ * same file, so that each error can be attributed to one mutant.
  */
 function groupIntoRounds(mutants: readonly Mutant[]): Mutant[][] {
   const rounds: Array<{ readonly mutants: Mutant[]; readonly files: Set<string> }> = []

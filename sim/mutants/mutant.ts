@@ -28,9 +28,9 @@ export type MutantArea =
 
 /** One change of one source file. */
 export interface Edit {
-  /** The path from the package's root, such as `src/core/replication/quorum.ts`. */
+  /** The path of the file to edit, relative to the package's root, such as `src/core/replication/quorum.ts`. */
   readonly file: string
-  /** Text that the file contains exactly once. */
+  /** The text to replace. The file must contain it exactly once. */
   readonly find: string
   readonly replace: string
 }
@@ -41,7 +41,7 @@ export interface Edit {
  * only in this bug.
  */
 export interface Mutant extends Edit {
-  /** Unique, in kebab case. */
+  /** The mutant's unique name, in kebab case. */
   readonly id: string
   readonly area: MutantArea
   /** What the changed program does wrong, in one sentence. */
@@ -54,9 +54,15 @@ export interface Mutant extends Edit {
    * finding bugs.
    */
   readonly seedsMax: number
-  /** The only profile of the random scenarios; `faults` by default. `segment-log` simulates one disk instead. */
+  /**
+   * The profile (scenario feature) with which the random scenarios for this mutant are generated; `faults` by default.
+   * No other profile is added. With `segment-log`, a single disk is simulated instead of a cluster.
+   */
   readonly scenarioKind?: ProfileName | `store=${Workload}` | 'segment-log'
-  /** Set if the random scenarios are run with `--segments`. */
+  /**
+   * Set if the random scenarios for this mutant run with `--segments`, which uses the production `SegmentLog` instead
+   * of a disk model.
+   */
   readonly segments?: true
   /** Set for liveness bugs: no false result is returned, but something that should happen does not. */
   readonly liveness?: true

@@ -12,7 +12,7 @@ export interface RunRange {
   readonly count: number
 }
 
-/** The result that a simulator reported for some runs. */
+/** The outcome of one simulator process, which ran one or more seeds. */
 export type Verdict =
   | { readonly kind: 'passed'; readonly traceHash: string }
   | {

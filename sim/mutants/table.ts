@@ -32,7 +32,7 @@ export function updateRows(
   return `${document.slice(0, begin)}${[BEGIN, '', HEAD, ...sorted, ...(lastRow === undefined ? [] : [lastRow]), ''].join('\n')}\n${document.slice(end)}`
 }
 
-/** One line of the table. */
+/** Formats one mutant's result as a row of the Markdown table of results. */
 function formatRow({ mutant, result, seconds }: Outcome): string {
   return `| \`${mutant.id}\` | ${mutant.area} | ${cellsOf(result)} | ${seconds.toFixed(0)} |`
 }

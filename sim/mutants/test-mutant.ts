@@ -63,7 +63,7 @@ export class BaselineRunner {
     return isSame
   }
 
-  /** Runs seeds 1 … count; every failure is recorded as an alarm. */
+  /** Runs seeds 1 … `count` on the unmodified program, and records every failure in `alarms`. */
   async runSeeds(count: number): Promise<void> {
     for (let from = 1; from <= count;) {
       const group = Math.min(GROUP_SEEDS_MAX, count - from + 1)
@@ -100,7 +100,10 @@ export async function testMutant(mutant: Mutant, options: MutantTestOptions): Pr
   }
 }
 
-/** A test file detects a mutant if it fails with the mutant and passes without it. */
+/**
+ * Runs a test file with the mutant (a planted bug) and, if it fails, without it. The mutant counts as detected only if
+ * the file passes without it.
+ */
 async function compareTestRuns(checkout: Checkout, file: string, planted: MutantBuild): Promise<Outcome['result']> {
   const result = await runTestFile(checkout, file, planted)
   if (result.kind === 'passed') return { kind: 'survived', seeds: 0 }
@@ -163,7 +166,10 @@ async function searchRange(
   return undefined
 }
 
-/** Runs the same seeds in a second process. If its trace differs, the mutant has been detected. */
+/**
+ * Tests a mutant (a planted bug) for nondeterminism: runs the same seeds again in a second process. The mutant is
+ * detected if the trace hash differs from `traceHash`, while the unmodified program is deterministic.
+ */
 async function compareTraces(
   simulator: string,
   control: BaselineRunner,

@@ -36,7 +36,7 @@ export function collectionsScenario(seed: string, options: DrawOptions): Scenari
   return { ...base, name: `collections ${seed}`, about, clients: undefined, store }
 }
 
-/** Adds clients that run programs and blocking commands. */
+/** Adds clients that run Redis commands on collections, including blocking commands such as `BLPOP`. */
 export const addCollections = (_seed: string, base: Scenario, options: DrawOptions): Scenario =>
   addWorkloads(withWideLinks(base), ['collections'], options.operationsPerSecond ?? 15)
 
@@ -91,8 +91,8 @@ function drawOrderlyScenario(seed: string, options: DrawOptions, random: Prng): 
 }
 
 /**
- * Draws a scenario with damaged records. Omits forged and destroyed values: they affect only the cold keys, which
- * `--damage` covers.
+ * Draws a scenario with detectably damaged records. Forged and destroyed values are omitted: they affect only cold keys
+ * (which ordinary clients never use), and `--damage` already tests those.
  */
 function drawDamagedScenario(seed: string, options: DrawOptions): Scenario {
   const base = damagingScenario(seed, { ...options, durationUs: Math.min(options.durationUs, 2 * DURATION_US_MAX) })

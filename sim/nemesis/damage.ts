@@ -60,7 +60,8 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   // are forged, because both would see the forgery.
   const reader = destroys ? 'backups' : random.pick(['backups', 'scans'] as const)
   const hasStore = flavour !== 'forging' && random.chance(2, 5)
-  // Members are not replaced early, because a replaced member could hold the last good replica.
+  // Drop `replaceAfterMs`, so that the cluster does not quickly replace absent members. A replaced member could hold
+  // the last good replica.
   const { replaceAfterMs: _, logRetainBytes, logBytesMin, logBytesMax, ...tuning } = base.tuning
   const shortLogs = Object.entries({ logRetainBytes, logBytesMin, logBytesMax }).filter(([, bytes]) => bytes)
   return onDamageableSegments(seed, {
@@ -110,8 +111,8 @@ export function addDamage(seed: string, base: Scenario): Scenario {
       key: undefined
     })
   )
-  // Add cold (write-once) keys to damage only if there are no store clients. Those write enough records, and might
-  // clear the cold keys.
+  // Write cold keys (which ordinary clients never use) as targets for damage, but only if there are no store clients.
+  // Store clients write enough records to damage, and might clear the cold keys.
   if (base.store === undefined) steps.push(at(0, { do: 'cold-keys', count: COLD_KEY_COUNT }))
   const { replaceAfterMs: _, ...tuning } = base.tuning
   return onDamageableSegments(seed, {

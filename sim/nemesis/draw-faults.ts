@@ -13,7 +13,7 @@ export interface FaultSetting {
 
 type Drawn = Omit<Step, 'id'>
 
-/** One kind of fault: its relative frequency, and how its details are drawn. */
+/** One kind of fault: its relative frequency (`weight`), and a function that draws its random details. */
 interface Kind {
   readonly weight: number
   readonly draw: (random: Prng, setting: FaultSetting) => Action

@@ -10,9 +10,9 @@ import type { DrawnStep } from './steps.js'
 export interface DrawOptions {
   /** How long faults keep occurring, in µs of virtual time. */
   readonly durationUs: number
-  /** If undefined, the value is drawn at random. */
+  /** The rate of client operations. If undefined, it is drawn at random. */
   readonly operationsPerSecond?: number | undefined
-  /** If undefined, the value is drawn at random. */
+  /** The number of nodes in the cluster. If undefined, it is drawn at random. */
   readonly nodes?: number | undefined
 }
 
@@ -104,7 +104,7 @@ export function lyingScenario(seed: string, { durationUs, operationsPerSecond }:
   })
 }
 
-/** Adds false gossip throughout the scenario. */
+/** Adds false gossip, such as a claim that a running node is dead, throughout the scenario. */
 export function addLies(seed: string, base: Scenario): Scenario {
   const random = new Prng(`${seed}/lies`)
   const lies: DrawnStep[] = []
@@ -181,7 +181,7 @@ export function scalingScenario(seed: string, options: DrawOptions): Scenario {
   }
 }
 
-/** Adds splits and merges, and faults in the middle of them. */
+/** Adds partition splits and merges to a scenario, and faults that strike while they are in progress. */
 export function addScaling(seed: string, base: Scenario): Scenario {
   const random = new Prng(`${seed}/scaling`)
   const { partitions, durationUs } = base
@@ -232,7 +232,10 @@ export function leasingScenario(seed: string, options: DrawOptions): Scenario {
   }
 }
 
-/** Adds the leases, clocks and cuts of `leasingScenario`. */
+/**
+ * Adds the faults and settings of `leasingScenario` to a scenario: reads under leases, drifting clocks and isolated
+ * masters.
+ */
 export const addLeases = (seed: string, base: Scenario): Scenario => drawLeases(new Prng(`${seed}/leases`), base)
 
 function drawLeases(random: Prng, base: Scenario): Scenario {
@@ -412,7 +415,8 @@ function drawTuning(random: Prng): Scenario['tuning'] {
   return {
     ...drawn,
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,
-    // Throttle write-back so much that encoding even a few small records takes several turns.
+    // Throttle write-back (the writing of applied values to disk) so much that encoding even a few small records takes
+    // several turns of the event loop.
     ...(drawn.appendEntriesMax === 2 ? {} : { writeBackBytesPerMs: 30 }),
     thriftyDelayMs: { 1: 0, 2: 10 }[drawn.appendEntriesMax] ?? heartbeatMs / 2,
     valueCacheBytes: { 1: 0, 2: 1500, 64: 4 * 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,

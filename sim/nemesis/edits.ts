@@ -9,7 +9,7 @@ const PARTITION_COUNTS = [1, 2, 4, 8]
 
 type Edit = Extract<Action, { readonly do: 'edit' }>
 
-/** An edit that changes nothing, and so only restarts a node. */
+/** An edit of a node's configuration file that changes nothing, so that its only effect is to restart the node. */
 const RESTART: Edit = {
   do: 'edit',
   node: 'any running',
@@ -84,7 +84,10 @@ export function editingScenario(seed: string, { durationUs, operationsPerSecond 
   }
 }
 
-/** @param grouped the nodes that groups may name, or undefined if the run has no groups */
+/**
+ * Draws a request to change the cluster's settings: an operator's command, or an edit of a node's configuration file.
+ * @param grouped the nodes that an edit may list in replica groups, or undefined if the run has no such groups
+ */
 function drawRequest(random: Prng, grouped: readonly string[] | undefined): Action {
   const partitions = random.pick(PARTITION_COUNTS)
   const placement =

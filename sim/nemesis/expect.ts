@@ -9,9 +9,10 @@ const US_PER_MS = 1000
 const DURATION_US_MAX = 3000 * US_PER_MS
 
 /**
- * Draws a scenario in which all nodes start with `--expect N`, at once or one after another. In most seeds there are
- * fewer than 2N starts on an empty disk, and faults aim at the steps of the bootstrap. In the others there are 2N or
- * more, and links are only slow. Either way there must be exactly one cluster.
+ * Draws a scenario in which all nodes start with `--expect N` (bootstrap a cluster once N nodes agree), at once or one
+ * after another. In most seeds, nodes start on an empty disk fewer than 2N times, and faults target the steps of the
+ * bootstrap. In the other seeds there are 2N or more such starts, and the only fault is slow links. Either way, exactly
+ * one cluster must form.
  */
 export function expectingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/expect`)
@@ -136,7 +137,8 @@ function drawFault(
   return random.pick<Action[]>([
     [crash],
     [crash],
-    // Peers can discover a changed address only through a DNS name.
+    // Change a node's address only if the nodes find each other through a DNS name. Otherwise its peers could not
+    // discover the new address.
     finds === 'name'
       ? [
           { ...crash, effects: 0 },

@@ -1,4 +1,7 @@
-/** Draws random scenarios with faults. Each depends only on its seed, its profiles and their options. */
+/**
+ * Draws random scenarios with faults. A scenario depends only on its seed, its profiles (features such as zones) and
+ * their options.
+ */
 export { drawScenario, lyingScenario } from './draw-scenario.js'
 export { editingScenario } from './edits.js'
 export { losingScenario } from './losses.js'

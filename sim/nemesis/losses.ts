@@ -15,9 +15,9 @@ interface Kind {
 const US_PER_MS = 1000
 const US_PER_S = 1_000_000
 /**
- * In scenarios in which a node's disk is copied and the copy is started, no other fault happens before this time.
- * Otherwise a fault could make the original node unreachable just as the copy connects, and the copy would take its
- * place (`src/node/cluster/DESIGN.md`, "Identity of a disk").
+ * In scenarios that start a copy of a node's disk, no other fault happens before this time (µs), so that the cluster
+ * notices the copy first. Otherwise a fault could make the original node unreachable just as the copy connects, and the
+ * copy would take its place (`src/node/cluster/DESIGN.md`, "Identity of a disk").
  */
 const COPY_NOTICED_US = 3 * US_PER_S
 
@@ -25,7 +25,7 @@ const COPY_NOTICED_US = 3 * US_PER_S
 interface InitialCluster {
   /** How many nodes the configuration file lists. These nodes create the cluster. */
   readonly named: number
-  /** How many nodes join later. */
+  /** How many nodes join after the cluster was created. */
   readonly joiners: number
   /** How many replicas of each partition the coordinator places, or 0 if the configuration file places them. */
   readonly replicas: number

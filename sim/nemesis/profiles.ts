@@ -53,7 +53,7 @@ export interface Profile<Name extends string = string> {
    */
   readonly streamName?: string
   readonly help: string
-  /** The values that may follow the flag. */
+  /** The values that the profile's command-line flag accepts, as in `--store KIND`. */
   readonly kinds?: readonly Workload[]
   /** Draws a scenario that is tailored to this feature. */
   readonly generate?: (seed: string, options: ProfileOptions) => Scenario
@@ -61,7 +61,10 @@ export interface Profile<Name extends string = string> {
    * How many of CI's seeds this profile generates, on average. Also its weight when profiles are drawn in other runs.
    */
   readonly seeds?: number
-  /** The options that `generate` cannot honour. They are rejected. */
+  /**
+   * The command-line options that this profile's `generate` does not support. Combining them with the profile is an
+   * error.
+   */
   readonly rejects?: ReadonlyArray<'nodes' | 'ops'>
   /**
    * Adds this feature to a scenario built by earlier profiles in the table. If undefined, the profile combines only
@@ -71,7 +74,8 @@ export interface Profile<Name extends string = string> {
   /** The probability, in percent, that this profile is added to a compatible seed. */
   readonly percent?: number
   /**
-   * Set if the profile multiplies the cost of others. A seed that combines it with another profile is always `small`.
+   * Set if combining this profile (scenario feature) with another one makes a run much slower. Such a combination also
+   * gets the profile `small`, which reduces partitions and requests.
    */
   readonly isCostly?: true
   /** The minimum cluster size at which the feature has an effect. */
@@ -84,8 +88,8 @@ const FIXED_MEMBERS = 'the checks of publish/subscribe take all connected nodes 
 const LAST_REPLICA = 'a member that is lost or replaced may hold the last good replica of a value'
 
 /**
- * The profiles, in the order in which they are applied: cluster setups, then faults, then clients, and last the
- * profiles that adapt all of those.
+ * All profiles (features of random scenarios), in the order in which they are applied: cluster setups, then faults,
+ * then clients, and last the profiles that modify the resulting scenario as a whole.
  */
 const ROWS = [
   {
@@ -297,5 +301,5 @@ export type ProfileName = (typeof ROWS)[number]['name']
 
 export const PROFILES: ReadonlyArray<Profile<ProfileName>> = ROWS
 
-/** How many seeds CI runs. */
+/** The total number of seeds that CI runs, over all profiles (scenario features). */
 export const CI_SEED_COUNT = PROFILES.reduce((sum, { seeds = 0 }) => sum + seeds, 0)

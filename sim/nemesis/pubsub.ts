@@ -16,7 +16,10 @@ const CALM_US = 400_000
  * seldom apply.
  */
 const FAULTS_MAX = 8
-/** The faults of processes and links. Those of clocks are left out, because the checks use the true time. */
+/**
+ * The kinds of process and link faults to draw from. Clock faults are left out, because the pub/sub checks use the true
+ * time.
+ */
 const KINDS = ['crash', 'crash-mid-turn', 'stop', 'pause', 'slow', 'split', 'cut-one-way', 'bridge', 'flap']
 const LINK_KINDS = ['slow-link', 'lossy-link', 'reset', 'half-open']
 
@@ -67,7 +70,7 @@ export function addPubSub(_seed: string, base: Scenario, { operationsPerSecond =
   return addSteps(fixed, [at(0, { do: 'pubsub', operationsPerSecond })])
 }
 
-/** A fault that leaves the connection open. */
+/** Draws a fault that drops, duplicates, reorders or delays frames, but leaves the connection open. */
 function drawFrameFault(random: Prng): Action {
   const forUs = random.pick([50_000, 300_000, 2_500_000])
   const often = random.between(2, 10)

@@ -7,7 +7,10 @@ import { drawScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 
 const US_PER_S = 1_000_000
-/** Slow timers keep a seed cheap: most of its time passes while dials wait for their timeouts. */
+/**
+ * Slow timers, so that a run has fewer events to simulate. Most of a run's virtual time is spent waiting for dials to
+ * time out.
+ */
 const TIMERS = {
   heartbeatMs: 400,
   electionTimeoutMsMin: 800,
@@ -18,8 +21,8 @@ const TIMERS = {
 
 /**
  * Draws a scenario with the usual faults, one or two public nodes, and the others in private networks ("homes") behind
- * NAT. The public nodes restart, and homes open and close. Some nodes join from their homes. The last homes stay after
- * healing.
+ * NAT. The public nodes restart, and the NAT layout changes during the run. Some nodes join from behind NAT. The last
+ * layout remains after the faults have ended.
  */
 export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/relays`)

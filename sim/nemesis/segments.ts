@@ -26,7 +26,10 @@ export function onSegments(seed: string, scenario: Scenario): Scenario {
   }
 }
 
-/** The same scenario with links that can carry large values. */
+/**
+ * Returns the scenario with the bandwidth of all links multiplied by `BANDWIDTH_FACTOR`, so that they can carry large
+ * values.
+ */
 export const withWideLinks = (scenario: Scenario): Scenario => ({
   ...scenario,
   network: { ...scenario.network, bandwidth: BANDWIDTH_FACTOR * scenario.network.bandwidth },

@@ -21,7 +21,10 @@ export const removeActions = (base: Scenario, ...kinds: ReadonlyArray<Action['do
   steps: numberSteps(base.steps.filter(({ action }) => !kinds.includes(action.do)))
 })
 
-/** Adds steps that can make a node unreachable. Removes cloned nodes, which could then take their original's place. */
+/**
+ * Adds fault steps that can make a node unreachable. Also removes the `copy` steps, which start a clone from a copy of
+ * a node's disk: a clone could take the place of its unreachable original.
+ */
 export const addFaults = (base: Scenario, faults: readonly DrawnStep[]): Scenario =>
   addSteps(removeActions(base, 'copy'), faults)
 

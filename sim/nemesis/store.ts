@@ -40,11 +40,17 @@ export function storeScenario(seed: string, options: DrawOptions, kind: Workload
   return drawStore(seed, random, { ...base, name: `store ${seed}`, about }, options, kind)
 }
 
-/** Replaces the plain clients with those of `storeScenario`. */
+/**
+ * Replaces a scenario's get/set/delete clients with the store workloads of `storeScenario` (transactions, scans,
+ * watches and so on).
+ */
 export const addStore = (seed: string, base: Scenario, options: DrawOptions, kind: Workload | undefined): Scenario =>
   drawStore(seed, new Prng(`${seed}/store`), base, options, kind)
 
-/** Adds workloads to those that the scenario has. They replace the plain clients, whose keys they may clear. */
+/**
+ * Adds store workloads to those that the scenario has. Removes the plain get/set/delete clients, because the workloads
+ * may clear those clients' keys.
+ */
 export function addWorkloads(base: Scenario, workloads: readonly Workload[], operationsPerSecond: number): Scenario {
   const store = base.store ?? { workloads: [], timeoutUsMin: 200_000, timeoutUsMax: 1_000_000 }
   return {

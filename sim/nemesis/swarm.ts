@@ -1,4 +1,7 @@
-/** Combines the rows of `profiles.ts`, as in Groce et al., "Swarm Testing", ISSTA 2012. */
+/**
+ * Combines profiles (the scenario features in `profiles.ts`) at random for each seed, as in Groce et al., "Swarm
+ * Testing", ISSTA 2012.
+ */
 import { assert, Prng } from '../../src/base/index.js'
 import type { Scenario } from '../scenario/index.js'
 import { PROFILES } from './profiles.js'
@@ -8,7 +11,8 @@ import { retargetSteps } from './steps.js'
 type Overrides = Pick<ProfileOptions, 'nodes' | 'operationsPerSecond'>
 
 /**
- * Returns the named profiles in the order of the profile table. `faults` is added if none of them generates a scenario.
+ * Returns the named profiles (scenario features) in the order of `PROFILES`. The profile `faults` is added if none of
+ * them generates a scenario.
  */
 function selectRows(names: readonly ProfileName[]): Array<Profile<ProfileName>> {
   const rows = PROFILES.filter(({ name }) => names.includes(name))
@@ -74,7 +78,8 @@ export function combineProfiles(seed: string, names: readonly ProfileName[], opt
     assert(decorate !== undefined, `--${name} cannot be added to --${first.name}`)
     scenario = decorate(seed, scenario, options)
   }
-  // With only `--segments` added, keep the steps, so that a seed can be compared on the disk model and the real log.
+  // Do not retarget the steps if only `--segments` was added. A seed then has the same steps on the disk model and on
+  // the production `SegmentLog`, so the two runs can be compared.
   if (others.some(({ name }) => name !== 'segments')) scenario = retargetSteps(scenario)
   return { ...scenario, about: `${scenario.about} With ${others.map(({ name }) => `--${name}`).join(' ')}.` }
 }

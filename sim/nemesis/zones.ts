@@ -10,7 +10,10 @@ import { addFaults } from './steps.js'
 const US_PER_S = 1_000_000
 /** The zone layouts to draw from. Each letter is one node's zone, and `-` is a node without a zone. */
 const LAYOUTS = 'aabbcc aabbc aaabc aabc aabc aabc abc aabb aaab abcd aab- aa--'.split(' ')
-/** Maximum duration of a seed's faults, in µs. A run has only a few faults, so a longer one would only cost more. */
+/**
+ * Maximum duration of a seed's faults, in µs. A scenario has only a few faults, so a longer run would take more time
+ * without testing more.
+ */
 const DURATION_US_MAX = 5 * US_PER_S
 /** Slow timers, so that a run has fewer events to simulate. */
 const TIMERS = {

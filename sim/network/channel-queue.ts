@@ -2,7 +2,7 @@ import { assert } from '../../src/base/index.js'
 import { FRAME_LENGTH_BYTES } from '../../src/ports/index.js'
 import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
 
-/** An item of a `ChannelQueue`. */
+/** The fields that a `ChannelQueue` needs of each item that waits to be sent. */
 export interface Queued {
   /**
    * Undefined if the item is not a frame but other data on a connection, such as part of a snapshot. The queue's limits

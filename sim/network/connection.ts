@@ -37,7 +37,10 @@ export class PeerState {
     values: 0,
     pubsub: 0
   }
-  /** See `Transport.arrivedValueBytes`. Bytes are counted when they have been transmitted, without the link's delay. */
+  /**
+   * Bytes that have arrived from the peer on the `values` channel, including parts of incomplete frames (see
+   * `Transport.arrivedValueBytes`). Bytes are counted when they have been transmitted, without the link's delay.
+   */
   valueBytes = 0
   /** Frames for the peer that wait for a dial. */
   waiting: ChannelQueue<WaitingFrame> | undefined
@@ -76,16 +79,16 @@ export interface EndStream {
   endClosed(end: ConnectionEnd): void
 }
 
-/** The parts of one end of a connection. The owner is the process at this end. */
+/** The arguments for creating one end of a connection. `owner` is the process at this end. */
 export interface EndParts {
   readonly owner: EndOwner
-  /** The owner's state about the process at the other end. */
+  /** What the process at this end knows about the process at the other end. */
   readonly peer: PeerState
-  /** The link from the owner to the other side. */
+  /** The link that carries frames from this end of the connection to the other end. */
   readonly link: VirtualLink
 }
 
-/** Creates an open connection: each owner gets one end of it. */
+/** Creates an open connection between two processes, and returns the end that is described by `own`. */
 export function connectEnds(own: EndParts, others: EndParts): ConnectionEnd {
   const end = new ConnectionEnd(own, others)
   own.peer.ends.push(end)
@@ -105,29 +108,32 @@ export class ConnectionEnd implements LinkEnd {
   readonly other: ConnectionEnd
   readonly inFlight: InFlightFrameQueue
   readonly streams: EndStream[] = []
-  /** Whether the owner considers the connection open. */
+  /** Whether the process at this end considers the connection open. */
   isOpen = true
   /**
-   * Whether all further frames that the owner sends are lost, because one frame was lost and the stream is ordered.
-   * Frames in flight still arrive.
+   * Whether all further frames sent from this end are lost. That happens after one frame was lost, because the stream
+   * is ordered. Frames in flight still arrive.
    */
   isSilent = false
   /** Whether the connection loses even the frames that are already in flight (compare `isSilent`). */
   isBroken = false
   /**
-   * Whether the connection is dead, and the owner will notice this only after a fixed time. Until then, the owner
-   * ignores all other signs that the connection is dead.
+   * Whether the connection is dead, but the process at this end will notice this only after a fixed time. Until then,
+   * the process ignores all other signs that the connection is dead.
    */
   #isHalfOpen = false
-  /** The virtual time at which the owner will notice that the connection is closed, in µs. */
+  /** The virtual time at which the process at this end will notice that the connection is closed, in µs. */
   #noticeUs = Infinity
   /**
-   * This connection's sequence number among the owner's connections with the peer. A newer connection has a higher
-   * number.
+   * The sequence number of this connection among all that this process has had with the peer. A newer connection has a
+   * higher number.
    */
   readonly #number: number
 
-  /** Creates both ends: the first one creates the second, and passes itself as `other`. */
+  /**
+   * Creates one end of a connection from `own`. If `other` is omitted, also creates the opposite end from `others`, and
+   * passes `this` as that end's `other`.
+   */
   constructor(own: EndParts, others: EndParts, other?: ConnectionEnd) {
     this.owner = own.owner
     this.peer = own.peer
@@ -145,8 +151,8 @@ export class ConnectionEnd implements LinkEnd {
   }
 
   /**
-   * Delivers a frame to the owner. Does nothing if a newer connection has already delivered a frame of the same
-   * channel, because older connections are then no longer used for this channel.
+   * Delivers a frame to the process at this end. Does nothing if a newer connection has already delivered a frame of
+   * the same channel, because older connections are then no longer used for this channel.
    */
   receive(channel: ChannelName, payload: Uint8Array): void {
     const { newest } = this.peer
@@ -155,7 +161,7 @@ export class ConnectionEnd implements LinkEnd {
     this.owner.receive(this.peer.id, channel, payload)
   }
 
-  /** Makes the owner notice after `delayUs` that the connection is closed, unless it notices sooner. */
+  /** Makes the process at this end notice after `delayUs` that the connection is closed, unless it notices sooner. */
   noticeIn(delayUs: number, reason: string): void {
     const { events } = this.owner
     const atUs = events.nowUs + delayUs
@@ -174,7 +180,10 @@ export class ConnectionEnd implements LinkEnd {
     this.#tellOther(reason)
   }
 
-  /** To be called when the owner's process has ended. Its machine closes the connection and notifies the other side. */
+  /**
+   * To be called when the process at this end has exited. Its machine closes the connection and notifies the other
+   * side.
+   */
   die(): void {
     if (!this.isOpen) return
     this.#shut()
@@ -190,8 +199,8 @@ export class ConnectionEnd implements LinkEnd {
   }
 
   /**
-   * Makes the connection half-open: the other side closes it now, but the owner notices only after `forUs`. Frames that
-   * the owner sends until then are lost.
+   * Makes the connection half-open: the other end closes it now, but this end notices only after `forUs`. Frames sent
+   * from this end until then are lost.
    */
   makeHalfOpen(forUs: number): void {
     this.#isHalfOpen = true
@@ -202,8 +211,8 @@ export class ConnectionEnd implements LinkEnd {
   }
 
   /**
-   * Simulates a firewall that has forgotten the connection. Nothing gets through, and the owner notices this only after
-   * a quarter of an hour.
+   * Simulates a firewall that has forgotten the connection. Nothing gets through, and this end notices only after TCP's
+   * timeout of a quarter of an hour.
    */
   blackhole(): void {
     this.isSilent = true

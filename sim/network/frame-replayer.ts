@@ -18,7 +18,7 @@ export class FrameReplayer {
   readonly #again: (from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array) => void
   #recordings: Recording[] = []
 
-  /** @param again delivers a frame once more */
+  /** @param again called to deliver a recorded frame a second time */
   constructor(
     events: EventQueue,
     again: (from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array) => void

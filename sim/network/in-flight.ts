@@ -74,7 +74,10 @@ export class InFlightFrameQueue {
     return this.#lastArrivalUs
   }
 
-  /** @returns the frame's arrival time: `arrivalUs`, or the previous frame's arrival time if that is later */
+  /**
+   * Adds a frame, and schedules its arrival.
+   * @returns the frame's arrival time: `arrivalUs`, or the previous frame's arrival time if that is later
+   */
   push(frame: Frame, arrivalUs: number): number {
     const atUs = Math.max(arrivalUs, this.#lastArrivalUs)
     this.#lastArrivalUs = atUs

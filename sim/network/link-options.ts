@@ -3,27 +3,39 @@
  * means none.
  */
 export interface LinkOptions {
-  /** The minimum delay. */
+  /** The minimum one-way delay of a frame, in µs. */
   readonly delayUs: number
-  /** Mean of the additional, exponentially distributed delay. */
+  /**
+   * The mean of a frame's random extra delay on top of `delayUs`, in µs. The extra delay is exponentially distributed.
+   */
   readonly jitterUs: number
   /** One in this many frames has a much longer, heavy-tailed delay of up to `tailUs`. */
   readonly tailOneIn: number
   readonly tailUs: number
   /**
-   * The frame is lost, and the connection breaks, because an ordered stream cannot deliver anything after a lost frame.
+   * One in this many frames is lost, and its connection breaks, because an ordered stream cannot deliver anything after
+   * a lost frame.
    */
   readonly lossOneIn: number
   /**
-   * Only this frame is lost, and the connection continues. TCP never loses single frames, but a full queue may drop
-   * one.
+   * One in this many frames is dropped, while its connection continues. TCP never loses single frames, but a full queue
+   * may drop one.
    */
   readonly dropOneIn: number
-  /** The frame is delivered a second time, a while later. Only for the replication and membership channels. */
+  /**
+   * One in this many frames is delivered a second time, a while later. Only for the replication, membership and pub/sub
+   * channels (`isRepeatable`).
+   */
   readonly duplicateOneIn: number
-  /** The frame is delayed, so that later frames overtake it. Only for the replication and membership channels. */
+  /**
+   * One in this many frames is delayed, so that later frames overtake it. Only for the replication, membership and
+   * pub/sub channels (`isRepeatable`).
+   */
   readonly reorderOneIn: number
-  /** A bit of the frame flips. The encryption (libp2p's noise) detects this, and the connection is closed. */
+  /**
+   * One in this many frames has a bit flipped. The encryption (libp2p's noise) detects this, and the connection is
+   * closed.
+   */
   readonly corruptOneIn: number
   /** Bytes per second, or 0 for no limit. */
   readonly bandwidth: number

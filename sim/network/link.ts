@@ -70,7 +70,7 @@ export class VirtualLink {
   readonly to: string
   /** The peer through which the link leads; undefined for a direct one. */
   readonly relay: PeerId | undefined = undefined
-  /** Whether nothing gets through. */
+  /** Whether the link is cut, so that no frame gets through. */
   isCut = false
   #options: LinkOptions
   #override: Partial<LinkOptions> | undefined
@@ -122,7 +122,10 @@ export class VirtualLink {
     this.#options = validateOptions({ ...common, ...this.#override })
   }
 
-  /** To be called when the common options have changed. This link's own options remain. */
+  /**
+   * Recomputes this link's options after the network-wide defaults (`common`) have changed. The link's own overrides
+   * still apply.
+   */
   rebase(common: LinkOptions): void {
     this.#options = validateOptions({ ...common, ...this.#override })
   }
@@ -189,7 +192,10 @@ export class VirtualLink {
     this.#transmitNext()
   }
 
-  /** Reports the transmitted bytes of a large value to the receiver, before the value's frame is complete. */
+  /**
+   * Adds a transmitted chunk to the receiver's `valueBytes` if its frame is on the `values` channel. The receiver can
+   * so see progress before a large value has arrived completely.
+   */
   #count({ channel, end }: Frame, sizeBytes: number): void {
     if (channel === 'values' && !this.isCut && !end.isSilent && !end.isBroken) end.other.peer.valueBytes += sizeBytes
   }

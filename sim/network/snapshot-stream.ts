@@ -7,7 +7,7 @@ import type { ConnectionEnd, EndStream } from './connection.js'
 
 /** How long a stream can go without progress before it is aborted, in µs. */
 const STALL_US = snapshotLimits.stallMs * 1000
-/** Size of the messages that open and end a stream. */
+/** Size in bytes of the control messages that open and end a snapshot stream. */
 const SIGNAL_BYTES = 16
 
 export interface SnapshotHost {
@@ -55,7 +55,7 @@ export class SnapshotStream implements EndStream {
     this.#watch()
   }
 
-  /** The receiver requests a frame. */
+  /** Called when the receiver requests the snapshot's next frame. */
   next(): void {
     if (this.#isSenderOver || this.#isReceiverOver) return
     this.#progressUs = this.#host.events.nowUs

@@ -8,11 +8,11 @@ import type { Frame } from './in-flight.js'
  */
 const CHUNK_BYTES = 64 * 1024
 
-/** Bytes of one frame that are transmitted together. */
+/** A part of one frame that is transmitted without interruption on a link with limited bandwidth. */
 export interface Chunk {
   readonly sizeBytes: number
   readonly frame: Frame
-  /** Whether this is the frame's last chunk. */
+  /** Whether this chunk is the last part of its frame. */
   readonly isLast: boolean
 }
 
@@ -21,7 +21,7 @@ interface Stream {
   /** The frame that has been partly sent. `leftBytes` of it remain. */
   begun: Frame | undefined
   leftBytes: number
-  /** Bytes that the stream may still send in its turn. */
+  /** Bytes that this stream may still send before the round-robin scheduler moves on to the next stream. */
   turnBytes: number
 }
 
@@ -32,7 +32,7 @@ interface Stream {
  */
 export class StreamScheduler {
   readonly #limits: ChannelLimits
-  /** The streams that have something to send, in the order of their turns. */
+  /** The streams that have something to send, in round-robin order. */
   readonly #streams = new Map<ChannelName | undefined, Stream>()
 
   constructor(limits: ChannelLimits) {

@@ -21,7 +21,7 @@ export { VirtualTransport } from './virtual-transport.js'
  * newer connection replaces the older one. The real transport has the same limit (src/net/transport/peer-process-identifier.ts).
  */
 const INCUMBENT_RESPONSE_US = 1_500_000
-/** Maximum size of a garbage frame in bytes. */
+/** Maximum size in bytes of a frame of random bytes that `garble` injects. */
 const GARBLE_BYTES_MAX = 512
 
 /**
@@ -180,7 +180,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     for (const link of this.#allLinks()) link.configure(this.#common, undefined)
   }
 
-  /** Ends all losses and long delays; cuts remain. */
+  /** Resets all links to options without frame loss or long delays. Links that are cut stay cut. */
   calm(): void {
     this.#common = calmLink
     this.resetLinks()
@@ -328,8 +328,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /**
-   * Tells the process `by` that a second process has the identity of one of its peers. `by` can then send one frame to
-   * that process.
+   * Tells the process `by` that `rival` has the same peer id as another of its peers. `by` can then send one frame to
+   * `rival`, with the reason for rejecting it.
    */
   #reject(by: VirtualTransport, rival: VirtualTransport): void {
     const back = this.link(by.address, rival.address)

@@ -25,7 +25,7 @@ const DIAL_TRIPS = 3
 /** Number of one-way delays that a search in the DHT takes. */
 const FIND_TRIPS = 10
 
-/** How often a relayed peer is dialled directly, in µs. */
+/** The interval between attempts to connect directly to a peer that is reached through a relay, in µs. */
 const DIRECT_EVERY_US = 10_000_000
 
 /** A dialler's end of its connection to a relay, and the relay's end of its connection to the dialled peer. */
@@ -57,7 +57,7 @@ export interface TransportNetwork {
   readonly hasRelays: boolean
   /** The process with this peer id, if a chain of working connections leads to it from `requester`; otherwise undefined. */
   lookUp(requester: VirtualTransport, peer: PeerId): VirtualTransport | undefined
-  /** One direction between two addresses. */
+  /** Returns the one-way link from the address `from` to the address `to`. */
   link(from: string, to: string): VirtualLink
   /**
    * Connects two processes after a dial has succeeded, unless they are already connected.
@@ -325,8 +325,8 @@ export class VirtualTransport implements Transport, EndOwner {
       if (!isResponsive(first) || (isReserved && !isResponsive(second))) return this.events.after(DIAL_TIMEOUT_US, next)
       if (!isReserved) return next()
       this.#network.connect(this, other, false, [first, second])
-      // Time out the dial if the connection is not open yet: while the connection waits for an older one of the same
-      // peer to time out, it may lose its links to the relay.
+      // Start a timeout if the connection is not open yet. It may be waiting for an older connection of the same peer
+      // to time out, and may lose its links to the relay meanwhile, so that it never opens.
       if (peer.ends.length === 0) this.events.after(DIAL_TIMEOUT_US, failed)
     })
   }
@@ -400,7 +400,7 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   hangUp(peerId: PeerId): void {
-    // as in the real transport, frames sent in the same turn are still delivered
+    // Close in a later event, so that frames sent in the current turn are still delivered, as in the real transport.
     this.events.after(0, () => {
       for (const end of [...(this.#peers.get(peerId)?.ends ?? [])]) end.close('closed by this node')
     })

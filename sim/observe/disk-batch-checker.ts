@@ -33,7 +33,7 @@ export class DiskBatchChecker extends DiskModelUpdater implements RecordVisitor 
     this.#facts = facts
   }
 
-  /** A batch begins. */
+  /** Resets the checker for the next batch (atomic disk write), which consists of `operations`. */
   begin(atUs: number, node: NodeModel, operations: readonly DiskOperation[]): void {
     this.atUs = atUs
     this.#retiring.clear()

@@ -59,7 +59,7 @@ export type Fact =
       readonly first: number
       readonly last: number
     }
-  /** An accepted append was acknowledged to `peer`. */
+  /** The replica has acknowledged an append to `peer`, its master. */
   | {
       readonly kind: 'acknowledged'
       readonly atUs: number

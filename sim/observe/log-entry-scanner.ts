@@ -27,6 +27,7 @@ export class LogEntryScanner {
   #payloadEnd = 0
 
   /**
+   * Reads one encoded log entry into this scanner's fields.
    * @param reader positioned at the entry, which ends at `end` of `bytes`
    * @param previousTerm the term of the preceding entry; an entry omits its own term if the two are equal
    * @throws {DecodeError}
@@ -43,7 +44,7 @@ export class LogEntryScanner {
         payloadStart = end - reader.remaining
         reader.skip()
         payloadEnd = end - reader.remaining
-        // skips the payload's varint length prefix
+        // Skip the payload's varint length prefix.
         while (bytes[payloadStart++]! >= 0x80);
       } else reader.skip()
     }

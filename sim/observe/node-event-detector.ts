@@ -10,7 +10,10 @@ import type { ScannedState } from './record-scan.js'
 export class NodeEventDetector {
   readonly #report: ((fact: Fact) => void) | undefined
 
-  /** @param report receives the facts. If it is undefined, no facts are created. */
+  /**
+   * @param report receives each detected fact (an event on a node, such as a won election). If it is undefined, no
+   * facts are created.
+   */
   constructor(report: ((fact: Fact) => void) | undefined) {
     this.#report = report
   }

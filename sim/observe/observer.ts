@@ -251,7 +251,10 @@ export class ClusterObserver implements Watcher {
     this.#facts.onSent(this.#atUs, replica, this.#to, message)
   }
 
-  /** Nothing to check: the effects of a frame show in the node's batches and messages. */
+  /**
+   * Called when a frame is delivered. There is nothing to check, because the frame's effects show in the node's later
+   * disk writes and messages.
+   */
   onDelivered(): void {}
 
   onTurnEnded(atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
@@ -302,7 +305,7 @@ export class ClusterObserver implements Watcher {
       this.#reporter.report('replicas-equal', node, partition, text)
   }
 
-  /** Whether all replicas of these nodes are already equal byte by byte. */
+  /** Whether, for each partition, all replicas on these nodes are already equal byte by byte. */
   areEqual(nodes: readonly string[]): boolean {
     return this.#differences(nodes).length === 0
   }

@@ -58,7 +58,7 @@ export interface RecordVisitor {
   hardState(partition: number, term: number, vote: number, commitIndex: number): void
   /** The replica's term and vote were deleted. No other record of the replica may remain. */
   gone(partition: number): void
-  /** `hashes` are the hashes of the entries, in the record's order. */
+  /** Reports a record of consecutive Raft log entries. `hashes` has one hash for each entry, in order. */
   log(
     partition: number,
     record: LogRecord,
@@ -67,8 +67,8 @@ export interface RecordVisitor {
   ): void
   logGone(partition: number, first: number): void
   /**
-   * `voters` lists the group's initial voters, which no log entry records. It is undefined if the voters come from a
-   * log entry instead.
+   * Reports the record that says after which index and term a partition's log starts. `voters` lists the group's
+   * initial voters, which no log entry records. It is undefined if the voters come from a log entry instead.
    */
   logStart(partition: number, index: number, term: number, voters: readonly number[] | undefined): void
   logStartGone(partition: number): void
@@ -97,8 +97,8 @@ export interface RecordVisitor {
    */
   sides(sides: Sides): void
   /**
-   * A snapshot starts to arrive in the spare key range of a partition's buckets or, if `isReplaced`, has replaced the
-   * partition's data.
+   * Called when a snapshot starts to arrive. It is written as a draft into the unused one of each bucket's two key
+   * ranges on disk. With `isReplaced`, the draft has replaced the partition's data.
    */
   draft(partition: number, isReplaced: boolean): void
   /**
@@ -246,10 +246,13 @@ export const isRetiredKey = (key: Uint8Array): boolean => key[0] === RETIRED
 
 export const bucketAt = (key: Uint8Array): number => (key[1] ?? 0) * 0x100 + (key[2] ?? 0)
 
-/** Whether a data key is in the second ("back") of its bucket's two key ranges on disk. */
+/**
+ * Whether a data key is on its bucket's back side. Each bucket has two key ranges on disk, front and back, so that a
+ * snapshot can be received beside the current data.
+ */
 export const isOnBack = (key: Uint8Array): boolean => key[0] !== FRONT_DATA
 
-/** The partition id in the four bytes after the prefix. */
+/** Reads the partition id from a record's key: the four bytes after the one-byte prefix. */
 export const numberAt = (key: Uint8Array): number =>
   (key[1] ?? 0) * 0x1000000 + (key[2] ?? 0) * 0x10000 + (key[3] ?? 0) * 0x100 + (key[4] ?? 0)
 
@@ -286,7 +289,10 @@ function readNumbers(value: Uint8Array): number {
   return value.length
 }
 
-/** The bucket range in `field` and the next field; 0 to 0 if they are missing. */
+/**
+ * Reads a bucket range from the record that `readNumbers` decoded last: the first bucket from `field`, and the last
+ * from the next field. Missing fields count as 0.
+ */
 const rangeAt = (field: number): BucketRange => ({
   first: toBucket(numbers[field]!),
   last: toBucket(numbers[field + 1]!)
@@ -325,7 +331,7 @@ export function hashRecord(keyHash: number, value: Uint8Array): number {
   return hashBytes(value, keyHash + value.length, 0, Math.min(CHECKSUM_BYTES, value.length))
 }
 
-/** A decoded record of log entries. */
+/** A decoded disk record that holds consecutive Raft log entries. */
 export interface ScannedLog {
   readonly partition: number
   readonly record: LogRecord
@@ -349,7 +355,10 @@ export class DecodedLogCache {
     this.#logs.push(log)
   }
 
-  /** Returns the next record if it is of this partition and begins at this index; otherwise undefined. */
+  /**
+   * Returns the next cached log record if it belongs to `partition` and its first entry has the index `first`;
+   * otherwise undefined.
+   */
   take(partition: number, first: number): ScannedLog | undefined {
     const log = this.#logs[this.#at]
     if (log === undefined || log.partition !== partition || log.record.first !== first) return undefined
@@ -393,12 +402,16 @@ export interface SubmittedVisitor {
   hardState(partition: number, term: number, vote: number, commitIndex: number): void
   log(log: ScannedLog): void
   installing(partition: number): void
-  /** A snapshot has replaced the state; the new state follows. */
+  /** Called when a snapshot has replaced the partition's state. `replicaState` is then called with the new state. */
   replaced(partition: number): void
   replicaState(partition: number, state: ScannedState): void
 }
 
-/** Like `scanRecord`, for the records from which facts are derived. @throws {DecodeError} */
+/**
+ * Like `scanRecord`, but for a record that was just passed to the disk, and only if a fact (an event such as a new
+ * term) is derived from it.
+ * @throws {DecodeError}
+ */
 export function scanSubmitted(key: Uint8Array, value: Uint8Array | undefined, visitor: SubmittedVisitor): void {
   if (value === undefined) return
   switch (key[0]) {

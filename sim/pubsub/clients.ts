@@ -6,7 +6,7 @@ import type { Violate } from './delivery-checker.js'
 import { CHANNELS, matches, messageText, pauseEndUs, TOPICS, topicText } from './history.js'
 import type { Call, History, Message, Name, Process, Subscription } from './history.js'
 
-/** How long `SUBSCRIBE` and `UNSUBSCRIBE` may take, in µs: 2 s, and two turns of a slow node. */
+/** How long `SUBSCRIBE` and `UNSUBSCRIBE` may take, in µs: 2 s, plus two event loop turns of a slow node. */
 const RESPONSE_US_MAX = 2_015_000
 const SUBSCRIBERS_PER_PROCESS = 3
 /** The prefix of every payload, followed by the message's number. Also used to find payloads in frames. */
@@ -42,7 +42,10 @@ export class PubSubWorkload {
     this.#violate = violate
   }
 
-  /** The virtual time, with a fraction that orders the events of one instant. */
+  /**
+   * The virtual time in µs, plus a small increasing fraction, so that events of the same instant get distinct, ordered
+   * times.
+   */
   #nowUs(): number {
     return (this.#lastUs = Math.max(this.#world.events.nowUs, this.#lastUs + 2 ** -12))
   }
@@ -141,7 +144,10 @@ export class PubSubWorkload {
     return found
   }
 
-  /** Begins a call that must get exactly one response, in time. @returns the call, and the callback for its response */
+  /**
+   * Begins a pub/sub client's call, and checks that it gets exactly one response within `RESPONSE_US_MAX`.
+   * @returns the call, and the callback for its response
+   */
   #timed(process: Process, what: string, then: () => void): [Call, () => void] {
     const { node, transport } = process
     const { events } = this.#world

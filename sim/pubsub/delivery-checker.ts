@@ -8,8 +8,9 @@ import type { LinkStateTracker } from './link-state-tracker.js'
 export type Violate = (guarantee: keyof typeof RUN_GUARANTEES, text: string, node?: string) => void
 
 /**
- * A subscription change whose call returns within this many µs counts as confirmed by every node whose link was steady
- * when the call began: the call cannot have timed out.
+ * A subscribe or unsubscribe call returns when the other nodes have confirmed it, or when it times out. A call that
+ * returns within this many µs cannot have timed out, so it counts as confirmed by every node whose link was steady
+ * (healthy) when the call began.
  */
 const CONFIRMED_US_MAX = 1_500_000
 
@@ -62,8 +63,8 @@ export class DeliveryChecker {
   }
 
   /**
-   * Returns the reason why process `at` must know of a call on process `of` from `fromUs` to `untilUs`, or undefined if
-   * it need not.
+   * Whether process `at` must know, from `fromUs` to `untilUs`, of a subscription change (`call`) made on process `of`.
+   * Returns the reason if so, and otherwise undefined.
    */
   #knows(at: Process, of: Process, call: Call, fromUs: number, untilUs: number): Reason | undefined {
     const links = this.#links
@@ -77,14 +78,20 @@ export class DeliveryChecker {
     return isCaughtUp(calledUs + ARRIVAL_US) ? 'caught up' : undefined
   }
 
-  /** Whether process `at` is allowed to count the subscription at some time during the call. */
+  /**
+   * Whether process `at` may know of the subscription at some time during the call, and so may include it in a
+   * subscriber count.
+   */
   #mayKnow(at: Process, { process, begin, end }: Subscription, { calledUs, respondedUs }: Call): boolean {
     if (begin.calledUs > respondedUs) return false
     if (at !== process && this.#links.since('apart', at, process, calledUs, respondedUs) <= calledUs) return false
     return end === undefined || this.#knows(at, process, end, calledUs, calledUs) === undefined
   }
 
-  /** @param overtakenUs when this message or a later one of its publisher reached the subscriber's node */
+  /**
+   * Checks that a subscriber received a message, if the delivery guarantee applied to it.
+   * @param overtakenUs when this message or a later one of its publisher reached the subscriber's node
+   */
   #checkDelivery(message: Message, { process, topic, begin, end, got }: Subscription, overtakenUs: number): void {
     const { calledUs, respondedUs, process: from } = message
     const links = this.#links
@@ -118,8 +125,9 @@ export class DeliveryChecker {
   }
 
   /**
-   * The deadline for a gap notification: when `at` has lost its connection to the publisher's process, or has caught up
-   * with that process or a later one.
+   * The time by which process `at` must have told its subscribers that they may have missed this message (a gap
+   * notification). That is when `at` has lost its connection to the publisher's process, or has caught up with that
+   * process or a later process of the same node.
    */
   #findGapDeadlineUs({ process: from, calledUs }: Message, at: Process): number {
     const links = this.#links

@@ -39,7 +39,7 @@ export interface Subscription {
   readonly begin: Call
   end: Call | undefined
   readonly got: Set<Message>
-  /** The times at which the subscriber got a gap notification. */
+  /** The times at which the subscriber was notified that it may have missed messages (a gap notification). */
   readonly gapsUs: number[]
 }
 

@@ -12,15 +12,20 @@ const STALL_US_MAX = 100_000
 export const ARRIVAL_US = 5 * STALL_US_MAX
 /** Once a link has been steady for this many µs, all retransmissions and subscription updates have arrived. */
 const CATCH_UP_US = 1_000_000 + ARRIVAL_US
-/** The interval between link samples, in µs. Long enough for even a slow node to run one turn. */
+/**
+ * How often the state of all links is sampled, in µs. Long enough for even a slow node to run one turn of its event
+ * loop.
+ */
 export const SAMPLE_EVERY_US = 20_000
 
 /**
+ * The states that a link between two processes can be in:
  * - `connected`: both processes keep the same connection open, whatever happens to them or to their frames.
- * - `steady`: besides, their frames arrive in order, and no frame or process is held up for over `STALL_US_MAX`.
+ * - `steady`: connected, and the frames arrive in order, and no frame or process is held up for over `STALL_US_MAX`.
  * - `apart`: the first process has no connection to the second, and is not paused.
  *
- * Two members without replicas have no connection of their own. Their state is the one that both have with all members.
+ * Two members without replicas have no direct connection. Their link is in a state if the links of both to all members
+ * are in that state.
  */
 const STATES = ['connected', 'steady', 'apart'] as const
 type State = (typeof STATES)[number]
@@ -64,8 +69,8 @@ export class LinkStateTracker {
   }
 
   /**
-   * When the link between two processes entered `state`, if it stayed in it from `fromUs` to `untilUs`; otherwise
-   * Infinity.
+   * The time at which the link from process `at` to process `of` entered `state`, provided that the link was in that
+   * state from `fromUs` to `untilUs`. Otherwise Infinity.
    */
   since(state: State, at: Process, of: Process, fromUs: number, untilUs = fromUs): number {
     const span = this.#directedLink(at, of).spans[state].findLast((each) => each.fromUs <= fromUs)
@@ -81,7 +86,10 @@ export class LinkStateTracker {
     return Infinity
   }
 
-  /** The first time after `fromUs` at which `at` had been disconnected from `of` for `ARRIVAL_US`, or Infinity. */
+  /**
+   * The first time after `fromUs` at which process `at` had been disconnected from process `of` for `ARRIVAL_US`.
+   * Infinity if that never happened.
+   */
   apartUs(at: Process, of: Process, fromUs: number): number {
     const span = this.#directedLink(at, of).spans.apart.find(
       (each) => each.fromUs > fromUs && each.untilUs >= each.fromUs + ARRIVAL_US

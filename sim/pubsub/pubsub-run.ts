@@ -11,7 +11,7 @@ import { ARRIVAL_US, LinkStateTracker, SAMPLE_EVERY_US } from './link-state-trac
 
 /** How long a healed cluster may take to connect all its nodes, in virtual ms. */
 const SETTLE_MS = 90_000
-/** How long a call of a client may take in a healed cluster, in virtual ms. Its links have no long delays. */
+/** How long a client's call may take once the faults have ended and the links have no long delays, in virtual ms. */
 const CALM_RESPONSE_MS = 200
 /**
  * The odds (one in N) that a call floods its node's links with messages, at most once in a run. They are higher while a
@@ -21,7 +21,10 @@ const [FLOOD_ONE_IN, FLOOD_IN_PAUSE_ONE_IN] = [1000, 20]
 /** Total bytes of a burst of messages meant to exceed a link's limit of unacknowledged bytes. */
 const FLOOD_BYTES = 2_400_000
 
-/** Executes the scenario step `pubsub`. */
+/**
+ * Runs publishers and subscribers on the simulated nodes, and checks the delivery guarantees. This implements the
+ * scenario step `pubsub`.
+ */
 export class PubSubRun {
   readonly totals = new EventCounters()
   readonly #world: World
@@ -49,7 +52,8 @@ export class PubSubRun {
       onSent?.(from, to, channel, payload)
       this.#links.sent(from, to, channel, payload)
       if (channel !== 'pubsub') return
-      // Frames between members without replicas are forwarded by another member.
+      // Record the frame's final recipient, which may differ from `to`: frames between members without replicas are
+      // forwarded by another member.
       for (const message of this.#clients.messagesIn(payload)) message.sentTo.add(decodePubSubFrame(payload).to ?? to)
     }
     network.onDelivered = (to, from, channel, payload) => {
@@ -129,8 +133,8 @@ export class PubSubRun {
   }
 
   /**
-   * Describes two nodes whose subscriptions may not be in sync yet: one may lack the other's, or still count those of
-   * the other's previous process. Undefined if there are none.
+   * Describes two nodes that may not yet agree on subscriptions: one node may not know all subscriptions of the other,
+   * or may still count those of the other's previous process. Undefined if there is no such pair.
    */
   #findUnsteadyPair(present: readonly Process[], lost: ReadonlySet<string>): string | undefined {
     const links = this.#links
@@ -161,7 +165,10 @@ export class PubSubRun {
       this.#violate('pubsub-forgotten', `all clients have unsubscribed, but it has ${JSON.stringify(left)}`, name)
   }
 
-  /** To be called once, at the end. @param firstLossUs see `DeliveryChecker.run` */
+  /**
+   * Checks the recorded history against the delivery guarantees. To be called once, at the end of the run.
+   * @param firstLossUs from this time on, messages published by scripts may be lost (see `DeliveryChecker.run`)
+   */
   check(firstLossUs = Infinity): void {
     this.#isSampling = false
     new DeliveryChecker(this.#clients.history, this.#links, this.totals, this.#violate).run(firstLossUs)

@@ -1,7 +1,8 @@
 import { assert } from '../../src/base/index.js'
 
 /**
- * Share of a window that is reserved for items before the moment of interest. These items explain more than later ones.
+ * The fraction of the buffer that is reserved for events before the moment of interest (such as the first violation).
+ * Earlier events explain a failure better than later ones.
  */
 const BEFORE_SHARE = 0.8
 

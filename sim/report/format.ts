@@ -26,7 +26,10 @@ export function formatLine(atUs: number, node: string, text: string): string {
 
 export const formatFact = (fact: Fact): string => formatLine(fact.atUs, fact.node, factText(fact))
 
-/** @param event whether the line is about the sending or the delivery */
+/**
+ * Formats a network frame as one line of a trace.
+ * @param event whether the line is about the sending or the delivery
+ */
 export function formatMessage(message: RecordedMessage, event: 'sent' | 'delivered'): string {
   const { sentUs, deliveredUs, from, to, channel, text } = message
   return event === 'sent'
@@ -44,7 +47,7 @@ export function formatViolation(violation: Violation): string {
   return formatLine(violation.atUs, violation.node ?? '*', `VIOLATED ${violationText(violation)}`)
 }
 
-/** A fact without its time and node. */
+/** Describes a fact (an event on a node, such as a vote) as text, without its time and node. */
 export function factText(fact: Fact): string {
   switch (fact.kind) {
     case 'started':

@@ -24,7 +24,7 @@ export function buildKeyVerdicts({
 
 const RANKS: Readonly<Record<KeyVerdict['verdict'], number>> = { illegal: 0, unknown: 1, ok: 2, unchecked: 2 }
 const rank = ({ verdict }: KeyVerdict): number => RANKS[verdict]
-/** `key-2` before `key-10`. */
+/** Orders keys by length and then alphabetically, so that `key-2` comes before `key-10`. */
 const byName = (a: string, b: string): number => a.length - b.length || (a < b ? -1 : a > b ? 1 : 0)
 
 function broken(
@@ -53,7 +53,10 @@ function broken(
   }
 }
 
-/** Why an operation cannot follow the operations in `inOrder`. */
+/**
+ * Explains in words why the operation `blocked` cannot come next after `inOrder`, the longest valid order of a key's
+ * operations.
+ */
 function reason(
   blocked: RecordedOperation,
   inOrder: readonly RecordedOperation[],

@@ -49,7 +49,10 @@ interface Entry {
   readonly from: string
   readonly to: string
   readonly channel: ChannelName
-  /** Kept until `finish` turns it into text. Undefined for a large payload, which is turned into `text` at once. */
+  /**
+   * The frame's bytes, kept until `finish` converts them to text. Undefined for a large payload, which is converted to
+   * `text` at once.
+   */
   readonly payload: Uint8Array | undefined
   readonly text: string | undefined
   /** A prefix for the frame's description: `(again)` for a duplicate, `(injected)` if no node sent it, or empty. */

@@ -16,8 +16,8 @@ const RETRY_US = 2_000_000
 /** How often the nodes' maps are checked, in virtual µs. */
 const CHECK_EVERY_US = 100_000
 /**
- * How often the maps are checked until a member is seen to be leaving, in virtual µs. The cluster may revert that state
- * within a few commits (`--access`, seed 325).
+ * How often the cluster maps are polled until a member shows as `leaving`, in virtual µs. The interval is short because
+ * the cluster may revert that state within a few commits, and a slower poll would miss it (`--access`, seed 325).
  */
 const LEAVING_CHECK_EVERY_US = 2000
 
@@ -182,7 +182,10 @@ export class AdminCommandRunner {
     return undefined
   }
 
-  /** Records a command that the caller gives to a node. @returns the callback for the response */
+  /**
+   * Records an admin command that the caller sends to the node `through`, so that its effect can be checked later.
+   * @returns the callback for the response
+   */
   recordCommand(
     text: string,
     through: VirtualNode,

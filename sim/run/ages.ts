@@ -15,13 +15,13 @@ const QUIET_AGE_MS_MAX = 5000
  */
 const QUIET_AGE_HEARTBEATS_MAX = 10
 /**
- * How long the cluster idles before the first reads, in virtual ms. Otherwise a low age might merely be the result of
- * an earlier request.
+ * How long the cluster idles before local reads check the staleness (age) that nodes report, in virtual ms. Otherwise a
+ * low age might merely be the result of an earlier request.
  */
 const QUIET_MS = QUIET_AGE_MS_MAX + 1000
-/** Virtual ms between two rounds of reads. */
+/** How long to wait before repeating the local reads if a node reported too much staleness, in virtual ms. */
 const RETRY_MS = 500
-/** Timeout of a read, virtual ms. */
+/** Timeout of each local read that checks the staleness that a node reports, in virtual ms. */
 const RESPONSE_MS = 5000
 
 /** A key of the given partition, different for each node. */
@@ -53,7 +53,10 @@ export async function findExcessiveAge(
   }
 }
 
-/** Reads a key of each partition through every node, and sends all these requests at the same time. */
+/**
+ * Sends a local read for each partition through every node, all at the same time. Describes a response that failed or
+ * reported a staleness (age) above `ageMsMax`, or returns undefined if there is none.
+ */
 async function findExcessiveAgeNow(
   world: World,
   clients: ClientWorkload,

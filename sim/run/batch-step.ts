@@ -3,13 +3,16 @@ import type { StoreApi } from '../../src/ports/index.js'
 import type { Action } from '../scenario/index.js'
 
 /**
- * The number of no-op commands sent before the step's own, so that those get batched: a node sends its first few
- * concurrent commands unbatched.
+ * The number of no-op commands that are sent before the commands of a `batch` step. A node sends its first few
+ * concurrent commands unbatched, so these fillers ensure that the step's commands are batched.
  */
 const FILLER_COUNT = 16
 const OPTIONS = { timeoutMs: 5000 }
 
-/** Executes a `batch` step, and calls `violate` for each unexpected reply. */
+/**
+ * Executes the scenario step `batch`: sends its Redis commands concurrently, so that the node batches them. Calls
+ * `violate` for each unexpected reply.
+ */
 export function sendBatch(
   store: StoreApi,
   { tag, calls }: Extract<Action, { readonly do: 'batch' }>,

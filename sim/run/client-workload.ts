@@ -12,14 +12,17 @@ const RETRY_US_MAX = 200_000
  * One in this many operations is accompanied by a local read of the same key, which is allowed to return a stale value.
  */
 const LOCAL_READ_EVERY = 4
-/** Every Nth get takes the multi-key fast path, if its timeout leaves time for a fallback to the normal path. */
+/**
+ * One in this many linearizable gets first tries `NodeApi.getNearby`, the multi-key fast path of the Redis front end,
+ * provided that its timeout leaves time to fall back to a normal get.
+ */
 const NEARBY_READ_EVERY = 3
 const NEARBY_TIMEOUT_MS_MIN = 200
 
 export interface ClientsListener {
   /** A write was acknowledged by this node. */
   acknowledged(node: string): void
-  /** A client saw something that must never happen. */
+  /** Called with a description when a client observes an invariant violation. */
   broken(text: string): void
 }
 

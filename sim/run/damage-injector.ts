@@ -37,7 +37,7 @@ interface DamageContext {
 type DamageAction = Extract<Action, { readonly do: 'damage' }>
 
 const COLD_PREFIX = 'cold-'
-/** Maximum number of records that one step tries to damage. */
+/** Maximum number of records that one `damage` step of a scenario tries to corrupt. */
 const TRIES_MAX = 6
 /** How long a healed cluster may take to find and repair all damage, in virtual ms. */
 const REPAIR_MS = 60_000
@@ -82,7 +82,10 @@ const maySizesDiffer = (scenario: Scenario): boolean =>
 const hasOneVoter = ({ replicas, steps }: Scenario): boolean =>
   replicas === 2 || steps.some(({ action }) => action.do === 'edit' && action.replicas === 2)
 
-/** Sets the partition's bytes to 0 in a replica's state record. Returns any other record as it is. */
+/**
+ * If the record is a replica's state record, returns it with the partition's size (`sizeBytes`) set to 0, so that
+ * comparisons ignore the size. Returns any other record unchanged.
+ */
 function withoutSize(key: Uint8Array, value: Uint8Array): Uint8Array {
   const meta = key[0] === replicaStateKey(SYSTEM_PARTITION)[0] ? parseMetaKey(key) : undefined
   if (meta?.kind !== 'replica-state') return value
@@ -93,30 +96,41 @@ function withoutSize(key: Uint8Array, value: Uint8Array): Uint8Array {
 
 /** A record's id, which is the same whichever of its bucket's two key ranges on disk holds it. */
 const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
-/** The key as clients know it, if it is in database 0. */
+/**
+ * Extracts a record's key from its key on disk, as a string. For a key in database 0, the result is the key that
+ * clients use.
+ */
 const keyOf = (storageKey: Uint8Array): string => idOf(parseDataKey(storageKey).key)
 const revisionOf = ({ key, value }: DiskEntry): number => decodeValueHeader(key, value).revision
 
 /**
- * Damages the records of clients on the real log, and checks that the cluster repairs them (`sim/README.md`, "Damage").
+ * Corrupts client data on simulated disks that run the production `SegmentLog`, and checks that the cluster repairs it
+ * (`sim/README.md`, "Damage").
  */
 export class DamageInjector {
   readonly totals = new EventCounters()
   readonly #context: DamageContext
   /** The cold keys (which ordinary clients never use) that were written exactly once. */
   readonly #cold = new Set<string>()
-  /** The records that were damaged on every replica, by `keyOf`. */
+  /** The original values of the records that were damaged on every replica, indexed by `keyOf`. */
   readonly #destroyed = new Map<string, Uint8Array>()
   /**
-   * The damaged records that clients may overwrite, by `keyOf`. Tracked only if a group may have a single voter
-   * (`hasOneVoter`).
+   * The original values of damaged records that clients may overwrite, indexed by `keyOf`. A Raft group's only voter
+   * may store such a record as lost when it replays its log, which is no violation. Tracked only if a group may have a
+   * single voter (`hasOneVoter`).
    */
   readonly #replayed = new Map<string, Uint8Array>()
-  /** Keys that have a different value on every node. */
+  /** The keys whose value was forged differently on every node, so that no majority agrees on one value. */
   readonly #disputed = new Set<string>()
-  /** The keys that were damaged on any replica, and whether further damage to each is forbidden. */
+  /**
+   * The keys that were damaged on any replica. The value is true if the key must not be damaged again, as after a
+   * forged value.
+   */
   readonly #corrupted = new Map<string, boolean>()
-  /** Nodes that have had a forged value, on which the majority disagrees with them. */
+  /**
+   * The nodes on which a value was forged (replaced by a well-formed but wrong one), so that they disagree with the
+   * majority of replicas.
+   */
   readonly #outvoted = new Set<string>()
   /**
    * Nodes that may need a snapshot resync: by the time such a node needs its damaged value to apply a log entry, all
@@ -156,7 +170,7 @@ export class DamageInjector {
     for (const { disk } of context.world.nodes.values()) if (disk instanceof SegmentDisk) disk.asWritten = asWritten
   }
 
-  /** Sets keys that no client reads or writes before the final checks. */
+  /** Writes `count` cold keys: keys that no client reads or writes before the final checks. */
   writeColdKeys(count: number, random: Prng): void {
     const { world } = this.#context
     const write = (key: string, attempt: number): void => {
@@ -225,8 +239,8 @@ export class DamageInjector {
       replicas.filter((replica) => replica !== own && this.#keeps(replica, victim))
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
-      // How many good replicas must remain. One is too few if the damaged record has also lost its metadata and
-      // checksum, because only a replica that is not lagging behind the logs can then repair it.
+      // How many good replicas must remain after this damage. If the record's metadata and checksum are unreadable too,
+      // only a replica that is up to date with the log can repair it, so one good replica is not enough.
       const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
       if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length >= keepersMin
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
@@ -250,8 +264,9 @@ export class DamageInjector {
   }
 
   /**
-   * Whether a replica has an intact copy of this record or a newer one, and is not being removed. The cluster verifies
-   * the other replicas only when a removal becomes due, so later damage to them would not stop the removal.
+   * Whether this replica has an intact copy of `record`, or a newer version, and is not being removed. A replica that
+   * is being removed does not count: the cluster verifies the other replicas only once, when the removal becomes due,
+   * so later damage to them would not stop the removal.
    */
   #keeps({ node, disk, records }: DiskState, record: DiskEntry): boolean {
     const own = records.get(nameOf(record.key))
@@ -287,7 +302,10 @@ export class DamageInjector {
     return isDone
   }
 
-  /** Corrupts exactly this record, either on all of these replicas that have it or on none. */
+  /**
+   * Corrupts `record`, and no other record, on every one of `replicas` that has it. If that fails on any replica, none
+   * is corrupted.
+   */
   #corruptEach(
     replicas: readonly DiskState[],
     record: DiskEntry,
@@ -358,7 +376,8 @@ export class DamageInjector {
     })
     if (!isRepaired) return
     await this.#settles(() => findFalseTolerance(present(), unhealable), POLL_MS, 'status')
-    // Wait, so that a wrong scrub verdict has time to overwrite data and be detected.
+    // The replicas of a disputed key all differ, so a scrub must not overwrite any of them. Wait long enough for such a
+    // wrong repair to show on the disks.
     if (this.#disputed.size > 0) await world.run(LOG_DROP_US / 1000)
     for (const key of this.#disputed) {
       if (!present().some((node) => hasBad(node, key)))
@@ -477,8 +496,8 @@ function openDamage(nodes: readonly VirtualNode[]): string | undefined {
 }
 
 /**
- * Finds a node that reports that a node failure is tolerated, although one of these keys has fewer than two good
- * replicas.
+ * Finds a node that wrongly reports that the cluster tolerates a node failure, although one of `keys` has fewer than
+ * two good replicas.
  */
 function findFalseTolerance(nodes: readonly VirtualNode[], keys: readonly string[]): string | undefined {
   const key = keys.find((each) => nodes.filter((node) => hasBad(node, each)).length >= 2)

@@ -22,7 +22,7 @@ type Procedure = Generator<string, void>
  * only slightly early.
  */
 const POLL_US = 10_000
-/** How often the costly conditions are checked, in polls. */
+/** Conditions that are expensive to evaluate are checked only once in this many polls. */
 const COSTLY_EVERY_POLLS = 25
 /** Time limit for replacing one node once the faults have ended, in virtual ms. */
 const REPLACEMENT_MS_MAX = 120_000
@@ -34,7 +34,7 @@ const STEP_MS_MAX = 60_000
 /** How long a member must be absent before the cluster marks it as replaced by a waiting new node, in virtual ms. */
 const MARKED_WITHIN_MS = 2000
 const LEAVE_DECISION_MS = 4000
-/** The fewest members that tolerate the loss of one. */
+/** The smallest number of members with which a cluster tolerates the loss of one. */
 const SAFE_COUNT = 3
 
 const isPresent = ({ health }: MemberReport): boolean => health === 'alive' || health === 'suspect'
@@ -64,7 +64,10 @@ export class RollingDeployRunner {
   /** Whether any node has been considered dead that the deploy did not stop. */
   #hadOtherFailure = false
 
-  /** @param lost `StepExecutor.lost`, to which the stopped nodes are added */
+  /**
+   * @param lost the nodes that are no longer expected to run (`StepExecutor.lost`). The nodes that a deploy stops are
+   * added.
+   */
   constructor(context: DeployContext, lost: Set<string>) {
     this.#context = context
     this.#lost = lost

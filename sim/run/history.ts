@@ -60,7 +60,7 @@ export class OperationHistory {
     return this.#acknowledgedCount
   }
 
-  /** @returns the operation's number */
+  /** Records that a client has sent a request. @returns the number that identifies the operation */
   call(request: Request, calledUs: number): number {
     const number = this.#entries.length
     this.#entries.push({
@@ -132,7 +132,7 @@ export class OperationHistory {
       else entries.push(entry)
     }
     for (const byCall of told.values()) {
-      // entries are in the order in which they were sent
+      // `byCall` is already sorted by the time at which each request was sent.
       const byReturn = [...byCall].sort((a, b) => (a.returnedUs ?? 0) - (b.returnedUs ?? 0))
       let at = 0
       let newest: Entry | undefined

@@ -17,7 +17,10 @@ import type { TokenWorkloadContext } from './token-workload.js'
 
 /** How often the operators poll the nodes, in virtual µs. */
 const CHECK_EVERY_US = 100_000
-/** How long the operators wait before they retry a command, or restart a stolen node, in virtual µs. */
+/**
+ * How long the simulated operators wait before they retry a command, or restart the same node again (such as a revoked
+ * node that keeps trying to join), in virtual µs.
+ */
 const RETRY_US = 2_000_000
 /** Lifetime of an invite that the simulated operators issue automatically to a node that needs one, in ms. */
 const TTL_MS = 600_000
@@ -45,7 +48,10 @@ export class InviteRevokeSimulator {
   readonly #lost: Set<string>
   readonly #random: Prng
   readonly #canClose: boolean
-  /** The revocations that no durable map has yet, by peer id, each with its completion callback. */
+  /**
+   * The requested node revocations that are not yet in any durable cluster map. Maps the peer id to the callback to
+   * call once the revocation is durable.
+   */
   readonly #revoking = new Map<PeerId, () => void>()
   /** The revoked peers that keep running although other nodes reject them. */
   readonly #stubborn = new Set<PeerId>()
@@ -202,7 +208,10 @@ export class InviteRevokeSimulator {
     return !this.#isListed(node)
   }
 
-  /** Waits until the operators have got every node admitted. To be called after healing. */
+  /**
+   * Waits until the cluster has admitted every node that is not lost, and reports a violation for each one that stays
+   * out. To be called after all faults have ended.
+   */
   async settle(): Promise<void> {
     await this.holders.close()
     if (!this.#canClose) return
@@ -276,7 +285,8 @@ export class InviteRevokeSimulator {
   #needsInvite(node: VirtualNode): boolean {
     const { driver, fatal, invite, name } = node
     if (this.#lost.has(name) || this.#isListed(node)) return false
-    // Check the status too: a rejected node keeps running, unless a member named in its invite rejected it.
+    // Look for the advice in the node's status, not only in its exit reason. A rejected node exits only if the
+    // rejection came from a member that its invite names.
     if (driver?.status().reasons.join().includes(NEW_INVITE_ADVICE) === true) return true
     if (invite === undefined) return false
     return (

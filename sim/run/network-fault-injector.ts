@@ -81,7 +81,10 @@ export class NetworkFaultInjector {
     }
   }
 
-  /** @param names resolves selectors, such as 'any running', to nodes */
+  /**
+   * Applies a fault that affects the network as a whole, such as a cut between groups of nodes.
+   * @param names resolves selectors, such as 'any running', to nodes
+   */
   toNetwork(action: NetworkAction, note: Note, names: (selectors: readonly string[]) => VirtualNode[]): void {
     const world = this.#world
     switch (action.do) {

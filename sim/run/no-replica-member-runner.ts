@@ -9,7 +9,7 @@ import type { ActiveFaultSet } from './active-fault-set.js'
 
 type Visits = Extract<Action, { readonly do: 'without-replicas' }>
 
-/** The prefix of the names of members without replicas, and so of their peer ids. */
+/** The prefix of the names of members without replicas. Their peer ids are derived from their names. */
 const NAME = 'app'
 const PEER_START = peerOf(NAME).slice(0, peerOf(NAME).indexOf(NAME) + NAME.length)
 /** The possible wall clock errors of members without replicas, in ms. */
@@ -42,7 +42,10 @@ export class NoReplicaMemberRunner {
     this.#violate = violate
   }
 
-  /** Until the faults end, each of `count` machines runs one member without replicas after another. */
+  /**
+   * Until the faults end, runs members without replicas on `count` machines. When a machine's member has ended, the
+   * machine starts a new one.
+   */
   begin({ count, lifeUs }: Visits, random: Prng): void {
     const { events } = this.#world
     let isOver = false
@@ -66,7 +69,10 @@ export class NoReplicaMemberRunner {
     for (let i = 0; i < count; i++) live()
   }
 
-  /** Isolates a member. Unless `isBothWays`, only frames to it are lost, so it retries writes that were applied. */
+  /**
+   * Isolates a member for `forUs`. Unless `isBothWays`, only incoming frames are lost: the member's writes are applied,
+   * but it misses the responses and retries them.
+   */
   #cut({ address }: VirtualNode, forUs: number, isBothWays: boolean): void {
     const { network, nodes } = this.#world
     for (const other of [...nodes.values()].map((node) => node.address)) {

@@ -22,7 +22,7 @@ const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication'
  */
 type Role = 'mute' | 'outsider' | 'impostor'
 
-/** The roles are assigned in this order, so that even a few peers cover every role. */
+/** Non-member peers get their behaviours (`Role`) in this order, so that even a few peers cover every role. */
 const ROLES: readonly Role[] = ['impostor', 'outsider', 'impostor', 'mute']
 /** The channels whose real frames a non-member peer replays. It sends random bytes on all channels. */
 const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {

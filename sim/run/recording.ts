@@ -13,7 +13,7 @@ export interface RecordedOperation {
   readonly value: string | undefined
   readonly through: string
   readonly calledUs: number
-  /** Undefined if the operation got no response, or an error. */
+  /** When the operation returned successfully, in µs. Undefined if it got no response, or an error. */
   readonly returnedUs: number | undefined
   /**
    * `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (in flight) or `lost` (the node's process
@@ -24,7 +24,7 @@ export interface RecordedOperation {
 
 export interface RecordedMessage {
   readonly sentUs: number
-  /** Undefined if the frame was lost. */
+  /** When the frame was delivered, in µs. Undefined if the frame was lost. */
   readonly deliveredUs: number | undefined
   readonly from: string
   readonly to: string

@@ -39,7 +39,10 @@ export function findRouteViolation(world: World, nodes: readonly VirtualNode[]):
   return undefined
 }
 
-/** Returns a relay node, provided that some node reports that any single node failure is tolerated. */
+/**
+ * Returns a node that relays between two others and that can safely be killed. Undefined if there is no relay, or if no
+ * node reports that the cluster tolerates a node failure.
+ */
 export function dispensableRelay(nodes: readonly VirtualNode[]): VirtualNode | undefined {
   if (!nodes.some(({ driver }) => (driver?.status().failureTolerance ?? 0) > 0)) return undefined
   return nodes.find(({ peer }) => pairsOf(nodes).some(([one, other]) => one.transport?.relayOf(other.peer) === peer))

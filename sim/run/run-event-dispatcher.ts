@@ -17,7 +17,9 @@ export interface RunSink {
   violation(violation: Violation): void
 }
 
-/** The codes of events in the trace hash. */
+/**
+ * A number for each kind of simulation event. It is mixed into the trace hash (the run's fingerprint) with the event.
+ */
 const MARK = { started: 1, crashed: 2, submitted: 3, durable: 4, cleared: 5, sent: 6, delivered: 7, turned: 8 } as const
 
 /**

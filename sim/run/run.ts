@@ -48,7 +48,7 @@ export interface RunResult {
   readonly acknowledged: number
   /** How many of the scenario's steps were executed, for each kind of action. */
   readonly faults: ReadonlyMap<string, number>
-  /** Event counters of the store's clients and the real logs. Empty if the scenario has neither. */
+  /** Event counters of the store's clients and of the nodes' `SegmentLog`s. Empty if the scenario uses neither. */
   readonly totals: Readonly<Record<string, number>>
   readonly history: OperationHistory
   readonly linearizations: Linearizations
@@ -283,8 +283,8 @@ class ScenarioRun {
   }
 
   /**
-   * Crashes the disks that run the real log, at the end of a run. Every crash compares the log with its model, so this
-   * also checks the records that were never read.
+   * Simulates a power failure at the end of a run, on the disks that use the production `SegmentLog`. Every crash
+   * compares that log with its reference model, so this also checks the records that were never read.
    */
   #cutPower(): void {
     for (const { disk } of this.#world.nodes.values()) if (disk instanceof SegmentDisk) disk.crash()

@@ -94,8 +94,9 @@ export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode):
 const SYSTEM_VOTERS_MAX = 5
 
 /**
- * The number of voters that the system partition needs at most: five, or three if three voters can survive the loss of
- * any zone while five cannot, and no partition has five replicas or more.
+ * The most voters that the system partition (the Raft group of the cluster map) needs. Normally five. It is three if no
+ * partition has five or more replicas, and the zones allow three voters, but not five, to survive the loss of any one
+ * zone.
  */
 function systemVotersMax({ partitions }: MapReport, able: readonly VirtualNode[]): number {
   const zones = able.map(({ name, zones: { zone } }) => zone ?? `of ${name}`)

@@ -13,7 +13,7 @@ export interface SelectionContext {
    * been no master yet.
    */
   readonly coordinator: string | undefined
-  /** Chooses one of several matching nodes. */
+  /** The random number generator that chooses among several matching nodes. */
   readonly random: Prng
 }
 

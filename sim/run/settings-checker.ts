@@ -52,7 +52,7 @@ export class SettingsChecker {
   readonly #requests: Request[] = []
   /** When each request to cancel a plan got its response. Rejected requests are removed. */
   readonly #cancellations = new Set<{ endUs: number }>()
-  /** The epochs of the plans that the coordinator has cancelled by itself. */
+  /** The scaling plans, by epoch, that the coordinator has cancelled without an operator's request. */
   readonly #aborted = new Set<number>()
   /** Nodes whose removal was requested. They may be gone before their edits are decided or executed. */
   readonly #leaving = new Set<string>()
@@ -83,7 +83,9 @@ export class SettingsChecker {
     )
   }
 
-  /** A node is restarted with an edited configuration file. */
+  /**
+   * Records the settings that an operator has changed by editing a node's configuration file and restarting the node.
+   */
   onEdited(node: string, before: NodeOrigin, after: NodeOrigin): void {
     for (const setting of SETTINGS) {
       if (valueIn(before, setting) !== valueIn(after, setting))
@@ -190,7 +192,8 @@ export class SettingsChecker {
     const mayBeReplaced = (request: Request): boolean =>
       request.wasPostponed === true &&
       requests.some((other) => other.wasPostponed === true && other.endUs > request.beginUs && mayBeAbandoned(other))
-    // Whether a request has certainly taken effect. A later cancellation of a plan may have reverted it.
+    // Whether a request has certainly taken effect. That is not certain if a plan was cancelled later, because the
+    // cancellation may have reverted it.
     const isCertain = (request: Request): boolean =>
       standings.get(request) === 'new' &&
       !request.isRejected &&

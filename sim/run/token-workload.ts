@@ -5,7 +5,7 @@ import type { KvResponse, Requester } from '../../src/ports/index.js'
 import { EventCounters } from '../store/event-counters.js'
 import type { VirtualNode, World } from '../world/world.js'
 
-/** The longest gap between two rounds of requests, in virtual µs: for a valid token, and for one that is revoked. */
+/** The longest pause between two uses of a token, in virtual µs: while it is valid, and after it is revoked. */
 const GAP_US_MAX = { valid: 100_000, revoked: 10_000 }
 const REVOKED: KvErrorDetail = { code: 'unauthorized', reason: 'the token is revoked' }
 const KEY_COUNT = 8
@@ -19,8 +19,8 @@ export interface TokenWorkloadContext {
 }
 
 /**
- * Clients that use tokens, and keep trying after the revocation at every node that accepts them. As in production, a
- * node accepts a token while its own map has it.
+ * Simulated clients that use access tokens. After a token is revoked, they keep using it at every node that still
+ * accepts it. As in production, a node accepts a token as long as its own copy of the cluster map lists it.
  */
 export class TokenWorkload {
   readonly totals = new EventCounters()

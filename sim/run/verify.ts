@@ -166,7 +166,8 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
 }
 
 /**
- * Checks how the nodes are connected. Then kills a relay if the reported tolerance allows it, and writes without it.
+ * Checks the nodes' direct and relayed connections. Then kills a relay node, if the reported failure tolerance allows
+ * that, and checks that writes still succeed.
  */
 async function checkRelays(context: VerifyContext): Promise<void> {
   const { world, lost, violate } = context
@@ -215,9 +216,9 @@ async function checkZones(context: VerifyContext): Promise<void> {
 }
 
 /**
- * Adds a delete to the history for each key that was cleared since `sinceUs`. A clear with an unknown outcome may take
- * effect after its client has timed out, and delete the keys of `checkWrites`. Whether the clear was allowed is checked
- * with the store's other responses.
+ * Adds a delete to the linearizability history for each key that was cleared since `sinceUs`. A clear with an unknown
+ * outcome may take effect after its client has timed out, and delete the keys that `checkWrites` wrote. The store's own
+ * checks verify that a client requested each clear.
  */
 function addLateClears({ store, clients: { history } }: VerifyContext, sinceUs: number): void {
   for (const key of history.keys()) {
@@ -232,7 +233,10 @@ function addLateClears({ store, clients: { history } }: VerifyContext, sinceUs: 
   }
 }
 
-/** Whether a clock drifts so much that reported ages mean nothing, because nodes measure them with their own clocks. */
+/**
+ * Whether a clock in the scenario drifts too much to check the data ages (staleness) that nodes report for local reads.
+ * Nodes measure these ages with their own clocks.
+ */
 const hasExcessiveDrift = ({ clocks, steps }: Scenario): boolean =>
   [
     ...Object.values(clocks).map(({ driftPpm }) => driftPpm),
@@ -341,8 +345,8 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
       violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
   if (isBrief(scenario)) return
-  // A new plan must work whatever state the faults left behind. The request for it is repeated, because an earlier
-  // request may take effect late and replace the new plan.
+  // Checks that a new scaling plan works, whatever state the faults left behind. The request is repeated, because a
+  // request from the scenario may take effect late and replace the new plan.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4
   const isPresent = (): boolean =>
     findViolation() === undefined &&
@@ -422,8 +426,8 @@ async function checkFaultTolerance({
 }
 
 /**
- * Whether all other members in a node's map were replaced while it was away, or are behind other routers. Such a node
- * deliberately waits a minute before it trusts the new members.
+ * Whether all other members in a node's cluster map were replaced while the node was down, or are behind other NAT
+ * routers. Such a node deliberately waits a minute before it trusts the new members.
  */
 function knowsOnlyLostMembers(world: World, { peer, address, driver }: VirtualNode): boolean {
   const { network } = world

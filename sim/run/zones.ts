@@ -9,7 +9,10 @@ import type { SafetyContext } from './safety.js'
 
 /** The polling interval, in virtual µs. Shorter than the time between two steps of a replica move. */
 const WATCH_EVERY_US = 9000
-/** The actions that make only their own node unsuitable for replicas. Any other action may affect all nodes. */
+/**
+ * The scenario actions that make no node except their target unsuitable for replicas. Any other action may affect all
+ * nodes.
+ */
 const CONFINED: ReadonlySet<string> = new Set(['start', 'crash', 'lose', 'leave', 'rezone', 'scale', 'cancel-plan'])
 
 export const hasZones = ({ zones, steps }: Scenario): boolean =>
@@ -62,7 +65,7 @@ export class ZoneSpreadChecker {
   readonly #violate: (text: string) => void
   /** The steady nodes (running since the warm-up, and not asked to leave), with their process numbers. */
   readonly #steady: Map<VirtualNode, number>
-  /** The zones of each node at the beginning. */
+  /** Each node's zone settings at the start of the scenario. */
   readonly #zones: ReadonlyMap<VirtualNode, VirtualNode['zones']>
   readonly #untilUs: number
   readonly #voters = new Map<number, readonly VirtualNode[] | undefined>()
@@ -105,7 +108,7 @@ export class ZoneSpreadChecker {
     })
   }
 
-  /** The nodes with these names. Undefined if one has changed its zone, or was replaced. */
+  /** The nodes with these names. Undefined if any of them has changed its zone, or was replaced. */
   #nodesOf(names: readonly string[]): VirtualNode[] | undefined {
     const nodes = names.flatMap((name) => this.#context.world.nodes.get(name) ?? [])
     return nodes.length === names.length && nodes.every((node) => this.#zones.get(node) === node.zones)
@@ -134,7 +137,8 @@ export class ZoneSpreadChecker {
       for (const node of nodes) {
         const isNew = earlier.get(id)?.includes(node.name) === false
         const better = isNew ? betterThan(node, nodes, [...this.#steady.keys()]) : undefined
-        // No violation if the node is already a voter: a reverted move returns to the voters that it began with.
+        // No violation if the node is already a Raft voter of this group: a reverted replica move restores the original
+        // voters, wherever they are.
         if (better !== undefined && this.#context.observer.votersOf(id, [better.name])[0]?.includes(node.peer) !== true)
           this.#violate(
             `${groupName(id)} was given ${node.name}, and so is on ${text(nodes)}, although ${text([better])} was free`
@@ -247,7 +251,8 @@ export const claimedZones = (nodes: readonly VirtualNode[]): string[] =>
     .flatMap(({ name, mayFail }) => (mayFail === true && nodes.some(({ zones }) => zones.zone === name) ? name : []))
 
 /**
- * Finds a node whose status or overview is wrong about whether a zone may fail, according to the voters on the disks.
+ * Finds a node that reports wrongly, in its status or overview, whether the cluster can tolerate the failure of a zone.
+ * The correct result is computed from the Raft voters stored on the disks.
  */
 export function findClaimViolation(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
   const names = [...new Set(newestMap(nodes)?.members.flatMap(({ zone }) => zone ?? []))].sort()

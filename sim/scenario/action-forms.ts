@@ -56,7 +56,7 @@ const FAULTS: readonly DiskFault[] = [
   'lies'
 ]
 
-/** One node, or a list of them. */
+/** Reads and writes a list of node selectors in a scenario file. A single selector is accepted in place of a list. */
 const selectors: Kind<readonly NodeSelector[]> = {
   read(located, name, context) {
     const list: Located = located.kind === 'text' ? { kind: 'list', at: located.at, items: [located] } : located

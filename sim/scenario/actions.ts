@@ -2,7 +2,7 @@ import type { Fault, NodeSelector } from './faults.js'
 
 export type { CrashLoss, DiskFault, NodeSelector } from './faults.js'
 
-/** What a step does: a fault, a repair, a request or a check. */
+/** What a step of a scenario does: inject a fault, repair one, send a request, or check a condition. */
 export type Action =
   | Fault
   | AccessAction
@@ -74,7 +74,7 @@ export type Action =
       readonly do: 'batch'
       readonly tag: string
       readonly through: NodeSelector
-      /** `reply` is the expected string, error code or JSON. */
+      /** The Redis commands to send. `reply` is the expected reply: a string, an error code or JSON. */
       readonly calls: ReadonlyArray<{ readonly command: string; readonly reply: string }>
     }
   /** Checks a condition. If it does not hold, the run has failed. */
@@ -82,7 +82,10 @@ export type Action =
 
 /** Through a node, an operator changes who may use the cluster. */
 export type AccessAction =
-  /** Makes one invite, which makes the cluster invite-only. All of `nodes` that are not members are started with it. */
+  /**
+   * Creates one invite. From then on, the cluster admits nodes only by invite. Those of `nodes` that are not members
+   * are started with this invite.
+   */
   | {
       readonly do: 'invite'
       readonly nodes: readonly NodeSelector[]

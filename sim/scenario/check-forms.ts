@@ -69,7 +69,10 @@ const stopped: CheckForm<{ readonly node: NodeSelector }> = {
   fields: { node: required('stopped', selector) }
 }
 
-/** The forms, indexed by the key that names the check. `satisfies` ensures that every kind of check has a form. */
+/**
+ * How each kind of check is written in a scenario file, by the YAML key that names the check. `satisfies` ensures that
+ * no kind is missing.
+ */
 const FORMS: Readonly<Record<string, CheckForm<unknown>>> = {
   'one-master': oneMaster,
   'no-master-among': noMasterAmong,

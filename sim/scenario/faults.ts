@@ -80,7 +80,7 @@ export type Fault =
   | { readonly do: 'chain' }
   /** Cuts all links except those to and from `node`. */
   | { readonly do: 'star'; readonly node: NodeSelector }
-  /** Alternates between making the same cut and healing the network. Each heal also ends all other cuts. */
+  /** Repeatedly cuts the links between `groups` and heals the network again. Each heal also ends all other cuts. */
   | {
       readonly do: 'flap'
       readonly groups: readonly (readonly NodeSelector[])[]
@@ -163,8 +163,9 @@ export type Fault =
    */
   | { readonly do: 'without-replicas'; readonly count: number; readonly lifeUs: number }
   /**
-   * Replaces each node by one with a new name and an empty disk, `generations` times (`sim/run/deploys.ts`). An old node
-   * runs on for `drainUs` if it is stopped gracefully, and is killed after that time if it tries to leave.
+   * Simulates a deploy: replaces each node by one with a new name and an empty disk, `generations` times
+   * (`sim/run/deploys.ts`). An old node that is stopped gracefully keeps serving for `drainUs`. One that tries to leave
+   * the cluster is killed after that time.
    */
   | {
       readonly do: 'deploy'

@@ -11,7 +11,7 @@ import type { Located, LocatedEntry } from './yaml-tree.js'
 export interface Field<Value> {
   readonly key: string
   readonly kind: Kind<Value>
-  /** Undefined if the key is required. */
+  /** The default value for a missing key. Undefined if the key is required. */
   readonly fallback: { readonly value: Value } | undefined
 }
 
@@ -142,8 +142,8 @@ export function writeFlow(written: ReadonlyArray<readonly [key: string, text: st
 }
 
 /**
- * A kind of value that is written as a mapping with these keys. If `shorthand` is given, the value of that key may be
- * written instead of the mapping.
+ * Creates the `Kind` (reader and writer) of a value that is written as a YAML mapping with these fields. If `shorthand`
+ * names a key, that key's value alone may be written instead of the mapping.
  */
 export function form<Value>(fields: Fields<Value>, shorthand?: string): Kind<Value> {
   return {
@@ -157,7 +157,7 @@ export function form<Value>(fields: Fields<Value>, shorthand?: string): Kind<Val
   }
 }
 
-/** A kind of value that is written as a mapping with some of these keys. */
+/** Creates the `Kind` (reader and writer) of a YAML mapping in which each of these fields is optional. */
 export function partialForm<Value>(fields: Fields<Value>): Kind<Partial<Value>> {
   return {
     read(located, name, context) {
@@ -170,7 +170,10 @@ export function partialForm<Value>(fields: Fields<Value>): Kind<Partial<Value>> 
   }
 }
 
-/** Copies fields without their defaults, so that every value that is present is written. */
+/**
+ * Copies field definitions without their default values. A value is then written to the file even if it equals its
+ * default.
+ */
 export function withoutDefaults<Value>(fields: Fields<Value>): Fields<Value> {
   return Object.fromEntries(
     Object.entries<Field<unknown>>(fields).map(([property, { key, kind }]) => [
@@ -180,7 +183,7 @@ export function withoutDefaults<Value>(fields: Fields<Value>): Fields<Value> {
   ) as Fields<Value>
 }
 
-/** A kind of value that is written as a mapping whose keys are names of nodes. */
+/** Creates the `Kind` (reader and writer) of a YAML mapping from node names to values. */
 export function perNode<Value>(key: Kind<string>, kind: Kind<Value>): Kind<Readonly<Record<string, Value>>> {
   return {
     read(located, name, context) {

@@ -24,7 +24,10 @@ export type Read<Value> = { readonly value: Value } | undefined
  * `write` was given.
  */
 export interface Kind<Value> {
-  /** @param name the value's name in messages, e.g. `crash.node` */
+  /**
+   * Parses and validates a YAML value.
+   * @param name the value's name in error messages, e.g. `crash.node`
+   */
   read(located: Located, name: string, context: Context): Read<Value>
   /** Writes a value on one line, so that it is valid within a YAML flow collection. */
   write(value: Value): string
@@ -36,7 +39,7 @@ export interface Kind<Value> {
  */
 export type Parsed<Value> = { readonly value: Value } | { readonly wrong: string; readonly hint?: string }
 
-/** A kind that is written as a single YAML scalar. */
+/** Creates the `Kind` (reader and writer) of a value that is written as a single YAML scalar. */
 export function textual<Value>(form: {
   readonly expected: string
   readonly parse: (text: string, context: Context) => Parsed<Value>
@@ -287,7 +290,10 @@ export function optional<Value>(kind: Kind<Value>): Kind<Value | undefined> {
   }
 }
 
-/** A kind whose written form differs from its value in memory. */
+/**
+ * Derives a `Kind` (the reader and writer of a scenario value) from another one, by converting between the value as it
+ * is written and as it is held in memory.
+ */
 export function mapped<Held, Written>(
   kind: Kind<Written>,
   toHeld: (written: Written) => Held,

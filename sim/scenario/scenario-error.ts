@@ -1,8 +1,8 @@
 /** One error in a scenario file. */
 export interface ScenarioError {
-  /** Counted from 1. */
+  /** The line number, counted from 1. */
   readonly line: number
-  /** Counted from 1, in UTF-16 units. */
+  /** The column number, counted from 1, in UTF-16 units. */
   readonly column: number
   /** What is wrong, and what is expected. */
   readonly message: string
@@ -14,7 +14,7 @@ export type Place = Omit<ScenarioError, 'message'>
 /** Records an error. The caller continues checking, so that all errors are reported together. */
 export type Report = (at: Place, message: string) => void
 
-/** `file:line:column: message` */
+/** Formats an error as `file:line:column: message`. */
 export function formatError(file: string, { line, column, message }: ScenarioError): string {
   return `${file}:${line}:${column}: ${message}`
 }

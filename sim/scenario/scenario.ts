@@ -15,9 +15,9 @@ export interface Scenario {
   readonly about: string
   /** The seed to use if the command line gives none. A shrunk scenario might fail only with this seed. */
   readonly seed?: string
-  /** 1 to 16 nodes, named node1, node2 … */
+  /** The number of nodes, 1 to 16. They are named node1, node2 … */
   readonly nodes: number
-  /** A power of two. */
+  /** The number of partitions: a power of two. */
   readonly partitions: number
   /**
    * The nodes of each replica group, with the preferred master first. Partition i belongs to group
@@ -40,7 +40,8 @@ export interface Scenario {
    */
   readonly segments: SegmentSetup | undefined
   /**
-   * A node's turn begins this many µs after it was requested. It also handles the inputs that arrive in the meantime.
+   * The delay in µs from when a node gets work to do until a turn (iteration) of its main loop begins. The turn also
+   * handles the inputs that arrive in the meantime.
    */
   readonly turnUs: number
   /** The offset and drift of each node's clock. A node that is missing here has an exact clock. */
@@ -72,14 +73,17 @@ export interface Scenario {
    * alone.
    */
   readonly joiners: readonly string[]
-  /** If given, all nodes start with `--expect`. There is no warm-up then: steps start the nodes. */
+  /**
+   * If given, all nodes start with the same option `--expect N`, and bootstrap the cluster together. There is no
+   * warm-up then: the scenario's steps start the nodes.
+   */
   readonly alike?: ExpectBootstrapSetup | undefined
   readonly steps: readonly Step[]
   readonly expect: Expectation
 }
 
 export interface ExpectBootstrapSetup {
-  /** The N of `--expect N`. */
+  /** The number of nodes that bootstrap the cluster together: the N of `--expect N`. */
   readonly expected: number
   /**
    * How each node discovers the others: a DNS name of all nodes, a list of their addresses, only the next node, or only
@@ -95,7 +99,7 @@ export interface DiskSpeed {
 }
 
 export interface SegmentSetup extends Pick<SegmentLogOptions, 'segmentBytes' | 'checkpointBytes' | 'youngCount'> {
-  /** The time between two ticks of the log, which is a second in production. */
+  /** The interval of the segment log's periodic timer, in µs. It is one second in production. */
   readonly tickUs: number
   /** One in this many of the clients' values is padded to between 200 B and 8 KiB; none with 0. */
   readonly paddedOneIn: number
@@ -193,9 +197,9 @@ export interface Step {
 }
 
 export type When =
-  /** `atUs` after the end of the warm-up. */
+  /** The step runs `atUs` after the end of the warm-up. */
   | { readonly kind: 'at'; readonly atUs: number }
-  /** `delayUs` after an event has occurred `nth` times. Occurrences before `fromUs` are not counted. */
+  /** The step runs `delayUs` after an event has occurred `nth` times. Occurrences before `fromUs` are not counted. */
   | {
       readonly kind: 'on'
       readonly event: TriggerEvent

@@ -24,7 +24,7 @@ export const nodeName: Kind<string> = textual({
  */
 export const selector: Kind<NodeSelector> = textual({ expected: EXPECTED, parse: parseSelector, write: String })
 
-/** A selector, or `all`. */
+/** Reads and writes a node selector, or the word `all`. */
 export const selectorOrAll: Kind<NodeSelector> = textual({
   expected: `${EXPECTED}, or all`,
   parse: (text, context) => (text === 'all' ? { value: text } : parseSelector(text, context)),

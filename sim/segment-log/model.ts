@@ -61,7 +61,10 @@ export class DiskModel {
     }
   }
 
-  /** The contents that readers must see now. The progress of pending clears is taken from the disk. */
+  /**
+   * The contents that readers must see now. A pending range deletion may be partly done, so `disk` is read to find out
+   * which of its keys are already gone.
+   */
   visible(disk: Reader): ByteMap {
     const visible = this.acknowledged.fork()
     for (const range of this.clears)

@@ -25,7 +25,7 @@ export interface LogRunResult {
   readonly traceHash: string
 }
 
-/** Runs one seed. */
+/** Runs the segment log simulation with one seed. */
 export function runLog(seed: number): LogRunResult {
   const run = new SegmentLogSimulation(new Prng(`segment log ${seed}`))
   let violation: string | undefined

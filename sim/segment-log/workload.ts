@@ -25,8 +25,8 @@ export function drawOptions(random: Prng): SegmentLogOptions {
 }
 
 /**
- * Random requests in the shapes that a node makes: records of a log, and values that are often views of those records'
- * memory.
+ * Generates random disk requests like those of a node: Raft log records, and values that are often subarrays of those
+ * records' buffers.
  */
 export class DiskRequestGenerator {
   readonly keys: readonly Buffer[]
@@ -102,7 +102,10 @@ export class DiskRequestGenerator {
     }
   }
 
-  /** Returns a subarray of a recent payload, or of an old one whose segment may have been deleted. */
+  /**
+   * Returns a random subarray of an earlier log record's payload: often a recent one, and sometimes one whose segment
+   * may have been deleted.
+   */
   #view(): Uint8Array {
     const random = this.#random
     const payload = this.#payloads.at(-1 - random.below(random.chance(1, 2) ? 3 : 30)) ?? this.#bytes(LARGE_BYTES, 400)

@@ -39,9 +39,9 @@ export interface Call<Request = unknown, Result extends StoreResponse = StoreRes
   readonly through: string
   readonly peer: PeerId
   readonly calledUs: number
-  /** Infinity as long as there is no response. */
+  /** When the response arrived, in virtual µs. Infinity as long as there is none. */
   returnedUs: number
-  /** Stays undefined if the process ends before it responds. */
+  /** The node's response. Stays undefined if the node's process ends before it responds. */
   response: Result | undefined
 }
 
@@ -58,8 +58,8 @@ export type ClearCall = Call<ClearRequest, ClearResponse>
 export type CountCall = Call<number, CountResponse>
 
 /**
- * `succeeded`: it has a result. `unchanged`: it failed, and was certainly not applied. `unknown`: it may have been
- * applied, but at most once.
+ * Classifies a call. `succeeded`: it has a result. `unchanged`: it failed, and was certainly not applied. `unknown`: it
+ * may have been applied, but at most once.
  */
 export function outcomeOf({ response }: Call): 'succeeded' | 'unchanged' | 'unknown' {
   if (response === undefined) return 'unknown'
@@ -119,8 +119,8 @@ export class RecordingStoreClient {
   }
 
   /**
-   * In this method and the next seven, `over` is called in an event of its own, when the response has arrived or the
-   * process has ended.
+   * Sends a transaction through a node. Here and in the next seven methods, `over` is called in a separate simulation
+   * event, once the response has arrived or the node's process has ended.
    */
   transact(
     node: VirtualNode,

@@ -2,7 +2,10 @@
 export class EventCounters {
   readonly #counts = new Map<string, number>()
 
-  /** @param name of the form `group: thing`. With a `count` of 0, the name is listed although nothing happened. */
+  /**
+   * Adds `count` to a counter. With 0, the counter is listed although nothing happened.
+   * @param name of the form `group: thing`
+   */
   add(name: string, count = 1): void {
     this.#counts.set(name, (this.#counts.get(name) ?? 0) + count)
   }
@@ -11,12 +14,12 @@ export class EventCounters {
     for (const [name, count] of Object.entries(counts)) this.add(name, count)
   }
 
-  /** Plain data, which a worker process can send. */
+  /** The counts by name, as a plain object that a worker process can send to its parent. */
   get counts(): Readonly<Record<string, number>> {
     return Object.fromEntries(this.#counts)
   }
 
-  /** One line for each group. */
+  /** Formats the counters as one line for each group. A counter's group is the part of its name before ": ". */
   lines(): string[] {
     const groups = new Map<string, string[]>()
     for (const [name, count] of [...this.#counts].sort(([a], [b]) => (a < b ? -1 : 1))) {

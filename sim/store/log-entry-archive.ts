@@ -12,7 +12,7 @@ export interface LoggedEntry extends LogEntry {
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
 
-/** Whether an entry has an effect that cluster version 1 lacks. */
+/** Whether a Raft log entry contains a kind of effect that was introduced in cluster version 2. */
 export const needsVersion2 = ({ kind, payload }: LogEntry): boolean =>
   kind === 'commands' &&
   decodeCommandEntry(payload)
@@ -40,7 +40,10 @@ export class LogEntryArchive {
     this.#committedTerm = committedTerm
   }
 
-  /** Takes the entries of a batch that is passed to a disk. @returns those that are new */
+  /**
+   * Archives the Raft log entries in a batch that a node passes to its disk.
+   * @returns the entries that were not archived before
+   */
   submitted(atUs: number, operations: readonly DiskOperation[]): LoggedEntry[] {
     const added: LoggedEntry[] = []
     for (const operation of operations) {

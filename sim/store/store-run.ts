@@ -60,7 +60,10 @@ const WAKE_MS = 30_000
 /** Maximum number of reported violations per guarantee. */
 const VIOLATIONS_PER_GUARANTEE_MAX = 5
 
-/** The store's part of a run: starts the workloads, collects logs and disks, and checks everything at the end. */
+/**
+ * The part of a simulation that tests the key-value store: starts the workloads, collects the Raft logs and samples of
+ * the disks, and checks everything at the end.
+ */
 export class StoreRun {
   readonly totals = new EventCounters()
   readonly #context: StoreContext
@@ -186,7 +189,7 @@ export class StoreRun {
     this.#disks.take(node, this.#nowUs)
   }
 
-  /** A batch is passed to a disk. */
+  /** Called when a node passes a write batch to its disk. */
   submitted(atUs: number, operations: readonly DiskOperation[]): void {
     const entries = this.#logs.submitted(atUs, operations)
     if (this.#has('upgrade') && entries.some(needsVersion2)) this.#reportOldMember('the cluster logs a kind of effect')
@@ -235,8 +238,8 @@ export class StoreRun {
     const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
     if (isHealed && (await this.#blockClients?.deliverOldDuplicates(SETTLE_MS)) === false)
       this.#violate('liveness', this.#nowUs, `a calm cluster does not accept blocks: ${stage.clients.lastFailure}`)
-    // Let the observer catch up: it learns of commits from disk batches and reports, which may come after the
-    // responses.
+    // Let the simulator's observer catch up. It learns of Raft commits from disk batches and node reports, which may
+    // come after the clients' responses.
     await world.run(1000)
     this.#model.advance()
     time.check(this.#model, stage.clients, this.#report, leapUs)

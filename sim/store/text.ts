@@ -8,7 +8,7 @@ export const textOf = (bytes: Uint8Array): string =>
 
 export const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
 
-/** A key together with its database. */
+/** A string that identifies a key together with its database, for use in a `Map`. */
 export const nameOf = (database: number, key: string): string => `${database}/${key}`
 
 /** The longest text that `show` returns. */

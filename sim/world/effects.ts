@@ -16,16 +16,16 @@ import type {
 } from '../../src/ports/index.js'
 
 /**
- * Counts the effects of a process (disk batches, frames, streams, responses to clients), and ends the process after a
- * given number of them. This allows a crash to happen between any two effects of one turn. The remaining effects of the
- * turn then never take place.
+ * Counts the side effects of a process (disk batches, frames, streams, responses to clients), and crashes the process
+ * after a given number of them. So a crash can happen between any two effects of one main loop iteration, whose
+ * remaining effects then never take place.
  */
 export class CrashCountdown {
   #left = Infinity
   #spent = false
   readonly #crash: () => void
 
-  /** @param crash ends the process; called once, during a turn */
+  /** @param crash ends the process when the countdown reaches 0. Called once, in the middle of a main loop iteration */
   constructor(crash: () => void) {
     this.#crash = crash
   }
@@ -50,7 +50,10 @@ export class CrashCountdown {
   }
 }
 
-/** The disk as a process sees it. Writes have no effect once the process has used up its `CrashCountdown`. */
+/**
+ * Wraps the disk for one simulated process. Once the process has crashed (its `CrashCountdown` has run out), writes
+ * have no effect.
+ */
 export class ProcessDisk implements Disk {
   readonly #disk: Disk
   readonly #budget: CrashCountdown
@@ -105,7 +108,10 @@ export class ProcessDisk implements Disk {
   }
 }
 
-/** The transport as a process sees it. Sending has no effect once the process has used up its `CrashCountdown`. */
+/**
+ * Wraps the transport for one simulated process. Once the process has crashed (its `CrashCountdown` has run out),
+ * sending has no effect.
+ */
 export class ProcessTransport implements Transport {
   readonly self: PeerId
   readonly #transport: Transport

@@ -50,8 +50,8 @@ export interface NamedFile {
   /** How many replicas of each partition the coordinator places. The default is 0 if there are groups, otherwise 3. */
   readonly replicas?: number
   /**
-   * A placeholder for everything else in the file's `cluster` section. It matters because nodes compare their sections
-   * with each other.
+   * A string that stands for all other settings in the file's `cluster` section. Nodes compare their sections, so two
+   * different strings simulate files that disagree.
    */
   readonly configuration?: string
   /**

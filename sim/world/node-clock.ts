@@ -39,7 +39,7 @@ export class NodeClock {
     return this.#driftPpm === 0 ? leftUs : Math.ceil((leftUs * 1_000_000) / (1_000_000 + this.#driftPpm)) + 1
   }
 
-  /** The clock jumps forward. */
+  /** Makes the monotonic clock jump forward. */
   jump(byUs: number): void {
     this.#offsetUs += Math.max(0, byUs)
   }

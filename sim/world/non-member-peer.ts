@@ -23,7 +23,7 @@ export interface NonMemberIdentity {
 export class NonMemberPeer {
   readonly #transport: VirtualTransport
   #to: PeerId | undefined
-  /** The node's handshake. */
+  /** The handshake received from the node. Undefined until it arrives. */
   hello: Hello | undefined
   readonly heard: ClusterMessage[] = []
 
@@ -67,7 +67,10 @@ export class NonMemberPeer {
     for (const frame of encodeClusterFrames(messages)) this.send('cluster', frame)
   }
 
-  /** Opens a snapshot stream. The result tells how many frames the node has read, and why the stream has ended. */
+  /**
+   * Sends the node an endless snapshot stream. The returned object is updated with the number of frames that the node
+   * has read, and with why the stream has ended.
+   */
   sendSnapshot(): { frameCount: number; outcome: string | undefined } {
     const sent: ReturnType<NonMemberPeer['sendSnapshot']> = { frameCount: 0, outcome: undefined }
     const frames = async function* (): AsyncGenerator<Uint8Array> {

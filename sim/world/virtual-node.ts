@@ -34,8 +34,8 @@ export interface NodeEnvironment {
   readonly log: ((node: string) => Logger) | undefined
   watcher: Watcher | undefined
   /**
-   * Called when a process must be terminated immediately, because it has reported a fatal error or has used up its
-   * `CrashCountdown`.
+   * Called when a process must be terminated immediately, because it has reported a fatal error or has reached an
+   * injected crash (`CrashCountdown`).
    */
   ended(node: VirtualNode): void
   /** Called when a node has left its cluster and holds no data any more. */
@@ -73,9 +73,9 @@ export class VirtualNode implements Machine {
   readonly chance: Prng
   /** The start options for the next process. The configuration file may change between two starts. */
   origin: NodeOrigin
-  /** `cluster.name` in the file with which the next process starts. */
+  /** The value of `cluster.name` in the configuration file with which the node's next process starts. */
   clusterName = 'simulated'
-  /** The zones that the next process is started with. */
+  /** The `--zone` and `--prefer-zone` that the next process is started with. */
   zones: Pick<NodeOptions, 'zone' | 'preferredZone'> = {}
   /** The cluster version that the next process knows; undefined for that of this release. */
   knownClusterVersion: number | undefined
@@ -100,8 +100,8 @@ export class VirtualNode implements Machine {
   /** Whether the machine is permanently lost, so that the node cannot be started any more. */
   isGone = false
   /**
-   * Whether operators have requested the node's revocation. Once it is revoked, the node `isGone`, although its process
-   * may keep running.
+   * Whether operators have requested the node's revocation, as they would for a stolen machine. Once it is revoked, the
+   * node `isGone`, although its process may keep running.
    */
   isStolen = false
   /** Whether the node has left its cluster and holds no data any more. */
@@ -113,7 +113,7 @@ export class VirtualNode implements Machine {
   readonly #environment: NodeEnvironment
   #process: Process | undefined
   #isStarting = false
-  /** Whether the port for clients is closed, because the process is stopping. */
+  /** Whether the node rejects client requests, because its process is stopping. */
   #isClosed = false
 
   constructor(
@@ -270,7 +270,7 @@ export class VirtualNode implements Machine {
     this.#isStarting = false
   }
 
-  /** An error that the production code does not catch ends the process, as in production. */
+  /** Runs `step`, which calls production code. An uncaught error ends the node's process, as it would in production. */
   #attempt(step: () => void): void {
     try {
       step()

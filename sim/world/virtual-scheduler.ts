@@ -2,11 +2,14 @@ import type { Scheduler } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { NodeClock } from './node-clock.js'
 
-/** On a slow machine, each turn takes this many µs, multiplied by `Machine.slowness`. */
+/**
+ * On a slow machine, each turn (iteration) of a node's main loop takes this many µs, multiplied by `Machine.slowness`.
+ */
 const TURN_COST_US = 50
 /**
- * When a turn ends, the node's next deadline should be in the future. If more than this many turns in a row leave it in
- * the past, the node is in a busy loop. On a real machine, that would use a whole core.
+ * When a turn (iteration) of a node's main loop ends, the node's next deadline should be in the future. If more than
+ * this many turns in a row leave it in the past, the node is in a busy loop. On a real machine, that would use a whole
+ * core.
  */
 const OVERDUE_TURNS_MAX = 200
 
@@ -14,7 +17,8 @@ const OVERDUE_TURNS_MAX = 200
 export interface Machine {
   readonly clock: NodeClock
   /**
-   * How many times slower than normal the machine is. On a normal machine this is 1, and turns take no virtual time.
+   * How many times slower than normal the machine is. At 1 (normal), the turns (iterations) of a node's main loop take
+   * no virtual time.
    */
   slowness: number
   /** The process does not run before this virtual time. */
@@ -22,8 +26,8 @@ export interface Machine {
 }
 
 /**
- * One process's event loop in virtual time. A turn begins a little after it was requested, and also handles the inputs
- * that arrive in the meantime. On a slow or paused machine, a turn begins later.
+ * Schedules the turns (iterations) of one process's main loop in virtual time. A turn begins a little after it was
+ * requested, and also handles the inputs that arrive in the meantime. On a slow or paused machine, a turn begins later.
  */
 export class VirtualScheduler implements Scheduler {
   readonly #events: EventQueue
@@ -37,7 +41,10 @@ export class VirtualScheduler implements Scheduler {
   #wakeEventUs = Infinity
   #overdueTurns = 0
 
-  /** @param run runs one turn at the time that the node's clock shows; does nothing once the process has ended */
+  /**
+   * @param run runs one turn (iteration) of the node's main loop, at the time that the node's clock shows. It does
+   * nothing once the process has ended
+   */
   constructor(events: EventQueue, machine: Machine, turnUs: number, run: (nowMs: number) => void) {
     this.#events = events
     this.#machine = machine
@@ -96,7 +103,8 @@ export class VirtualScheduler implements Scheduler {
     const { nowUs } = this.#events
     const { pausedUntilUs, slowness, clock } = this.#machine
     if (nowUs < pausedUntilUs) {
-      // The machine was paused after this turn was requested, so the turn is postponed until the pause ends.
+      // The machine was paused after this turn of the main loop was requested, so the turn is postponed until the pause
+      // ends.
       this.#events.after(pausedUntilUs - nowUs, this.#turn)
       return
     }

@@ -30,13 +30,16 @@ import type { Watcher } from './watcher.js'
 
 export { VirtualNode } from './virtual-node.js'
 
-/** A turn begins this many µs after it was requested. It also handles the inputs that arrive in the meantime. */
+/**
+ * The delay in µs from when a node gets work to do until a turn (iteration) of its main loop begins. The turn also
+ * handles the inputs that arrive in the meantime.
+ */
 const TURN_US = 20
 /** A flush of a slow disk takes at most this many µs. To simulate a longer flush, stall the disk. */
 const FLUSH_US_MAX = 2_000_000
 /**
- * How long a copy stays down after it exits, in µs of virtual time. A copy is a process started on a clone of a node's
- * disk.
+ * How long a cloned node (a process started on a copy of a node's disk) stays down after it exits, in µs of virtual
+ * time. It is then restarted, as a process supervisor would do.
  */
 const SUPERVISOR_US = 1_000_000
 /**
@@ -61,8 +64,8 @@ export interface WorldOptions {
 }
 
 /**
- * The cluster version of a simulated next release. It has no new commands here, so it shows only how the cluster
- * version is agreed on.
+ * The cluster version of a simulated future release. It adds no commands, so it tests only how the members agree on the
+ * cluster version.
  */
 export const NEXT_CLUSTER_VERSION = CLUSTER_VERSION_KNOWN + 1
 
@@ -91,7 +94,7 @@ export class World {
   onEnd: (node: VirtualNode) => void = () => {}
   /** Called when a node has left its cluster, so that its process can be shut down permanently. */
   onDeparted: (node: VirtualNode) => void = () => {}
-  /** Called when the real log of a node or a copy has broken the contract of `Disk`. */
+  /** Called when the production storage log of a node, or of a cloned node, has violated the contract of `Disk`. */
   onBrokenDisk: (name: string, text: string) => void = (name, text) => {
     throw new Error(`the disk of ${name}: ${text}`)
   }
@@ -461,8 +464,8 @@ export class World {
     for (let count = 0; count < EVENTS_PER_YIELD; count++) {
       if (condition()) return true
       if (!this.events.step(endUs)) return condition()
-      // Snapshots are read with promises. These promises must settle before virtual time continues, so that reading
-      // takes no virtual time.
+      // Yield to the Node.js event loop while a snapshot read has pending promises. They must settle before virtual
+      // time continues, so that reading takes no virtual time.
       if (this.network.unsettledCount > 0) return undefined
     }
     return undefined

@@ -49,13 +49,19 @@ interface ServedNode {
 export interface ClientPorts {
   /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`. Empty without an HTTP port. */
   readonly url: string
-  /** Like `url`, with the scheme `redis` or `rediss`. Undefined without any port. */
+  /**
+   * Like `url`, with the scheme `redis` or `rediss`. It names the Redis port, or else the HTTP port, which also serves
+   * Redis clients. Undefined if there is neither.
+   */
   readonly redisUrl: string | undefined
   /** The Redis connections that have a name, oldest first. */
   readonly namedClients: () => Iterable<NamedClient>
   /** Makes clients reconnect to other nodes. */
   drain(): void
-  /** Starts the shutdown: from now on connections are closed after their next response, unless `drain` came first. */
+  /**
+   * Starts the shutdown: from now on, each HTTP connection is closed after its next response. If `drain` was called
+   * earlier, this instead makes `stop` keep idle connections open for `LAST_RESPONSE_MS`.
+   */
   beginStop(): void
   /** Serves the requests that clients have already sent, and closes the ports. */
   stop(): Promise<unknown>

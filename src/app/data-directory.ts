@@ -22,7 +22,7 @@ export interface DataDirectory<Opened extends Disk = NodeDisk> {
   readonly disk: Opened
   readonly identity: Identity
   readonly name: NodeName
-  /** The state that this process starts from. */
+  /** The node's state as loaded from the disk at startup. */
   readonly boot: ReturnType<typeof claimDisk>['boot']
   /**
    * The `cluster` section of the configuration file, as stored before this start. If the node belongs to a cluster,
@@ -33,7 +33,10 @@ export interface DataDirectory<Opened extends Disk = NodeDisk> {
 
 /** The start options that the data directory stores. */
 export interface DirectoryClaim {
-  /** If undefined, the node keeps its stored name, or gets a name derived from its identity on the first start. */
+  /**
+   * The node's name. If undefined, the node keeps its stored name, or gets one derived from its identity on the first
+   * start.
+   */
   readonly name: NodeName | undefined
   /**
    * Returns the configuration to store. If the node already belongs to a cluster, the result is ignored, and the stored
@@ -42,7 +45,7 @@ export interface DirectoryClaim {
    */
   configuration(before: string | undefined): string
   readonly tuning: NodeTuning
-  /** Undefined if the node has no memory limit. */
+  /** How the node's memory limit is divided among its components. Undefined if the node has no memory limit. */
   readonly budgets?: MemoryBudgets | undefined
 }
 
@@ -73,8 +76,8 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
     await makeFirstWrite(disk, operations, directory, log)
     await identity.makePermanent()
     await disk.startupChecker.keep(join(directory, IDENTITY_FILE))
-    // Starts the search for values lost from the disk. Waits at most until the first is found, because the time to find
-    // all grows with the data.
+    // Starts the background search for values that are missing from the disk. Startup waits only until the search ends
+    // or finds the first one, because finding all takes longer the more data there is.
     await new Promise<void>((resolve) => {
       disk.findLostValues(resolve)
     })

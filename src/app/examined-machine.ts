@@ -16,7 +16,7 @@ import {
 } from '../net/transport/index.js'
 import { VERSION } from '../runtime/version.js'
 
-/** This machine, as `gokeydb doctor` looks at it. */
+/** Creates the `Machine` through which `gokeydb doctor` examines the real machine. */
 export const thisMachine = (getCredentials: Machine['getCredentials']): Machine => ({
   version: VERSION,
   containerBytes: containerMemoryBytes(),

@@ -138,8 +138,8 @@ const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly
 const bytesIn = (bytes: Host.Bytes): Uint8Array => (typeof bytes === 'string' ? Buffer.from(bytes) : bytes)
 
 /**
- * Copies the bytes, because `postMessage` would clone the entire buffer behind a view. Strings are the fastest to
- * clone.
+ * Converts a key or value for `postMessage` to the host thread. Short UTF-8 becomes a string, which is the fastest to
+ * clone. Other bytes are copied, because `postMessage` would clone the entire buffer behind a view.
  */
 const bytesOut = (bytes: Uint8Array): Host.Bytes =>
   bytes.length <= TEXT_BYTES_MAX && isUtf8(bytes)

@@ -13,14 +13,14 @@ import type { Invite } from '../../protocols/cluster/index.js'
 import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
 
 /**
- * An invite names this many members, in case one is down, and this many addresses of each. Every address makes it 110
- * characters longer.
+ * The maximum number of members that an invite lists; it lists several in case one is down. `ADDRESSES_MAX` limits the
+ * addresses of each, because every address makes the invite 110 characters longer.
  */
 const MEMBERS_MAX = 3
 const ADDRESSES_MAX = 2
 /**
- * How many addresses of the issuing member an invite lists. It comes first and gets more than the others, because the
- * new node may be in any of its networks.
+ * How many addresses of the issuing member an invite lists. The issuer is listed first and gets more addresses than the
+ * other members, because the new node may be in any of the issuer's networks.
  */
 const OWN_ADDRESSES_MAX = MULTIADDR_COUNT_MAX - (MEMBERS_MAX - 1) * ADDRESSES_MAX
 

@@ -7,9 +7,12 @@ import { randomMark } from '../runtime/index.js'
 import { nameOf, writeDurably } from './data-directory.js'
 import type { DataDirectory, DirectoryClaim } from './data-directory.js'
 
-/** The data may take this share of the memory. The rest is for the node's other budgets, and for garbage. */
+/**
+ * The in-memory disk may use this fraction of the node's memory. The rest is for the node's other memory budgets, and
+ * for garbage that is not collected yet.
+ */
 const DATA_SHARE = 1 / 4
-/** The log and the history for watches may each take this share of the data's space. */
+/** The Raft log and the change history for watches may each use this fraction of the in-memory disk. */
 const RETENTION_SHARE = 1 / 8
 
 /** What a node in memory has in place of a data directory: an empty disk, and an identity that is never stored. */

@@ -22,7 +22,7 @@ import type { NodeSettings } from './start-node.js'
  */
 const MEMORY_DEFAULT = '512MiB'
 
-/** The options that are flags of `gokeydb start`, but not keys of the configuration. */
+/** The options of `open` that correspond to flags of `gokeydb start`, but to no key of the configuration file. */
 const FLAG_OPTIONS = ['name', 'logLevel', 'insecure', 'leaveOnClose']
 /** All option names, with dotted paths for nested ones. */
 export const OPTION_NAMES = [...OPTION_KEYS.keys(), ...FLAG_OPTIONS, ...HOST_OPTIONS]
@@ -96,7 +96,7 @@ export function openSettings(options: Given): NodeSettings {
   }
 }
 
-/** The given options by their names in `OPTION_NAMES`. */
+/** Validates the option names, and flattens nested options into a map by their dotted names (see `OPTION_NAMES`). */
 function flattenOptions(options: Given, prefix = ''): Map<string, unknown> {
   const names = OPTION_NAMES.flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length).split('.', 1) : []))
   const checked = checkOptions(options, [...new Set(names)], `options.${prefix}`.slice(0, -1))

@@ -34,7 +34,7 @@ import {
 import { createLeaveCheck } from './leaving-check.js'
 import { VERSION } from '../runtime/version.js'
 
-/** Exit codes (`docs/reference/command-line.md`, "Stop a node"). */
+/** The exit code after a normal stop. The other exit codes follow (`docs/reference/command-line.md`, "Stop a node"). */
 const STOPPED = 0
 const FAILED = 1
 const BAD_USAGE = 2
@@ -53,7 +53,8 @@ export async function run(main: string): Promise<void> {
     containerBytes: containerMemoryBytes(),
     nowMs,
     runNode,
-    // These load libp2p or LevelDB, which takes long, so they are imported only by the commands that need them.
+    // These three functions need libp2p or LevelDB, which are slow to load. So their modules are imported only when a
+    // command calls them.
     keyProofs: async (directory) => (await import('./key-proof.js')).keyProofs(directory),
     holderOf: async (directory) => (await import('../disk/level/index.js')).findLiveHolder(directory),
     machine: async (present) => (await import('./examined-machine.js')).thisMachine(present)

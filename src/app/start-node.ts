@@ -38,8 +38,9 @@ import {
 } from './node-options.js'
 
 /**
- * `memory` is set if the program that owns the process monitors its memory use (`guardMemory`), and `lab` if the
- * process has an ipc channel. With `isInMemory`, the node has no files, and `dataDirectory` is ignored.
+ * `StartSettings`, plus what the surrounding program provides. `memory` is set if that program monitors the process's
+ * memory use (`guardMemory`), and `lab` (fault injection) if the process has an ipc channel. With `isInMemory`, the
+ * node has no files, and `dataDirectory` is ignored.
  */
 export type NodeSettings = StartSettings & {
   readonly memory?: MemoryGauge
@@ -76,9 +77,9 @@ export interface RunningNode {
   stop(): Promise<void>
   /** Leaves the cluster. Resolves with undefined once the node holds no data, or with why it has not left. */
   leave(): Promise<KvErrorDetail | undefined>
-  /** Isolates the node from all others, or reconnects it. Needs `canBeCut`. */
+  /** For tests: isolates the node from all others (`isCut`), or reconnects it. Requires `NodeSettings.canBeCut`. */
   setCut(isCut: boolean): void
-  /** Advances `NodeSettings.testTimeMs`. */
+  /** For tests: advances the manual clock of an in-memory store (`NodeSettings.testTimeMs`) to `timeMs`. */
   setTestTime(timeMs: number): void
 }
 
@@ -119,8 +120,9 @@ async function open(
     tuning: buildNodeTuning(settings.tuning, budgets),
     budgets
   }
-  // A member without replicas keeps its state in memory, and so is a new node at each start. If it used a disk, no
-  // member would notice a rollback or a copy of it, and the node would then reuse the sequence numbers of its writes.
+  // A member without replicas keeps its state in memory, and so gets a new identity at each start. If it kept its
+  // identity on disk, no other member would notice that this disk was rolled back or copied, and the node would then
+  // reuse the sequence numbers of its writes.
   const { hasNoReplicas } = settings
   if (hasNoReplicas && settings.isInMemory !== true) await checkNoStoredReplicas(settings.dataDirectory, log)
   const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true || hasNoReplicas
@@ -266,7 +268,10 @@ const needsPeers = ({ map }: DataDirectory['boot'], origin: NodeOrigin): boolean
     ? origin.kind === 'joiner' || (origin.kind === 'expecting' && origin.count > 1)
     : map.members.length > 1
 
-/** Returns a callback that pauses the main loop while the database is closed for reopening. */
+/**
+ * Returns a callback that pauses the main loop while LevelDB is closed for reopening (`isAway`), and resumes it
+ * afterwards.
+ */
 const holdingTurns =
   (scheduler: ReturnType<typeof createScheduler>, log: Logger) =>
   (isAway: boolean): void => {

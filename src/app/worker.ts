@@ -43,7 +43,10 @@ parentPort.on('message', (commands: readonly Command[]) => {
   }
 })
 
-/** In a worker, `process.exit` ends only the thread. */
+/**
+ * Ends this worker thread, after reporting `error`, if any, to the host. In a worker, `process.exit` ends only the
+ * thread.
+ */
 function exit(error?: Failure): never {
   if (error !== undefined)
     send({ kind: 'ending', failure: { code: error.code, outcome: error.outcome, message: error.message } })
@@ -97,7 +100,8 @@ async function run(): Promise<void> {
   const node = await start(settings, log)
   const reason = await awaitReadiness(node, settings)
   if (reason !== undefined) {
-    // Sent before stopping, because the host terminates a thread whose stop takes too long.
+    // Report the failure before stopping the node, because the host (the application's thread) terminates this thread
+    // if the stop takes too long.
     send({ kind: 'ending', failure: { code: 'open_failed', outcome: 'unchanged', message: reason } })
     flush()
     await node.stop()

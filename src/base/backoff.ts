@@ -51,7 +51,7 @@ export class Backoff {
     this.#untilMs = Math.min(this.#untilMs, atMs)
   }
 
-  /** The next failure gets the same delay as the last. */
+  /** Makes the next failure get the same delay as the last one, instead of a longer one. */
   repeat(): void {
     this.#failureCount = Math.max(0, this.#failureCount - 1)
   }

@@ -19,7 +19,7 @@ export type KvErrorDetail =
       readonly count: number
       readonly countMax: number
     }
-  /** Two keys of an atomic batch that lie in different buckets, in readable form. */
+  /** An atomic batch has keys in different buckets. `keys` are two such keys, in printable form. */
   | { readonly code: 'keys_apart'; readonly keys: readonly [string, string] }
   | { readonly code: 'idempotency_key_reused' }
   /**
@@ -27,7 +27,10 @@ export type KvErrorDetail =
    * is absent.
    */
   | { readonly code: 'condition_failed'; readonly check: number; readonly key: string; readonly revision: number }
-  /** The operation with this index is impossible. */
+  /**
+   * The transaction's operation at index `operation` cannot be applied, such as an increment of a value that is not an
+   * integer.
+   */
   | { readonly code: 'operation_invalid'; readonly operation: number; readonly reason: string }
   /** A plain value was requested, but the key holds a collection of this `type`. `key` is in printable form. */
   | { readonly code: 'wrong_type'; readonly key: string; readonly type: string }
@@ -52,9 +55,12 @@ export type KvErrorDetail =
   | { readonly code: 'change_unknown'; readonly reason: string }
   | { readonly code: 'revocation_unconfirmed'; readonly reason: string }
   | { readonly code: 'storage_failed'; readonly reason: string }
-  /** No replica can read this key's value. `key` is in readable form. With `cursor`, a scan continues after it. */
+  /**
+   * No replica can read this key's value. `key` is in printable form. In a scan, `cursor` resumes the scan after this
+   * key.
+   */
   | { readonly code: 'value_lost'; readonly key: string; readonly cursor?: string }
-  /** `origin` is undefined if the web page hides its origin. */
+  /** The request's `Origin` is not allowed. `origin` is undefined if the web page hides its origin. */
   | { readonly code: 'origin_rejected'; readonly origin: string | undefined }
   | { readonly code: 'host_unknown'; readonly host: string }
   /** The client has no valid token, and needs one. */
@@ -71,7 +77,7 @@ export type KvErrorDetail =
 export type KvErrorCode = KvErrorDetail['code']
 export type Outcome = 'unchanged' | 'unknown'
 
-/** For each error code, whether the failed request may have had an effect. A missing code fails to compile. */
+/** For each error code, whether the failed request may have had an effect. Omitting a code is a compile error. */
 export const outcomeByCode = {
   bad_request: 'unchanged',
   key_missing: 'unchanged',

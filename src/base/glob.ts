@@ -16,7 +16,7 @@ export class Glob {
    */
   readonly searchedLength: number = 0
   readonly #tokens: Token[] = []
-  /** The position after the last star, or 0. */
+  /** The index of the first token after the last `*`, or 0 if the pattern has no `*`. */
   readonly #tailAt: number = 0
 
   /** Compiles a pattern. The caller must limit its length. */

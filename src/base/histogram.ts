@@ -7,7 +7,7 @@ export class Histogram {
   readonly counts: number[]
   sum = 0
 
-  /** @param bounds ascending */
+  /** @param bounds the buckets' upper bounds, ascending */
   constructor(bounds: readonly number[]) {
     this.bounds = bounds
     this.counts = Array.from({ length: bounds.length + 1 }, () => 0)
@@ -29,7 +29,10 @@ export class Histogram {
     return low
   }
 
-  /** @param bucketIndex may be given to save the search */
+  /**
+   * Counts `value`, `times` times.
+   * @param bucketIndex the result of `bucketIndexOf(value)`, if the caller already has it
+   */
   add(value: number, times = 1, bucketIndex = this.bucketIndexOf(value)): void {
     this.counts[bucketIndex] = this.counts[bucketIndex]! + times
     this.sum += value * times
@@ -41,7 +44,8 @@ export class Histogram {
   }
 
   /**
-   * Interpolates within a range, like Prometheus' `histogram_quantile`. Undefined if there are no values.
+   * Estimates a quantile by interpolating within its bucket, like Prometheus' `histogram_quantile`. Undefined if there
+   * are no values.
    * @param share the quantile, above 0, up to 1
    */
   quantile(share: number): number | undefined {

@@ -1,6 +1,6 @@
 import { viewOf } from '../../protocols/types/index.js'
 
-/** The size of each slab, as in Node's own buffer pool. Buffers of half this size are not pooled. */
+/** The size of each slab, as in Node's own buffer pool. Buffers of at least half this size are not pooled. */
 const SLAB_BYTES = 8 * 1024
 
 let slab = Buffer.alloc(0)

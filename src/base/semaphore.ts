@@ -62,8 +62,8 @@ export class Semaphore {
   }
 
   /**
-   * Resumes the waiters that fit. Call this when the limit has risen. A loop and not a recursion, because thousands of
-   * waiters may each release at once.
+   * Resumes waiters, in FIFO order, while their weights fit. Call this when the limit has risen. It loops instead of
+   * recursing, because thousands of waiters may each call `release` as soon as they are resumed.
    */
   wake(): void {
     if (this.#isWaking) return

@@ -17,8 +17,9 @@ export const SENTINEL_EVENTS: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Whether only an administrator may publish to a channel. Clients trust Sentinel's events and keyspace notifications.
- * @param channel with one character for each byte
+ * Whether only an administrator may publish to a channel. That applies to Sentinel's events and keyspace notifications,
+ * because clients trust them.
+ * @param channel the channel's name, with one character for each byte
  */
 export const isReservedChannel = (channel: string): boolean =>
   SENTINEL_EVENTS.has(channel) || /^__key(space|event)@/.test(channel)

@@ -3,7 +3,7 @@ export interface TokenBucketOptions {
   readonly perSecond: number
   /** The bucket's capacity. A new bucket is full. */
   readonly burst: number
-  /** The maximum deficit. Spending beyond it is not counted. Default: no limit. */
+  /** How far the balance may go below zero. Spending beyond that is not counted. Default: no limit. */
   readonly debtMax?: number
 }
 

@@ -11,7 +11,7 @@ export interface NodeAddress {
   readonly host: string
   /** The address the HTTP port is bound to. */
   readonly bindIp: string
-  /** 0 lets the operating system choose a port. */
+  /** The port of the HTTP server. 0 lets the operating system choose one. */
   readonly httpPort: number
   /**
    * The port that only speaks the Redis protocol, at `bindIp` too. Undefined if there is none; 0 lets the operating
@@ -32,9 +32,11 @@ export interface NodeAddress {
   readonly addressInHosts: Multiaddr | undefined
 }
 
-/** A node's addresses, with the extra fields that `checkPorts` needs. */
+/** A node's addresses, plus its machine and its parsed listen addresses, which `checkPorts` needs. */
 export interface PlacedNode extends NodeAddress {
-  /** Equal for nodes that the file places on the same machine. */
+  /**
+   * An identifier of the node's machine. It is equal for nodes that the configuration file places on the same machine.
+   */
   readonly machine: string
   readonly listenParts: readonly TcpAddress[]
 }

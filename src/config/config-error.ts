@@ -2,9 +2,9 @@
 export interface ConfigError {
   /** The file's path, the environment variable or the flag. */
   readonly source: string
-  /** Counted from 1. Undefined if the source is not a file. */
+  /** The line of the error, counted from 1. Undefined if the source is not a file. */
   readonly line: number | undefined
-  /** Counted from 1, in UTF-16 units. Undefined if the source is not a file. */
+  /** The column of the error, counted from 1 in UTF-16 units. Undefined if the source is not a file. */
   readonly column: number | undefined
   readonly message: string
 }

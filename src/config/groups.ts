@@ -12,7 +12,7 @@ export interface GroupsRead {
   readonly groups: readonly ReplicaGroup[]
   /** The names of all nodes in the groups, without duplicates, in order of appearance. */
   readonly names: readonly NodeName[]
-  /** False if a name could not be read, so that `names` may be incomplete. */
+  /** False if a node's name could not be read, so that `names` may be incomplete. */
   readonly complete: boolean
 }
 

@@ -1,4 +1,7 @@
-/** An invite as text, and the settings that it gives a node. */
+/**
+ * Converts an invite (which lets a new node join a cluster) to and from text, and derives the invited node's default
+ * settings.
+ */
 import { createHash } from 'node:crypto'
 import { DecodeError, isLoopbackMultiaddr } from '../base/index.js'
 import { decodeInvite, encodeInvite } from '../../protocols/cluster/index.js'

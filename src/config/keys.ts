@@ -19,7 +19,7 @@ import { readTuning } from './tuning.js'
  * or is invalid.
  */
 export interface ConfigKeys extends GivenSettings {
-  /** Whether a partition count was given, valid or not. */
+  /** Whether the configuration gives a partition count, even an invalid one. */
   readonly partitionsGiven: boolean
   readonly secret: Field<SecretSource> | undefined
   readonly fallback: Fallback<Field<SecretSource>> | undefined
@@ -43,7 +43,7 @@ export type SecretSource =
  * tries instead.
  */
 export interface Fallback<Secret> {
-  /** The secret to try with peers that reject the main one. Undefined means connecting without a secret. */
+  /** The secret to try with peers that reject the node's main secret. Undefined means connecting without a secret. */
   readonly secret: Secret | undefined
 }
 

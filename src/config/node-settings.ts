@@ -22,10 +22,10 @@ export interface NodeSettings extends CommonSettings {
    * (`src/app/data-directory.ts`).
    */
   readonly name: NodeName | undefined
-  /** An absolute path. */
+  /** The node's data directory, as an absolute path. */
   readonly dataDirectory: string
   readonly httpHost: string
-  /** 0 lets the system choose. */
+  /** The port of the HTTP server. 0 lets the operating system choose one. */
   readonly httpPort: number
   /** A port at `httpHost` that only speaks the Redis protocol. Undefined if there is none; 0 lets the system choose. */
   readonly redisPort: number | undefined

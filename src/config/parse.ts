@@ -34,7 +34,7 @@ export interface CommonSettings {
    * cluster's secret is being introduced, changed or removed.
    */
   readonly fallback: Fallback<Field<SecretSource>> | undefined
-  /** Undefined if the ports for clients do not speak TLS. */
+  /** The paths of the TLS files for the client ports. Undefined if these ports do not use TLS. */
   readonly tls: TlsPaths | undefined
   /**
    * Nodes of an existing cluster. If any are given, the node does not bootstrap a cluster, except with `expectedCount`.
@@ -48,7 +48,7 @@ export interface CommonSettings {
   readonly origins: readonly string[]
   /** The database in which a Redis connection begins, 0–65,535. */
   readonly redisDatabase: number
-  /** Where clients reach the node, if not where it listens. */
+  /** The address at which clients reach the node. Undefined if they use the address at which it listens. */
   readonly clientAddress: { readonly host: string; readonly port: number } | undefined
   /** How long a Redis command waits for a master or for capacity, in ms. */
   readonly redisTimeoutMs: number
@@ -74,13 +74,19 @@ export interface ClusterConfig extends CommonSettings {
    * nodes for each partition.
    */
   readonly groups: readonly ReplicaGroup[] | undefined
-  /** Relative to the working directory. Each node stores its data in a subdirectory named after the node. */
+  /**
+   * The base directory for data, relative to the working directory. Each node stores its data in a subdirectory named
+   * after the node.
+   */
   readonly storagePath: string
-  /** In order of appearance; the first bootstraps the cluster. Never empty. */
+  /** The nodes in the configuration file, in order of appearance. The first one bootstraps the cluster. Never empty. */
   readonly nodes: readonly NodeAddress[]
 }
 
-/** The nodes that a file names, in order of appearance, and the position of the key that names them. */
+/**
+ * The names of the nodes in a configuration file, in order of appearance, and the position of the YAML key that lists
+ * them.
+ */
 export interface NodeNames {
   readonly names: readonly NodeName[]
   readonly at: Origin
@@ -156,7 +162,7 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
   }
 }
 
-/** Relative to the working directory. */
+/** The configured `storage.path`, or its default. The path is relative to the working directory. */
 export const storagePathOf = (keys: ConfigKeys): string =>
   keys['storage.path']?.value ?? SETTINGS['storage.path'].default
 

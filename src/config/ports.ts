@@ -121,7 +121,7 @@ function checkReach(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Repo
 
 const redisOrigin = (keys: ConfigKeys): Origin => keys['network.redis_port']?.at ?? keys.at.network
 
-/** The position of the value that determines the libp2p ports. */
+/** Where in the configuration the libp2p ports are set, for use as the location of an error. */
 function p2pOrigin(keys: ConfigKeys): Origin {
   return (
     keys['network.p2p_port']?.at ??

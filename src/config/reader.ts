@@ -22,9 +22,9 @@ export type Rank = 0 | 1 | 2
  * A flag or an environment variable that overrides a key of the configuration file. Its value is still unparsed text.
  */
 export interface KeyOverride {
-  /** `section.key` */
+  /** The configuration key that is overridden, as `section.key`. */
   readonly key: string
-  /** The environment variable or flag, for messages. */
+  /** The name of the environment variable or flag that gave the value, for error messages. */
   readonly source: string
   /** The value as text. There is more than one element only if the key holds a list. */
   readonly texts: readonly string[]
@@ -51,7 +51,8 @@ export class MappingReader {
     this.#overrides = overrides
     const empty = located.kind === 'scalar' && (located.value === null || located.value === undefined)
     if (located.kind !== 'mapping' && !empty) {
-      // A lone scalar is not quoted, because the file may be the secret file.
+      // If the whole file is a single scalar, do not quote it in the error: the file may be the secret file, given by
+      // mistake.
       const found = name === '' && located.kind === 'scalar' ? 'a single value' : show(toPlain(located))
       report(located.at, `${name === '' ? 'the file' : name} must be a mapping of keys, found ${found}`)
     }
@@ -70,8 +71,8 @@ export class MappingReader {
   }
 
   /**
-   * A key's value from the source with the highest rank, or undefined if no source gives a valid one. Invalid values
-   * are reported.
+   * Reads a configuration key from the source with the highest precedence: flag, then environment, then file. Returns
+   * undefined if no source gives a valid value. Invalid values are reported.
    */
   text<Value>(key: string, schema: ValueSchema<Value>): Field<Value> | undefined {
     return this.#scalar(key, schema, (text) => text)
@@ -101,7 +102,7 @@ export class MappingReader {
     return field
   }
 
-  /** A list; invalid items are reported and left out. */
+  /** Reads a configuration key whose value is a list. Invalid items are reported and left out. */
   list<Item>(key: string, schema: ValueSchema<Item>): Field<ReadonlyArray<Field<Item>>> | undefined {
     const located = this.located(key)
     let field: Field<ReadonlyArray<Field<Item>>> | undefined
@@ -127,7 +128,7 @@ export class MappingReader {
     return field
   }
 
-  /** Reports every key that was not read. */
+  /** Reports every configuration key in the mapping that the caller never read, as unknown. */
   finish(): void {
     for (const [key, { keyAt, value }] of this.#entries) {
       if (this.#knownKeys.has(key)) continue

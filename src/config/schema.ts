@@ -191,7 +191,9 @@ export function multiaddrSchema(use: MultiaddrUse): ValueSchema<TcpAddress> {
   )
 }
 
-/** Why a well-formed address cannot be used in this way, or undefined if it can. */
+/**
+ * Why a well-formed address is not allowed for this `use` (listening, joining or announcing), or undefined if it is.
+ */
 function validateAddressUse({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {
   if (port === undefined && protocol !== 'dnsaddr') return 'has no /tcp/PORT'
   if (use === 'listen' && protocol.startsWith('dns')) return 'names a host; a node listens at an IP address'

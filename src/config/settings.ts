@@ -47,7 +47,9 @@ const list = <Item>(schema: ValueSchema<Item>): SettingReader<Field<ReadonlyArra
   read: (section, key) => section.list(key, schema),
   asText: 'list'
 })
-/** Reads a nested value without validating it; `groups.ts` and `hosts.ts` do that. */
+/**
+ * Reads a setting that is a nested YAML structure, without validating it. `groups.ts` and `hosts.ts` validate it later.
+ */
 const structure: SettingReader<Located | undefined> = {
   read: (section, key) => section.located(key),
   asText: undefined
@@ -62,7 +64,7 @@ const DRAIN_MINUTES_MAX = 10
  * Default of `network.drain`: enough for three health checks of a load balancer that checks every second, as most do.
  */
 const DRAIN_SECONDS = 3
-/** Maximum of each limit for clients: more than any node can serve. */
+/** The highest value allowed for any per-client quota. It is more than any node can serve. */
 const QUOTA_MAX = 100_000_000_000
 
 /**
@@ -109,7 +111,9 @@ export const SETTINGS = {
     usedAs: 'partitions',
     option: 'partitions',
     ...number(partitionsSchema),
-    /** Applies only to a cluster that is bootstrapped without a file, because a file must set this key. */
+    /**
+     * The default applies only if the cluster is bootstrapped without a configuration file. A file must set this key.
+     */
     default: 16,
     comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
   },
@@ -261,7 +265,7 @@ export const SETTINGS = {
      * configured otherwise.
      */
     default: '127.0.0.1',
-    /** With `hosts`, nodes must be reachable from other machines. */
+    /** The default if `network.hosts` is given, because the nodes must then be reachable from other machines. */
     defaultWithHosts: '0.0.0.0',
     comment:
       'The address that all ports listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all addresses of the machine. Default {default}, or {defaultWithHosts} if `hosts` is given. Set cluster.secret before opening the peer port to a network.'
@@ -349,7 +353,10 @@ export type SettingKey = keyof typeof SETTINGS
 /** The valid value that was given for each key, or undefined if there is none. */
 export type GivenSettings = { readonly [Key in SettingKey]: ReturnType<(typeof SETTINGS)[Key]['read']> }
 
-/** The keys that an environment variable or a flag can set as well. */
+/**
+ * The configuration keys that an environment variable or a flag can override, and whether each takes one value or a
+ * list.
+ */
 export const OVERRIDABLE_KEYS: Readonly<Record<string, 'one' | 'list'>> = Object.fromEntries([
   ...Object.entries(SETTINGS).flatMap(([key, { asText }]) => (asText === undefined ? [] : [[key, asText] as const])),
   ...Object.keys(TUNING).map((name) => [`tuning.${snakeCase(name)}`, 'one'] as const)

@@ -29,7 +29,8 @@ export function chooseTls(given: GivenSettings, sectionAt: Origin | undefined, r
 }
 
 /**
- * Reads and checks the files. Returns undefined if TLS is not wanted, or after it has reported why they cannot be used.
+ * Reads and checks the TLS files. Returns undefined if TLS is not configured. If the files cannot be used, reports the
+ * reason and also returns undefined.
  */
 export function readTls(
   paths: TlsPaths | undefined,

@@ -4,7 +4,7 @@ import type { Report } from './config-error.js'
 import type { MappingReader } from './reader.js'
 import { integerSchema } from './schema.js'
 
-/** `heartbeatMs` is `heartbeat_ms` in the file. */
+/** Converts an option's name to its key in the configuration file: `heartbeatMs` becomes `heartbeat_ms`. */
 export const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 
 /** Heartbeats per election timeout. With fewer, a single late packet could cause an election. */

@@ -202,7 +202,8 @@ export class NodeThread implements Backend {
     if (this.#end !== undefined) throw this.#end
     const id = this.#calls.takeId()
     const inbox: Inbox = { events: [], error: undefined, wake: () => {} }
-    // Also runs on abort, because the reader may never request the next event.
+    // Cancels the stream. Runs in `finally`, and also directly on abort: if the reader never requests another event,
+    // `finally` is never reached.
     const cancel = (): void => {
       if (this.#streams.has(id)) this.#send({ kind: 'cancel', id })
       this.#endStream(id, undefined)
@@ -250,7 +251,7 @@ export class NodeThread implements Backend {
     stopTimer()
   }
 
-  /** Isolates the node from all others, or reconnects it. Needs `canBeCut`. */
+  /** Isolates the node from all others, or reconnects it. The thread must have been started with `canBeCut`. */
   async setCut(isCut: boolean): Promise<void> {
     await this.#call({ method: 'setCut', isCut }, {})
   }
@@ -283,7 +284,10 @@ export class NodeThread implements Backend {
     this.#send({ kind: 'close' })
   }
 
-  /** Lets the thread keep the process alive only while the host waits for it, or the node has an open port. */
+  /**
+   * Calls `ref` or `unref` on the worker, so that it keeps the process alive only while the application waits for it,
+   * or the node has an open port.
+   */
   #reference(): void {
     const { addresses } = this
     const isNeeded =

@@ -212,8 +212,8 @@ export const HOST_OPTIONS = ['logger', 'signal', 'timeout', 'resourceLimits', 'c
 
 const LIMITS = ['maxOldGenerationSizeMb', 'maxYoungGenerationSizeMb', 'codeRangeSizeMb', 'stackSizeMb'] as const
 /**
- * The default timeout of `open`. It leaves time for the other members of a cluster to be started too, and for a new one
- * to get its replicas.
+ * The default timeout of `open`. It leaves time for the other members of a cluster to be started too, and for a new
+ * member to get its replicas.
  */
 const OPEN_TIMEOUT_MS_DEFAULT = 60_000
 

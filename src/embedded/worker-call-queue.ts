@@ -14,8 +14,8 @@ import type { Call, Command } from './messages.js'
 /** The maximum bytes of calls in flight to the worker, except for a single larger call. Others wait on the host. */
 const IN_FLIGHT_BYTES_MAX = 4 * 1024 * 1024
 /**
- * The minimum that a call counts towards `IN_FLIGHT_BYTES_MAX`. That allows 1,024 calls in flight, half of what the
- * smallest node accepts.
+ * Every call counts as at least this many bytes towards `IN_FLIGHT_BYTES_MAX`. So at most 1,024 calls are in flight,
+ * half of what a node with the least memory accepts.
  */
 const CALL_BYTES = 4096
 /** What a scan counts towards `IN_FLIGHT_BYTES_MAX`, to allow for its page of results. */
@@ -29,7 +29,7 @@ interface PendingCall {
   readonly resolve: (result: unknown) => void
   readonly reject: (error: GoKeyDbError) => void
   readonly stopListening: () => void
-  /** Set while the call is queued. */
+  /** Set while the call is queued on the host: when it was queued, and a function that cancels its timeout. */
   waiting: { readonly sinceMs: number; stopTimer: () => void } | undefined
   isSent: boolean
 }
@@ -96,7 +96,10 @@ export class WorkerCallQueue {
     this.#take(id)?.reject(error)
   }
 
-  /** Rejects all calls after the worker has exited. `error` has the outcome `unchanged`. */
+  /**
+   * Rejects all calls after the worker has exited. `error` must have the outcome `unchanged`. Writes that may have
+   * reached the worker are rejected with the outcome `unknown` instead.
+   */
   failAll(error: GoKeyDbError): void {
     this.#nextSentId = this.#nextId
     const unknown = new GoKeyDbError(`${error.message}; the write may or may not take effect`, {
@@ -134,8 +137,8 @@ export class WorkerCallQueue {
   }
 
   /**
-   * The time until a call times out. The default timeout does not run while the queue moves, so a long queue fails only
-   * if the node does.
+   * The time until a queued call times out. The default timeout restarts whenever the worker responds to any call. So
+   * the calls in a long queue time out only if the node stops responding.
    */
   #leftMs({ options: { timeoutMs }, waiting, id }: PendingCall): number {
     if (waiting === undefined) return timeoutMs ?? TIMEOUT_MS_DEFAULT

@@ -9,7 +9,10 @@ const GUIDE = '(docs/how-to/data-corruption.md)'
 
 type Kind = keyof NonNullable<SurveyedFacts['faults']>
 
-/** Findings about replicas that are not intact, and about replicas that have not been read for too long. */
+/**
+ * Findings about replicas that are not intact, and about members whose scrub (the periodic check of all their data) is
+ * overdue.
+ */
 export function* damageFindings({ surveyed }: Facts, { members, partitions }: ClusterState): Iterable<Finding> {
   const running = new Set(members.flatMap((member) => (member.running ? member.name : [])))
   const reported = surveyed.filter(({ name }) => running.has(name))
@@ -63,8 +66,8 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
     }
   }
   const unrepaired = reported.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
-  // Leave out partitions that only members in `unrepaired` report. Such a member has damage outside the buckets and so
-  // reports all its replicas as damaged, but no repair will come.
+  // Leave out partitions that are reported as damaged only by members in `unrepaired`. Such a member has damage in its
+  // own records, outside the partitions' data. It reports all its replicas as damaged, but no repair will come.
   const damaged = where('damaged', (each) => having('damaged', each).some((name) => !unrepaired.includes(name)))
   if (damaged !== undefined) {
     yield {

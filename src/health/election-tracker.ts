@@ -14,7 +14,10 @@ export const ELECTION_MS_MAX = 3000
 export class ElectionTracker {
   #sinceMs = new Map<number, number>()
 
-  /** @returns the ids of the partitions whose election is overdue, and whether any other election is in progress */
+  /**
+   * Records which partitions are electing a master now.
+   * @returns the ids of the partitions whose election is overdue, and whether any other election is in progress
+   */
   update(
     state: ClusterState | undefined,
     nowMs: number
@@ -36,8 +39,9 @@ function undecided(state: ClusterState): PartitionState[] {
 }
 
 /**
- * Ignores a master's list of unavailable members if that list alone says that the quorum is lost, because it may be
- * stale. It is believed once the doubt has outlasted an election (`overdue`).
+ * Returns the state without doubts about quorums that are still fresh. A quorum is in doubt if only the master's list
+ * of unavailable members says that it is lost. That list may be stale, so it is ignored until the doubt has lasted
+ * longer than an election takes (`overdue`).
  */
 export function withoutFreshDoubts(state: ClusterState, overdue: ReadonlySet<number>): ClusterState {
   const votes = new QuorumCalculator(state)

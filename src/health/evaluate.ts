@@ -79,8 +79,8 @@ export function buildOverview(gathered: Facts): Overview {
 }
 
 /**
- * How many more nodes can fail. Computed from `state` where possible: `/status` says 0 until a new partition's master
- * has reported, so its number flickers during splits.
+ * How many more nodes can fail. Computed from `state` where possible, because the number in `/status` flickers during
+ * partition splits: it is 0 until the new partition's master has reported.
  */
 function toleranceOf({ status }: Facts, state: ClusterState, votes: QuorumCalculator): number | undefined {
   const lowest = Math.max(
@@ -132,7 +132,8 @@ function membersOf(
 
 /** Findings about the node that serves the request. */
 function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> {
-  // A new node serves requests while it waits for its replicas, but tells load balancers and rolling restarts to wait.
+  // A new node already serves requests while it waits for its replicas, but reports "not ready", so that load balancers
+  // and rolling restarts wait. That is not a critical finding.
   const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('redundancy:'))
   const isCopying = isNew && status.reasons.every((reason) => reason.startsWith('redundancy: this node is new'))
   if (state === undefined || !(status.ready || isCopying)) {

@@ -9,7 +9,10 @@ export interface SurveyedFacts extends Pick<
   'name' | 'response' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'
 > {
   readonly faults?: SurveyedMember['faults']
-  /** The member's scrub status. Its age has a resolution of one minute. */
+  /**
+   * The status of the member's scrubs (periodic checks of all its data). The age of the last scrub has a resolution of
+   * one minute.
+   */
   readonly scrub?: SurveyedMember['scrub']
   readonly isNew?: boolean | undefined
   readonly replicaTransfer?: { readonly done: number; readonly total: number; readonly isIdle: boolean } | undefined

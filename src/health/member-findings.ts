@@ -68,7 +68,8 @@ function replacement(gone: readonly MemberState[], state: ClusterState, votes: Q
   const stuck = votes.spare(state.system) < 0 ? groups : groups.filter((group) => votes.spare(group) < 0)
   const leave = `"gokeydb leave HOST:PORT -node=${gone.length === 1 ? gone[0]?.name : 'NAME'}"`
   const again = `Start ${them(gone)} again`
-  // Suggest `leave` only if no quorum is lost. Otherwise `recover` is needed, which the findings about quorums advise.
+  // Suggest `gokeydb leave` only if no group has lost its quorum. Otherwise `gokeydb recover` is needed, and the
+  // findings about lost quorums say so.
   const start =
     stuck.length > 0 || votes.spare(state.system) < 0 ? `${again}.` : `${again}, or if the disk is lost: ${leave}.`
   if (groups.length === 0) return `No replicas depend on ${them(gone)}. ${start}`

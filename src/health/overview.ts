@@ -38,17 +38,22 @@ export interface OverviewMember extends Pick<
   MemberReport,
   'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked' | 'relayed' | 'zone'
 > {
-  /** How many partitions have a replica on this member, and how many their master. */
+  /**
+   * `replicas` is the number of partitions with a replica on this member. `masters` is the number whose master it is.
+   */
   readonly replicas: number
   readonly masters: number
-  /** The member's scrubs and repairs, if it has responded. The age has a resolution of one minute. */
+  /**
+   * The status of the member's scrubs (periodic checks of all its data) and repairs, if it has responded. The age of
+   * the last scrub has a resolution of one minute.
+   */
   readonly scrub?: NonNullable<SurveyedMember['scrub']>
   /** While the member is receiving replicas: how many it has, and how many it will probably have. */
   readonly replicaTransfer?: { readonly done: number; readonly total: number }
 }
 
 export interface OverviewPartition {
-  /** The position in the key space, from 0. */
+  /** The partition's position in the key space, counted from 0. */
   readonly partition: number
   /** The partition's id. It never changes, whereas positions change with splits and merges. */
   readonly id: number

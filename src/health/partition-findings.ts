@@ -81,7 +81,8 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
       next: `Elections continue. If this lasts, look for slow disks or blocked connections in the logs of ${formatList(namesIn(stuck.partitions, ({ voters }) => voters))}. ${RECOVER_DAMAGED}`
     }
   }
-  // While all members work, a short time without a master is no fault: a split or a leadership transfer causes it.
+  // Report an election only if some member is down. While all members work, a short time without a master is no fault:
+  // a partition split or a leadership transfer causes it.
   const electing = state.members.every(isWorking)
     ? undefined
     : affected(

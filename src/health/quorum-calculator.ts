@@ -16,7 +16,7 @@ export class QuorumCalculator {
     }
   }
 
-  /** The voters of a group that do not run, or on which its master cannot count. */
+  /** The names of a Raft group's voters that are not working, or that the group's master reports as unavailable. */
   missing({ voters, unavailable }: GroupState): string[] {
     return voters.filter((name) => !this.#working.has(name) || unavailable.includes(name))
   }

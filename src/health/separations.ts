@@ -46,7 +46,10 @@ export function outOfReach(
     unreached.includes(votes.masterOf(partition) ?? '') && !partition.holders.some((name) => reached.has(name))
 }
 
-/** How many nodes may fail while all relayed members keep a relay. Infinity if none is relayed. */
+/**
+ * How many more nodes may fail while every pair of members that needs a relay still has one. Infinity if no members
+ * need a relay.
+ */
 export const spareRelays = ({ relayed }: ClusterState): number =>
   relayed.reduce((lowest, { possibleRelays }) => Math.min(lowest, possibleRelays.length - 1), Infinity)
 

@@ -3,20 +3,23 @@
  */
 const NAMED_MAX = 5
 
-/** `a`, `a and b`, `a, b, c, d, e and 3 more`. */
+/** Formats a list for a sentence, shortened if it is long: `a`, `a and b`, `a, b, c, d, e and 3 more`. */
 export function formatList(things: ReadonlyArray<string | number>): string {
   if (things.length > NAMED_MAX) return `${things.slice(0, NAMED_MAX).join(', ')} and ${things.length - NAMED_MAX} more`
   return things.length < 2 ? things.join('') : `${things.slice(0, -1).join(', ')} and ${things.at(-1)}`
 }
 
-/** `1 node`, `2 nodes`. */
+/** Formats a count with its noun: `1 node`, `2 nodes`. */
 export const formatQuantity = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 /** Chooses the singular or the plural form for the number of things. */
 export const pluralize = (things: readonly unknown[], one: string, many: string): string =>
   things.length === 1 ? one : many
 
-/** `partition 3`, `partitions 1 and 3`, `40 of 64 partitions`, `all 4 partitions`. */
+/**
+ * Names partitions by their positions, or by their count if there are many: `partition 3`, `partitions 1 and 3`, `40 of
+ * 64 partitions`, `all 4 partitions`.
+ */
 export function partitionsText(positions: readonly number[], total: number): string {
   if (positions.length === total && total > 1) return `all ${total} partitions`
   return positions.length > NAMED_MAX

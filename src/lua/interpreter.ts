@@ -9,7 +9,10 @@ import type { ScriptRunState } from './run.js'
 import { openSandbox, SANDBOX_SOURCE } from './sandbox.js'
 import { LuaStack } from './stack.js'
 
-/** An interpreter is replaced once it has compiled this much text, or needed this much memory, which never shrinks. */
+/**
+ * An interpreter is replaced by a new one once it has compiled `compiled` bytes of script text, or its WebAssembly
+ * memory has grown to `memory` bytes. That memory never shrinks.
+ */
 const RECYCLE_BYTES = { compiled: 4 * 2 ** 20, memory: 32 * 2 ** 20 } as const
 /** The most memory that earlier scripts may still occupy when the next one starts. */
 const LEFT_BYTES_MAX = 8 * 2 ** 20
@@ -56,7 +59,10 @@ export class Interpreter {
     return 1024 * this.#lua.c.lua_gc(this.#lua.state, GC.countKib, 0)
   }
 
-  /** @returns the error, if the text does not compile */
+  /**
+   * Compiles a script without running it.
+   * @returns the error, if the text does not compile
+   */
   check(text: ByteString, budget: ScriptTimeBudget): ByteString | undefined {
     this.#lua.machine.budget = budget
     const error = this.#load(text)

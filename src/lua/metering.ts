@@ -1,6 +1,7 @@
 /**
- * Makes a WebAssembly module count its steps, so that any of its code can be stopped
- * (https://webassembly.github.io/spec/core/binary/). It knows the instructions of WebAssembly 1.0, and rejects others.
+ * Instruments a WebAssembly module to count its steps, so that any of its code can be stopped
+ * (https://webassembly.github.io/spec/core/binary/). Only the instructions of WebAssembly 1.0 are supported; a module
+ * with others is rejected.
  */
 
 const SECTION = { import: 2, global: 6, code: 10 } as const
@@ -131,6 +132,7 @@ function readInstruction(reader: WasmReader): number {
 function operandCount(op: number): number {
   if (op > OP.f64Const) return 0 // arithmetic
   if (op === OP.callIndirect || (op >= 0x28 && op <= 0x3e)) return 2 // the range is loads and stores
-  // These have one operand: instructions for variables, the memory's size and constants; blocks; branches and calls.
+  // The remaining instructions with one operand are those for variables, the memory's size, constants, blocks, branches
+  // and calls. All others have none.
   return Number(op >= 0x20 || (op >= 0x02 && op <= OP.if) || op === 0x0c || op === 0x0d || op === OP.call)
 }

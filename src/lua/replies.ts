@@ -22,7 +22,10 @@ export function pushList(lua: LuaStack, replies: readonly Reply[], protocol: Pro
   }
 }
 
-/** @param protocol the version of RESP that the script has chosen */
+/**
+ * Converts the reply of a Redis command to a Lua value, and pushes it.
+ * @param protocol the version of RESP that the script has chosen
+ */
 export function pushReply(lua: LuaStack, reply: Reply, protocol: Protocol): unknown {
   if (typeof reply === 'string' || typeof reply === 'number') return lua.push(reply)
   if (typeof reply === 'bigint') return lua.push(Number(reply))

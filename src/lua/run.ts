@@ -13,7 +13,10 @@ export class ScriptRunState {
   json: Map<string, number | boolean> | undefined
   /** The error that has ended the script, as its client gets it. */
   error: ByteString | undefined
-  /** The exception that a Redis command has thrown during the script. */
+  /**
+   * The JavaScript exception that a Redis command has thrown, and that has interrupted the script. Undefined if there
+   * was none.
+   */
   interruption: { readonly thrown: unknown } | undefined
 
   constructor(call: ScriptCall, isReadOnly: boolean) {

@@ -4,12 +4,18 @@ import { DEBUG, TYPE } from './c-api.js'
 import type { CApi, Pointer } from './c-api.js'
 import type { LuaWasmInstance } from './wasm-instance.js'
 
-/** Takes its arguments from the stack, and pushes its results. @returns their number */
+/**
+ * A function that Lua can call. It takes its arguments from the stack, and pushes its results.
+ * @returns the number of results
+ */
 export type LuaFunction = (lua: LuaStack) => number
 export type Library = Readonly<Record<string, LuaFunction>>
 
 const TYPE_NAMES = ['nil', 'boolean', 'userdata', 'number', 'string', 'table', 'function', 'userdata', 'thread']
-/** The first byte of compiled code. Lua does not check such code, so it could read and write all memory. */
+/**
+ * The first byte of precompiled Lua bytecode, which is rejected. Lua does not verify bytecode, so a crafted script
+ * could read and write all memory.
+ */
 const BYTECODE = '\u001b'
 /** `reserve` leaves this many extra stack slots, for a key, a value and an error. */
 const SPARE_SLOTS = 8
@@ -67,7 +73,10 @@ export class LuaStack {
     return machine.read(address, machine.wordAt(machine.out))
   }
 
-  /** Raises an error unless the argument is a number, or is absent and has a default. */
+  /**
+   * Returns the number argument at `index`, or `otherwise` if the argument is absent and that default is given. Raises
+   * a Lua error in all other cases.
+   */
   numberArg(index: number, otherwise?: number): number {
     if (otherwise !== undefined && this.type(index) <= TYPE.nil) return otherwise
     return this.c.luaL_checknumber(this.state, index)
@@ -127,12 +136,12 @@ export class LuaStack {
     return this.type(-1)
   }
 
-  /** Pops a value and its key into the table below them. */
+  /** Sets a table field: the stack holds the table, the key and, on top, the value. Pops the key and the value. */
   setField(): void {
     this.c.lua_rawset(this.state, -3)
   }
 
-  /** Pops a value into the table below it. */
+  /** Pops the top value, and stores it at array index `position` of the table that is below it on the stack. */
   setElement(position: number): void {
     this.c.lua_rawseti(this.state, -2, position)
   }

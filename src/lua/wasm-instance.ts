@@ -18,8 +18,8 @@ const SCRATCH_BYTES = 16_384
 const STRING_CACHE = { slotCount: 2048, bytesMax: 64 } as const
 
 /**
- * The WebAssembly import that metered code calls when its step counter reaches 0. An existing import is reused: this
- * one has the right signature, and only Lua's `os` library would call it.
+ * The WebAssembly import that metered code calls when its step counter reaches 0, to refill the counter. An existing
+ * import is reused for this: it has the right signature, and only Lua's `os` library would call it.
  */
 const REFILL = '_emscripten_get_now_is_monotonic'
 /**
@@ -52,7 +52,7 @@ function loadModules(): NonNullable<typeof modules> {
  */
 export class LuaWasmInstance {
   readonly c: CApi
-  /** Room for results of the C API: a `size_t` or a `lua_Debug`. */
+  /** The address of scratch memory for output parameters of the C API: a `size_t` or a `lua_Debug`. */
   readonly out: Pointer
   /** The budget of the running script. */
   budget: ScriptTimeBudget | undefined
@@ -145,7 +145,10 @@ export class LuaWasmInstance {
     return found
   }
 
-  /** Makes a `lua_CFunction`. */
+  /**
+   * Makes a JavaScript function callable from Lua: adds it to the WebAssembly function table, and returns its pointer
+   * as a `lua_CFunction`.
+   */
   addFunction(f: (state: Pointer) => number): Pointer {
     const table = this.c.__indirect_function_table
     const { exports } = new WebAssembly.Instance(this.#adapter, { e: { f } })
@@ -163,7 +166,8 @@ export class LuaWasmInstance {
     this.spend(COST.value + COST.byte * Math.max(0, length))
     const heap = this.#heap
     if (length > STRING_CACHE.bytesMax) return heap.toString('latin1', address, address + length)
-    // Lua interns strings, so names and keys recur at one address. Addresses are reused, so the bytes are compared.
+    // Short strings are cached by address: Lua interns strings, so the same name or key recurs at one address. An
+    // address may be reused for another string, so the bytes are compared too.
     const slot = (address >>> 3) % STRING_CACHE.slotCount
     const cached = this.#strings[slot]!
     let at = 0
@@ -172,7 +176,10 @@ export class LuaWasmInstance {
     return (this.#strings[slot] = heap.toString('latin1', address, address + length))
   }
 
-  /** Copies a string, and a NUL, into the memory. It stays until `release`, or the next `write`. */
+  /**
+   * Copies a string, followed by a NUL, into the module's memory, and returns its address. The copy is valid until
+   * `release` or the next `write`.
+   */
   write(text: ByteString): Pointer {
     const { length } = text
     this.spend(COST.value + COST.byte * length)

@@ -65,12 +65,16 @@ import { ReplicaVerifier } from './snapshots/replica-verifier.js'
 import { WatchService } from './watches/watch-service.js'
 
 /**
- * The callbacks through which a node's lower components (replicas, cluster) reach those that are created after them.
+ * The callbacks through which the components of a node that are created first (replicas, cluster) call the components
+ * that are created later.
  */
 export interface PartListener
   extends NodeEvents, AdmissionHandler, QueueServices, ResultListener, MapListener, ScrubHost {}
 
-/** A part with requests or links to peers, which it must retry or abort when a peer becomes unreachable. */
+/**
+ * A component of the node that has requests or links to peers, and must retry or abort them when a peer becomes
+ * unreachable.
+ */
 interface PeerListener {
   onDisconnected(peer: PeerId, nowMs: number): void
   onDialFailed?(peer: PeerId): void

@@ -19,7 +19,7 @@ import { repairMetadataRecord } from './scrub/repair-metadata.js'
 /** Reads wait at most this many ms for the master to log its time. Then they are routed again. */
 const LOG_TIME_TIMEOUT_MS = 1000
 
-/** Passes the events of the replicas and of the cluster on to the parts above them. */
+/** Passes the events of the replicas and of the cluster on to the higher layers of the node. */
 export class EventRouter implements PartListener {
   readonly #parts: NodeParts
 
@@ -140,7 +140,10 @@ export class EventRouter implements PartListener {
     if (this.#parts.cluster.map !== undefined) this.#startReplicas(this.#parts.cluster.map)
   }
 
-  /** Frames that arrived from the peer before its handshake are handled now. */
+  /**
+   * Tells the parts of the node that a peer's handshake was accepted. Then handles the frames that arrived from the
+   * peer before its handshake.
+   */
   peerAccepted(peer: PeerId, hello: Hello): void {
     const { nowMs } = this
     this.#parts.peerManager.onAccepted(peer, hello, nowMs)
@@ -230,8 +233,8 @@ export function dispatchCall(parts: NodeParts, call: StoreCall): void {
 function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
   if (isDataKey(key)) {
     const record = parseDataKey(key)
-    // A bucket has two storage areas (sides). Repair only the active one: the other is about to be deleted, or is
-    // checked again when it is read.
+    // A bucket has two storage areas (sides), and only the active side holds its data. Repair a record only if it is on
+    // that side. A record on the inactive side is about to be deleted, or is checked again when it is read.
     if (parts.sides.dataKey(record.bucket, record.key).equals(key))
       parts.repairs.reportDamage(record.bucket, record.key, reason, 'disk')
   } else repairMetadataRecord(parts, key, reason)

@@ -12,7 +12,7 @@ import type { EarlyFrame } from './connections/early-frame-buffer.js'
 /** Decodes the frames of peers, and gives each message to the part that handles it. */
 export class FrameDispatcher {
   readonly #parts: NodeParts
-  /** The map's epoch when a frame was last held back for a newer one. */
+  /** The epoch (version) of this node's cluster map when a frame was last deferred until the node has a newer map. */
   #heldAtEpoch = 0
 
   constructor(parts: NodeParts) {

@@ -28,7 +28,10 @@ export interface PeriodicPart {
  */
 export class Housekeeping {
   readonly #parts: readonly PeriodicPart[]
-  /** The end of the tick in which the newest turn ran, and the number of turns in that tick. */
+  /**
+   * The end of the tick (a period of `TICK_MS`) in which the latest turn of the main loop ran. `#turns` is the number
+   * of turns in that tick.
+   */
   #tickEndsMs = -Infinity
   #turns = 0
   #isBusy = false
@@ -39,7 +42,10 @@ export class Housekeeping {
     this.#parts = parts
   }
 
-  /** To be called in every turn, after its `inputs` have been handled. */
+  /**
+   * Runs the periodic parts, unless the node is busy and they can wait. To be called in every turn of the main loop,
+   * after the turn's `inputs` have been handled.
+   */
   turn(inputs: readonly NodeInput[], nowMs: number): void {
     if (nowMs >= this.#tickEndsMs) {
       this.#isBusy = this.#turns >= BUSY_TURNS_MIN && nowMs < this.#tickEndsMs + TICK_MS

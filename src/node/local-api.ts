@@ -175,7 +175,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     }
   }
 
-  /** Begins a queued call. */
+  /** Runs the handler of an API call that was queued for this turn, unless the call has been cancelled. */
   protected handle<Name extends CallName>(
     { name, request, respond }: ApiCall<Name>,
     progress: CallInput['progress'],

@@ -19,7 +19,7 @@ export interface StoppingNode {
 }
 
 interface Step {
-  /** What the node does in this step, for the log. */
+  /** A description of this shutdown step, for the log. */
   readonly name: string
   begin(): void
   isOver(elapsedMs: number): boolean
@@ -39,7 +39,7 @@ export class GracefulShutdown {
    * @param closeClients stops accepting clients, and returns a function that tells whether all client connections are
    * closed. The caller must enforce its own time limit, because `GracefulShutdown` waits indefinitely.
    * @param onStep is called with the name of each step when that step begins
-   * @param hasOthers false for a lone node, whose announcement reaches nobody
+   * @param hasOthers false for a lone node, which has no other members to announce its stop to
    */
   constructor(
     node: StoppingNode,

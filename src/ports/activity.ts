@@ -58,7 +58,10 @@ export interface ActivityReport<Key = PlacedKey> {
   /** The rates of each node that receives client requests. `rates` is undefined if the member did not respond. */
   readonly nodes: ReadonlyArray<{ readonly name: string; readonly rates: Rates | undefined }>
   readonly windowSeconds: number
-  /** Estimates from a sample. Keys that the requesting client may not read are left out. */
+  /**
+   * The most requested keys, with rates estimated from a sample. Keys that the requesting client may not read are left
+   * out.
+   */
   readonly hotKeys: ReadonlyArray<Key & { readonly perSecond: number }>
   readonly slowKeys: ReadonlyArray<
     Key & { readonly kind: 'read' | 'write'; readonly ms: number; readonly node: string; readonly agoSeconds: number }

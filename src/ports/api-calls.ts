@@ -3,7 +3,7 @@ import type { KvErrorDetail } from '../base/index.js'
 import { CALLS, REPORTS } from './node-api.js'
 import type { ResponseOf, CallMethods, CallName, CallRow, ReportMethods, RequestOf } from './node-api.js'
 
-/** One use of a method in `CALLS`. */
+/** A call of one of the methods in `CALLS`, as data: its name, arguments and callback. */
 export type ApiCall<Name extends CallName = CallName> = {
   [Each in Name]: {
     readonly name: Each
@@ -12,14 +12,17 @@ export type ApiCall<Name extends CallName = CallName> = {
   }
 }[Name]
 
-/** Cancels a call. Only the callers of cancellable calls see it. */
+/** A function that cancels a call. Only the methods of cancellable calls expose it in their types. */
 type Cancel = () => void
 
 const ROWS: { [Name in CallName]: CallRow<RequestOf<Name>, ResponseOf<Name>> } = CALLS
 
 export const rowOf = <Name extends CallName>(name: Name): CallRow<RequestOf<Name>, ResponseOf<Name>> => ROWS[name]
 
-/** A method for each row of `CALLS`. They all lead to `take`, which also gets the object that they were called on. */
+/**
+ * Builds an object with one method for each entry of `CALLS`. Each method passes its name and arguments to `take` as an
+ * `ApiCall`, along with its `this`.
+ */
 export function callMethods<Self>(take: (call: ApiCall, self: Self) => Cancel): CallMethods {
   const methodOf = (name: string) =>
     function (this: Self, ...given: unknown[]): Cancel {
@@ -29,8 +32,8 @@ export function callMethods<Self>(take: (call: ApiCall, self: Self) => Cancel): 
 }
 
 /**
- * A method for each row of `REPORTS`. It returns the report of `source`, or the row's `rejection` if `source` gives an
- * error.
+ * Builds an object with one method for each entry of `REPORTS`. Each method delegates to the object that `source`
+ * returns, or returns the entry's `rejection` if `source` returns an error.
  */
 export function reportMethods(source: (name: keyof ReportMethods) => ReportMethods | KvErrorDetail): ReportMethods {
   const methodOf = (name: keyof ReportMethods) => (): unknown => {
@@ -41,7 +44,7 @@ export function reportMethods(source: (name: keyof ReportMethods) => ReportMetho
   return Object.fromEntries(names.map((name) => [name, methodOf(name)])) as ReportMethods
 }
 
-/** Makes the call on `api`. */
+/** Calls the method `name` of `api` with the recorded arguments and callback. */
 export function invokeCall<Name extends CallName>(api: CallMethods, { name, request, respond }: ApiCall<Name>): Cancel {
   return Reflect.apply(api[name], api, [...request, respond]) as Cancel
 }

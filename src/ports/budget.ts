@@ -1,6 +1,6 @@
 /** The resources that clients hold, each with a `ResourceBudget`. The numbers are positions in `Holder.held`. */
 export const RESOURCES = {
-  // Resources of the client-facing ports.
+  // First: resources of the client-facing ports.
   connections: 0,
   requests: 1,
   longLivedRequests: 2,
@@ -11,7 +11,7 @@ export const RESOURCES = {
   replyBytes: 7,
   reports: 8,
   peerQueries: 9,
-  // Resources inside the node.
+  // From here on: resources inside the node, as opposed to those of the client-facing ports.
   routedRequests: 10,
   listings: 11,
   watchBytes: 12
@@ -20,10 +20,10 @@ export type Resource = (typeof RESOURCES)[keyof typeof RESOURCES]
 
 const NOTHING_HELD = Object.values(RESOURCES).map(() => 0)
 
-/** An amount of 0 for each resource. */
+/** Returns a new `Holder.held` array, with 0 for each resource. */
 export const nothingHeld = (): number[] => [...NOTHING_HELD]
 
-/** A client's account of the resources that it holds. */
+/** The account of one client: how much of each resource it holds. */
 export interface Holder {
   /** The client's name, which is the same at every node. */
   readonly name: string
@@ -32,7 +32,10 @@ export interface Holder {
   readonly held: number[]
 }
 
-/** Stands for the callers that name no `Requester`: the node itself, and the program that embeds it. */
+/**
+ * Creates the account that is charged for calls without a `Requester`: those of the node itself, and of the program
+ * that embeds it.
+ */
 export const ownHolder = (): Holder => ({ name: '', isAdmin: true, held: nothingHeld() })
 
 /**
@@ -41,7 +44,7 @@ export const ownHolder = (): Holder => ({ name: '', isAdmin: true, held: nothing
  */
 export const RESERVE_SHARE = 3 / 16
 
-/** The limit that, together with its reserve, comes to `total`. */
+/** The limit to give a budget so that the limit and the reserve above it add up to `total`. */
 export const limitWithin = (total: number): number => Math.ceil(total / (1 + RESERVE_SHARE))
 
 /** Whether one client's usage `own` and the total usage `all` fit into the reserve above the limit `max`. */
@@ -89,7 +92,8 @@ export class ResourceBudget {
   }
 
   /**
-   * Like `take`, but more than the limit is granted while nothing else is held. Otherwise no retry could ever succeed.
+   * Like `take`, but grants even an amount above the limit while nothing else is held. Otherwise such a large request
+   * could never succeed.
    */
   takeOrAll(client: Holder, amount: number): boolean {
     if (this.#held > 0) return this.take(client, amount)

@@ -44,7 +44,7 @@ export interface ChannelLimit {
    * connection arrive late and are less useful.
    */
   readonly waitingBytesMax: number
-  /** Maximum number of unsent frames while there is no connection. */
+  /** Maximum number of unsent frames while there is no connection to the peer. */
   readonly waitingFramesMax: number
   readonly overflow: Overflow
   /** Returns whether a frame contains a response that the peer is waiting for. Such frames are dropped last. */
@@ -83,7 +83,7 @@ const requestLimit: ChannelLimit = {
   keeps: keepsNone
 }
 
-/** The limits on all other streams, for the real transport and the simulated one. */
+/** The limits on all streams other than snapshots, for the real transport and the simulated one. */
 export const channelLimits: ChannelLimits = {
   cluster: {
     frameBytesMax: CLUSTER_FRAME_SIZE_BYTES_MAX,

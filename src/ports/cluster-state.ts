@@ -42,8 +42,8 @@ export interface RelayedLink {
 }
 
 /**
- * The zones whose failure would disconnect two members outside them, because all possible relays of the pair are in
- * that zone.
+ * The zones whose failure would disconnect two members in other zones, because all members that could relay between the
+ * two are in the failed zone.
  */
 export const zonesOfRelays = <Member>(
   links: ReadonlyArray<{ readonly members: readonly Member[]; readonly possibleRelays: readonly Member[] }>,
@@ -115,7 +115,7 @@ export interface MasterNews {
 /** A node's local view of its cluster. It has no counters, so it stays the same while nothing happens. */
 export interface ClusterState {
   readonly epoch: number
-  /** Sorted by name. */
+  /** The members of the cluster map, sorted by name. */
   readonly members: readonly MemberState[]
   readonly relayed: readonly RelayedLink[]
   readonly otherClusters: readonly OtherCluster[]
@@ -124,7 +124,7 @@ export interface ClusterState {
    * none.
    */
   readonly withoutReplicas?: readonly string[]
-  /** In the order of the key space. */
+  /** The partitions, in the order of their buckets. */
   readonly partitions: readonly PartitionState[]
   /** The group that replicates the cluster map. Its master is the coordinator. */
   readonly system: GroupState

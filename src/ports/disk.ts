@@ -51,7 +51,10 @@ export interface DiskEntry {
   readonly value: Uint8Array
 }
 
-/** The first part of a value that was put in parts, checked by the disk, and how many bytes follow it. */
+/**
+ * The first part of a value that was written as a `MultipartPut`, and how many bytes follow it. The disk has verified
+ * this part.
+ */
 export interface ValueHead {
   readonly head: Uint8Array
   readonly restBytes: number
@@ -59,7 +62,7 @@ export interface ValueHead {
 
 /** A record that cannot be read, on a disk that works otherwise. */
 export interface Damage {
-  /** The storage key. */
+  /** The damaged record's key in the store, which is not the client's key. */
   readonly key: Uint8Array
   readonly reason: string
   /** The value's intact first part, if only the rest is damaged. */
@@ -91,7 +94,7 @@ export interface RangeRead extends KeyRange {
 }
 
 export interface RangeEntry extends DiskEntry {
-  /** Present if `value` is only a `ValueHead.head`. */
+  /** Set if `value` is only the first part of the stored value (`ValueHead.head`). */
   readonly isHead?: true
   /** With `isHead`: how many bytes of the value follow the head. */
   readonly restBytes?: number
@@ -165,7 +168,7 @@ export class DamageError extends DiskError {
 
 /** The contents of the store at one moment, unaffected by later writes. A read view has to be closed. */
 export interface ReadView {
-  /** @throws {DiskError} */
+  /** The value as of this read view, or undefined if the key is missing. @throws {DiskError} */
   get(key: Uint8Array): Uint8Array | undefined
   /**
    * Entries of a range in chunks of about `chunkBytes`.
@@ -211,9 +214,15 @@ export interface Disk {
    * @throws {DiskError} if the read fails; a `DamageError` if only this value is affected
    */
   get(key: Uint8Array): Uint8Array | undefined
-  /** Like `get`, but leaves nothing in a cache: for work in the background. Absent if that makes no difference. */
+  /**
+   * Like `get`, but does not fill any cache. Meant for background work. Absent if this store would behave the same as
+   * in `get`.
+   */
   getUncached?(key: Uint8Array): Uint8Array | undefined
-  /** Like `get`, but gives only the head of a value whose rest would need another access. Absent if none ever does. */
+  /**
+   * Like `get`, but returns only a value's first part (its head) if the rest would need another disk access. Absent if
+   * this store never needs one.
+   */
   peek?(key: Uint8Array): Uint8Array | ValueHead | undefined
   /**
    * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns.
@@ -230,7 +239,8 @@ export interface Disk {
   /**
    * Reads parts of ranges, all as they are at the moment of the call, and calls `done` with one result for each read,
    * never before this call returns. Nothing stays open afterwards. See also `RANGE_READS_BYTES_MAX`.
-   * @param readView one of this disk, to read as at its moment instead. If it is closed, the reads fail with `closed`
+   * @param readView a read view of this disk, to read from instead of the current contents. If it is closed, the reads
+   * fail with `closed`
    */
   readRanges(
     reads: readonly RangeRead[],

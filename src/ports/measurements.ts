@@ -24,15 +24,15 @@ export interface ReplicaMeasurement {
   readonly storedBytes: number
   /** The part of the stored bytes that is in the trees of collections, also of deleted ones. */
   readonly treeBytes: number
-  /** Deleted collections, or parts of them, that wait to be removed. */
+  /** The number of deleted collections, or parts of them, that wait for garbage collection. */
   readonly garbageCount: number
   /** Entries that are committed, but not applied here. */
   readonly unappliedEntries: number
   /** Only on a master, otherwise 0: the committed entries that its slowest voting slave lacks. */
   readonly lagEntries: number
   /**
-   * Only on a master: its voting slaves that do not respond or lack what was committed a heartbeat ago, and the slaves
-   * that are being sent the state.
+   * Only on a master. `slavesBehind`: the voting slaves that do not respond, or lack entries that were committed a
+   * heartbeat ago. `slavesFilling`: the slaves that are receiving a snapshot.
    */
   readonly slavesBehind: number
   readonly slavesFilling: number
@@ -49,7 +49,7 @@ export interface Measurements {
     readonly outcomes: readonly number[]
     readonly latencyMs: Histogram
   }>
-  /** How many keys this node's clients have sent in blocks (`StoreApi.writeBlock`), by outcome. */
+  /** How many keys this node's clients have sent in bulk writes (`StoreApi.writeBlock`), by outcome. */
   readonly blockKeys: Readonly<Record<'written' | 'kept' | 'expired' | 'deleted', number>>
   readonly queues: readonly QueueUse[]
   /**
@@ -71,7 +71,7 @@ export interface Measurements {
     readonly scripts: number
     readonly limitsExceeded: Readonly<Record<string, number>>
   }
-  /** The blocking commands of this node's clients that wait. */
+  /** The number of blocking commands of this node's clients that are waiting. */
   readonly blockedCommands: number
   /** The following measurements are costly or visit every replica or member, so they are computed on demand. */
   rates(): Rates
@@ -80,22 +80,27 @@ export interface Measurements {
 }
 
 export interface PubSubMeasurement {
-  /** Publications of this node's clients. */
+  /** The number of messages that this node's clients have published. */
   readonly published: number
   /** Publications given to this node's subscribers, once for each matching subscription. */
   readonly delivered: number
-  /** Publications sent to other nodes, once for each node, and received from them. */
+  /**
+   * `sent`: publications sent to other nodes, counted once for each node. `received`: publications received from them.
+   */
   readonly sent: number
   readonly received: number
-  /** How often the connection to a node was closed, because it confirmed nothing. */
+  /** How often the connection to a node was closed because that node did not keep up with publications. */
   readonly linksGivenUp: number
-  /** What this node's clients subscribe to now: different topics, and pairs of subscriber and topic. */
+  /**
+   * `topics`: the distinct topics that this node's clients subscribe to now. `subscriptions`: the pairs of subscriber
+   * and topic.
+   */
   readonly topics: number
   readonly subscriptions: number
 }
 
 export interface GossipMeasurement {
-  /** The members of the cluster map, including this node. */
+  /** How many members of the cluster map, including this node, are in each state of health. */
   readonly members: Readonly<Record<MemberState['health'], number>>
   /**
    * The number of members that this node has failed to connect to for ten seconds, although they respond to other
@@ -114,7 +119,7 @@ export interface GossipMeasurement {
 
 /** The batches that a disk has written since the start. */
 export interface DiskMeasurement {
-  /** The time from the request until the batch is synced. */
+  /** How long each batch took, from the write request until its fsync completed. */
   readonly durationMs: Histogram
   readonly records: Histogram
   readonly bytes: Histogram

@@ -70,7 +70,10 @@ export interface MemoryGauge {
   readonly isShort: boolean
 }
 
-/** Scales a memory limit linearly: 0 at `MEMORY_BYTES_MIN` or less, 1 at `MEMORY_BYTES_AMPLE`, more beyond it. */
+/**
+ * Maps a memory limit to a linear scale: 0 at `MEMORY_BYTES_MIN` or less, 1 at `MEMORY_BYTES_AMPLE`, and above 1 beyond
+ * it.
+ */
 const shareOf = (limitBytes: number): number =>
   Math.max(0, (limitBytes - MEMORY_BYTES_MIN) / (MEMORY_BYTES_AMPLE - MEMORY_BYTES_MIN))
 

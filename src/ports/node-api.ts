@@ -48,13 +48,16 @@ export type ResponseCallback = (response: KvResponse) => void
 /** `failure` says why a change to the cluster was not made. It is undefined if the change is in effect. */
 export type ChangeCallback = (failure: KvErrorDetail | undefined) => void
 
-/** Keys for `NodeApi.getNearby`. They must be within the limits, and so must the database. */
+/**
+ * The keys to read with `NodeApi.getNearby`. The caller must have checked the keys and the database number against the
+ * clients' limits.
+ */
 export interface NearbyRequest extends CallOptions {
   readonly database: number
   readonly keys: readonly Uint8Array[]
   /** No further key is read once the values have this many bytes. */
   readonly bytesMax: number
-  /** The timeout. May be exceeded by 100 ms. */
+  /** The timeout in ms. The call may take up to 100 ms longer. */
   readonly timeoutMs: number
 }
 
@@ -130,7 +133,7 @@ export interface ZoneReport {
 
 /** A node's estimate of the time, by which keys expire. */
 export interface TimeReport {
-  /** The estimate, as Unix time in ms. */
+  /** The estimated cluster time, as Unix time in ms. */
   readonly estimateMs: number
   /**
    * Where the estimate comes from. `median`: the median of the members' clocks. `own`: this node's clock, because the
@@ -140,7 +143,7 @@ export interface TimeReport {
   readonly source: 'median' | 'own' | 'guess'
   /** How many members' clocks this node samples at the moment, including its own. */
   readonly clocks: number
-  /** Negative if this node's clock is behind the estimate. */
+  /** How far this node's clock is ahead of the estimated cluster time. Negative if it is behind. */
   readonly ownClockAheadMs: number
   /** A human-readable warning, if this node's clock is more than two seconds from the estimate. */
   readonly warning: string | undefined
@@ -268,7 +271,7 @@ export interface SurveyedMember extends MemberReport {
   readonly cannotReach: readonly string[] | undefined
 }
 
-/** How certain a partition's master is. */
+/** How certain it is which member is a partition's master. */
 export type MasterState =
   /** The node has just confirmed that it is the master, and no newer master is known. */
   | 'confirmed'
@@ -276,7 +279,7 @@ export type MasterState =
   | 'unconfirmed'
   /** All members with a replica have responded, and none of them is the master. */
   | 'none'
-  /** No master is known, but some members with a replica have not responded. */
+  /** The master is unknown: nobody has named one, but some members with a replica have not responded. */
   | 'unknown'
 
 /**
@@ -353,7 +356,7 @@ export interface RequestReport {
   readonly source: 'bootstrap' | 'file' | 'command' | 'unknown'
   /** The node whose file was edited, or through which the command was given. */
   readonly node: string | undefined
-  /** The source and the node in human-readable form. */
+  /** `source` and `node` in human-readable form. */
   readonly from: string
   /** The map epoch at which the request was accepted. If it was never accepted, the epoch at which it was recorded. */
   readonly epoch: number
@@ -374,16 +377,18 @@ export interface SettingsReport {
    * are known.
    */
   readonly confirmed: boolean
-  /** Whether a plan is still changing the cluster to these values. */
+  /** Whether the cluster is still moving towards these settings: a plan is in progress. */
   readonly changing: boolean
   readonly settings: ReadonlyArray<
     Pick<RequestReport, 'setting' | 'value'> & {
       readonly origin: RequestReport | undefined
-      /** The value in the file with which this node was started, or undefined if it has no file. */
+      /**
+       * The setting's value in the configuration file with which this node was started, or undefined if it has no file.
+       */
       readonly file: string | undefined
     }
   >
-  /** The last requests, up to 16 for each setting, the oldest first. */
+  /** The most recent requests to change a cluster setting, oldest first. Up to 16 are listed for each setting. */
   readonly requests: readonly RequestReport[]
 }
 
@@ -430,7 +435,7 @@ export interface MapReport {
   /** The current or the last plan (a change of the number of partitions), or undefined if there has never been one. */
   readonly plan:
     | {
-        /** The epoch of the map that began the plan. */
+        /** The version of the cluster map in which the plan began. */
         readonly epoch: number
         readonly state: PlanState
         readonly partitions: { readonly from: number; readonly to: number }
@@ -530,7 +535,7 @@ export type AdmissionChange =
 /** Who may use the cluster: the tokens, the members, whose keys make their holders administrators, and the invites. */
 export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
 
-/** The permission that a call requires. With `none`, every client that the route has let through may make the call. */
+/** The permission that a call requires. With `none`, the call adds no check to those of its HTTP route. */
 type CallPermission = 'none' | 'admin'
 
 /** A row of `CALLS` or `REPORTS`. `Request` is the list of the method's parameters, without the callback. */
@@ -538,7 +543,10 @@ export interface CallRow<Request extends unknown[], Result> {
   readonly permission: CallPermission | ((request: Request) => CallPermission)
   /** Builds the result of a rejected call: while the node is starting, or if the client lacks the permission. */
   readonly rejection: (detail: KvErrorDetail) => Result
-  /** The call's approximate cost in ms, charged to the client in advance. Omitted if the route's own work dominates. */
+  /**
+   * The call's approximate cost in ms, charged to the client in advance. Omitted if it is small compared with the HTTP
+   * route's own work.
+   */
   readonly costMs?: number
   /** Removes the keys from the response that the client may not read. */
   readonly redact?: (response: Result, isReadable: (key: PlacedKey) => boolean) => Result
@@ -606,8 +614,8 @@ export const CALLS = {
    */
   changeTokens: change<[change: TokenChange, options: CallOptions]>({ permission: 'admin' }),
   /**
-   * Adds or cancels invites, or revokes a node. Completes like `changeTokens`. A revocation with `force` waits for no
-   * partition.
+   * Adds or cancels invites, or revokes a node. Completes like `changeTokens`, except that a revocation with `force`
+   * does not wait for the partitions to confirm it.
    */
   changeAdmission: change<[change: AdmissionChange, options: CallOptions]>({ permission: 'admin' }),
   /**
@@ -734,5 +742,8 @@ export interface NodeApi extends CallMethods, ReportMethods {
 
 /** The longest deadline that a client may request, shown in `/status`. */
 export const TIMEOUT_MS_MAX = 60_000
-/** The default of `network.redis_timeout`. It is long, because Redis clients hand every error to the application. */
+/**
+ * The default of `network.redis_timeout`. It is long, because Redis clients do not retry: they hand every error to the
+ * application.
+ */
 export const REDIS_TIMEOUT_MS_DEFAULT = 30_000

@@ -10,11 +10,11 @@ import type { AddressSource, ChannelName, SnapshotFrames, Transport } from './tr
  * `Disk` or `Transport`, which documents the fields. The results come back as inputs.
  */
 export type NodeEffect =
-  /** The result is the input `flushed`. */
+  /** Writes a batch to the disk. The result comes back as the input `flushed`. */
   | { readonly kind: 'write-batch'; readonly operations: readonly DiskOperation[] }
   /**
-   * The result is the input `work-done` with this `completion`, or `clear-failed`. The disk calls `isAwaited` while it
-   * deletes, to throttle itself.
+   * Deletes a range of keys. The result comes back as the input `work-done` with this `completion`, or `clear-failed`.
+   * The disk calls `isAwaited` while it deletes, to throttle itself.
    */
   | {
       readonly kind: 'clear-range'
@@ -22,7 +22,7 @@ export type NodeEffect =
       readonly completion: Completion
       readonly isAwaited: () => boolean
     }
-  /** The result is the completion `ranges-read` with the same `job`. */
+  /** Reads key ranges from the disk. The result comes back as the completion `ranges-read` with the same `job`. */
   | {
       readonly kind: 'read-ranges'
       readonly job: number
@@ -39,8 +39,8 @@ export type NodeEffect =
   | { readonly kind: 'find-addresses'; readonly peer: PeerId }
   | { readonly kind: 'discover'; readonly rendezvous: string }
   /**
-   * The result is the completion `snapshot-sent` with the same `transfer`. A snapshot may not fit in memory, so its
-   * `frames` are read on demand.
+   * Streams a snapshot to a peer. The result comes back as the completion `snapshot-sent` with the same `transfer`. A
+   * snapshot may not fit in memory, so its `frames` are read on demand.
    */
   | {
       readonly kind: 'send-snapshot'

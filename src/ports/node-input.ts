@@ -68,13 +68,13 @@ export type Completion =
       readonly job: number
       readonly outcome: readonly RangeResult[] | { readonly code: DiskErrorCode; readonly reason: string }
     }
-  /** The disk has found these records by itself (`Disk.reportDamageTo`). */
+  /** The disk has found these damaged records in the background (`Disk.reportDamageTo`). */
   | { readonly kind: 'damage-found'; readonly found: readonly Damage[] }
-  /** The next of the large pages that scans have read may be returned. */
+  /** The next scan page that was held back for its size may be delivered. Large pages are delivered one per turn. */
   | { readonly kind: 'large-page-due' }
   /** The state for an outgoing snapshot could not be read from the disk. */
   | { readonly kind: 'snapshot-unreadable'; readonly partition: PartitionId; readonly reason: string }
-  /** The receiver has the whole snapshot, unless there is an `error`. */
+  /** An outgoing snapshot has ended. The receiver has all of it, unless there is an `error`. */
   | { readonly kind: 'snapshot-sent'; readonly transfer: number; readonly error: string | undefined }
 
 /** The end of one step of installing an incoming snapshot. */
@@ -88,9 +88,15 @@ export type InstallCompletion =
   /** All records of the snapshot are durable. */
   | { readonly kind: 'records-stored'; readonly stream: number }
 
-/** A call of `CALLS`. These are infrequent: a few per minute, from operators and monitoring systems. */
+/**
+ * A call of one of the methods in `CALLS`, as an input of the node. These are infrequent: a few per minute, from
+ * operators and monitoring systems.
+ */
 export type CallInput = ApiCall & {
   readonly kind: 'call'
-  /** The caller sets `isCancelled`. The node sets `cancel` when it begins a call that can be cancelled. */
+  /**
+   * Cancellation state. The caller sets `isCancelled` to cancel the call. The node sets `cancel` when it begins a call
+   * that can be cancelled.
+   */
   readonly progress: { isCancelled: boolean; cancel?: (() => void) | void }
 }

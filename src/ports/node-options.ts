@@ -34,7 +34,7 @@ export type NodeOrigin =
    * Started with `expect`: joins a cluster that it finds, or else bootstraps one once `count` such nodes have agreed.
    */
   | { readonly kind: 'expecting'; readonly count: number; readonly partitions: number; readonly replicas: number }
-  /** One of the nodes that the configuration lists. */
+  /** Started with a configuration file that lists this node. */
   | {
       readonly kind: 'named'
       readonly peers: readonly NamedPeer[]
@@ -62,10 +62,13 @@ export interface NodeOptions {
   readonly name: NodeName
   readonly clusterName: string
   readonly origin: NodeOrigin
-  /** The zone that this node is in, and the one in which it wants the masters. */
+  /** `zone` is the zone that this node is in. `preferredZone` is the zone in which it wants the masters to be. */
   readonly zone?: string | undefined
   readonly preferredZone?: string | undefined
-  /** Addresses of members to dial first, with or without `/p2p/…`. A name stands for all its addresses. */
+  /**
+   * Addresses of members to dial first, with or without `/p2p/…`. A DNS name stands for all addresses that it resolves
+   * to.
+   */
   readonly join: readonly Multiaddr[]
   /** Whether the node also looks for others on the local network. */
   readonly mdns?: boolean | undefined
@@ -77,7 +80,7 @@ export interface NodeOptions {
    * then `joiner`, and no earlier process may have had its `peer`.
    */
   readonly hasNoReplicas?: boolean
-  /** `http://HOST:PORT` as announced to other nodes. */
+  /** The address of this node's HTTP server, as announced to other nodes: `http://HOST:PORT`. */
   readonly http: string
   readonly version: string
   /**

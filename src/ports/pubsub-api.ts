@@ -62,7 +62,7 @@ export interface Subscriber {
 
 export type PublishResponse = { readonly kind: 'published'; readonly receiverCount: number } | Failed
 
-/** All keyspace notifications, in both kinds of channel. */
+/** The default of Redis' `notify-keyspace-events`: all events, on both the keyspace and the keyevent channels. */
 export const NOTIFICATION_FLAGS_DEFAULT = 'AKE'
 
 export interface TopicCount {
@@ -92,15 +92,15 @@ export interface PubSubApi {
    */
   publish(publication: Publication, options: CallOptions, callback: (response: PublishResponse) => void): void
   /**
-   * Reports that messages of a committed write will not be published. All subscribers of the cluster get a `remote` gap,
-   * after this node's earlier publications.
+   * Reports that the pub/sub messages of a committed write will not be published. All subscribers in the cluster are
+   * told of the loss (`Subscriber.gap` with the cause `remote`), after this node's earlier publications.
    */
   reportLoss(): void
   /** The subscribers of exactly this topic, on this node and all connected ones. */
   subscriberCount(topic: Topic): number
   /** The topics that have subscribers on this node or a connected one. */
   topics(kind: TopicKind): readonly TopicCount[]
-  /** The number of `topics`, without the cost of listing them. */
+  /** The length of the list that `topics` would return, without the cost of building it. */
   topicCount(kind: TopicKind): number
   /** Which keyspace notifications this node's subscribers get, in the letters of Redis' `notify-keyspace-events`. */
   notificationFlags(): string

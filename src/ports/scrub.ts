@@ -6,46 +6,53 @@ export interface ScrubHealth {
   /** The period of the background scrub in ms, or 0 if it is turned off. */
   readonly intervalMs: number
   /**
-   * The time since the least recently scrubbed bucket was read, in ms. A replica that has just arrived counts as read
-   * then, so a young cluster has a small age. It is normally a little above `intervalMs` just before a round.
+   * The time since the least recently scrubbed bucket was read, in ms. A new replica counts as read on its arrival, so
+   * a young cluster has a small age. The age is normally a little above `intervalMs` just before the buckets are
+   * scrubbed again.
    */
   readonly ageMs: number
-  /** The buckets with a replica on this node, and how many of them wait to be read now. */
+  /** `bucketCount`: the buckets with a replica on this node. `dueCount`: how many of them are due to be scrubbed. */
   readonly bucketCount: number
   readonly dueCount: number
   /** Buckets with damage that is not known to be repaired, also from before a restart. */
   readonly damagedBuckets: readonly number[]
   /**
-   * Buckets in which this replica is well-formed, but was outvoted or differs from another one without a majority, or
-   * whose records contradict their count.
+   * Buckets whose data is readable but suspect: it differs from the majority's, or from another replica's while there
+   * is no majority, or its records contradict the bucket's key count.
    */
   readonly differingBuckets: readonly number[]
-  /** What is wrong with a record outside the buckets that could not be written again. Absent if there is none. */
+  /**
+   * A description of damaged metadata (a record outside the buckets) that could not be rewritten. Absent if there is
+   * none.
+   */
   readonly ownDamage?: string
-  /** Counted since the process started. */
+  /** The scrubber's totals since the process started. */
   readonly counts: ScrubCounts
 }
 
 export interface ScrubCounts {
-  /** Bytes of keys and values that were read. */
+  /** Bytes of keys and values that the scrubber has read. */
   readonly readBytes: number
-  /** How often a bucket of this node was found to differ. */
+  /** How often a scrub has found that a bucket of this node differs from other replicas. */
   readonly differences: number
-  /** How often a replica of this node was resynced, because it was outvoted. */
+  /** How often a replica of this node was replaced by a snapshot because its data differed from the majority's. */
   readonly resyncs: number
-  /** Damaged records outside the buckets, such as votes and logs, that were written again or dropped. */
+  /** The number of damaged metadata records, such as votes and logs, that were rewritten or dropped. */
   readonly rewritten: number
 }
 
 /** The scrubs and repairs of one node, as `/status` shows them. Counts of events are since the process started. */
 export interface IntegrityReport extends ScrubCounts, Pick<ScrubHealth, 'intervalMs' | 'ageMs'> {
-  /** Buckets that wait to be read now. */
+  /** The number of buckets that are due to be scrubbed. */
   readonly dueBuckets: number
-  /** Damaged records that were found, those that were replaced by a good copy, and the bytes fetched for that. */
+  /**
+   * `found`: the damaged records that were found. `repaired`: those that were replaced by a good copy. `fetchedBytes`:
+   * the bytes fetched for these repairs.
+   */
   readonly found: number
   readonly repaired: number
   readonly fetchedBytes: number
-  /** Buckets with damage that waits for its repair. */
+  /** The number of buckets with damage that is not repaired yet. */
   readonly damagedBuckets: number
   /** Keys here of which no member has a good copy, and that have not been set or deleted since. */
   readonly lostValues: number
@@ -74,7 +81,7 @@ export interface ScrubbedMember {
   readonly name: string
   /** An `absent` member is known to be dead, or its disk hangs. A `silent` one did not respond in time. */
   readonly response: 'given' | 'silent' | 'absent'
-  /** Present if `response` is `given`. */
+  /** The member's scrub progress. Present if `response` is `given`. */
   readonly progress?: Omit<ScrubProgress, 'findings'> & { readonly findings: readonly ScrubFindingReport[] }
 }
 

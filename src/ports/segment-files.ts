@@ -27,8 +27,8 @@ export interface SegmentFiles {
    */
   write(segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void
   /**
-   * Makes a file, and calls `done` once its name is durable.
-   * @param recycled the file to rename, with its old bytes; undefined for an empty one
+   * Creates a segment file, and calls `done` once its directory entry is durable.
+   * @param recycled an old segment to rename and reuse, with its old bytes; undefined to create an empty file
    */
   create(segment: number, recycled: number | undefined, done: DiskDone): void
   /** Deletes a file. The file may reappear after a crash. */

@@ -28,7 +28,7 @@ export interface Failed {
 }
 
 export interface StoreOptions extends CallOptions {
-  /** For requests that only read. Default: `linearizable`. */
+  /** The consistency level. Only for requests that do not write. Default: `linearizable`. */
   readonly consistency?: Consistency
   /**
    * Only for `transact`: receives the request's trace, before the result. Not called if the transaction is rejected
@@ -46,7 +46,7 @@ export interface StoreOptions extends CallOptions {
 /** One attempt to have a request served by a replica on `node`, which may be this node. */
 export interface RequestHop {
   readonly node: string
-  /** The time until the response arrived or the attempt was aborted. */
+  /** The duration of the attempt: until the response arrived, or the attempt was aborted. */
   readonly ms: number
   /** Why the attempt failed, or undefined if it did not. */
   readonly failure: string | undefined
@@ -92,7 +92,10 @@ export type BlockResponse =
   | (BlockRejection & { readonly kind: 'rejected' })
   | Failed
 
-/** Redis commands (`protocols/kv/programs.ts`). In database 0, the tags of all steps must have the same bucket. */
+/**
+ * A program: Redis commands that run atomically (`protocols/kv/programs.ts`). In database 0, the hash tags of all steps
+ * must have the same bucket.
+ */
 export interface ProgramRequest extends Pick<
   Program,
   'database' | 'protocol' | 'steps' | 'permissions' | 'replyBytesMax'
@@ -155,7 +158,10 @@ export interface ScanRequest {
    * skipping keys that have expired or were cleared. Only a missing cursor marks the end.
    */
   readonly limit: number
-  /** The cursor of the page before, which had the same request otherwise. It is valid at every node of the cluster. */
+  /**
+   * The cursor returned by the previous page. All other fields must be the same as for that page. A cursor is valid at
+   * every node of the cluster.
+   */
   readonly cursor?: string | undefined
   /**
    * Only with the order `any`: cursors are integers below 2^53, in decimal, as in Redis' SCAN, and "0" is the
@@ -168,15 +174,15 @@ export interface ScanRequest {
 export const SCANNED_KEY_OVERHEAD_BYTES = 300
 
 /**
- * A key in a scan's page. The object and its bytes are immutable. A later page may have the same object again, if the
- * key is as it was.
+ * A key in a scan's page. The object and its bytes are immutable. A later page may reuse the same object if the key has
+ * not changed.
  */
 export interface ScannedKey {
   readonly key: Uint8Array
   readonly revision: Revision
   /** The key's value. Present only if the request has `withValues` and the key is not a collection. */
   readonly value?: Uint8Array
-  /** Only for a collection. */
+  /** The collection's type. Absent for a plain value. */
   readonly type?: CollectionType
   readonly expiresAtMs?: number
 }
@@ -235,8 +241,8 @@ export type ExportRequest =
 /** The response to a step of an export. The step `release` returns an empty last page. */
 export type ExportResponse =
   /**
-   * `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the serving
-   * node does not know the time.
+   * The response to `hold`. `aheadMs` is how far the export's `timeMs` is ahead of the members' clocks, which happens
+   * after clocks were set back. It is 0 while the serving node does not know the time.
    */
   | ({ readonly kind: 'held'; readonly id: string; readonly clusterId: string; readonly aheadMs: number } & Omit<
       HoldResult,
@@ -275,7 +281,7 @@ export interface KeyChange {
   readonly key: Uint8Array
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   readonly revision: Revision
-  /** A `set` has either a value, or the type of a collection that was created or changed. */
+  /** The new value, for a `set`. If a collection was created or changed, the `set` has a `type` instead. */
   readonly value?: Uint8Array
   readonly type?: CollectionType
   readonly expiresAtMs?: number
@@ -296,12 +302,13 @@ export interface KeyChange {
  */
 export type WatchEvent =
   /**
-   * One transaction. `position` is undefined if it is too long to come with every event; it then comes with marks only.
+   * The changes of one transaction. `position` is undefined if it is too long to come with every event; it then comes
+   * only with `mark` events.
    */
   | { readonly kind: 'changes'; readonly changes: readonly KeyChange[]; readonly position: string | undefined }
   /**
-   * Everything up to `position` was delivered. A watch without `since` begins with a mark: every change after that will
-   * be delivered.
+   * A progress event: all changes up to `position` were delivered. A watch without `since` begins with one, and every
+   * later change will be delivered.
    */
   | { readonly kind: 'mark'; readonly position: string }
   /**
@@ -335,21 +342,25 @@ export interface StoreApi {
   /** Executes a transaction. One that only reads is served as a single read, without a log entry. */
   transact(transaction: Transaction, options: StoreOptions, callback: (response: TransactionResponse) => void): void
   /**
-   * Runs a program's steps, or the first ones: atomically, linearizably and at most once. A program that only reads is
-   * not logged.
+   * Runs a program (a sequence of Redis commands), or only its first steps if it stops early: atomically, linearizably
+   * and at most once. A program that only reads is not logged.
    */
   run(request: ProgramRequest, options: StoreOptions, callback: (response: ProgramResponse) => void): void
   /**
-   * Runs a blocking command once it has something to return, or replies null after `waitMs`. The timeout holds for each
-   * try, and for finding a master at the end of the wait. Each call needs a `request` of its own.
-   * @returns cancels the command. It then fails with `stopping`, unless it has just taken an element
+   * Runs a blocking command once it has something to return, or replies null after `waitMs`. The timeout in `options`
+   * applies to each attempt, and to finding a master at the end of the wait. Each call needs its own `request` object.
+   * @returns a function that cancels the command. The command then fails with `stopping`, unless it has just taken an
+   * element
    */
   runBlocking(
     request: BlockingRequest,
     options: StoreOptions,
     callback: (response: ProgramResponse) => void
   ): () => void
-  /** Writes a block atomically, with one revision. A retry through any node gets the first result, or is `late`. */
+  /**
+   * Writes a block (many keys of one bucket) atomically, with one revision. A retry through any node gets the result of
+   * the first attempt, or `late` if the block's deadline has passed.
+   */
   writeBlock(block: Block, options: StoreOptions, callback: (response: BlockResponse) => void): void
   /** Reads one page of a scan. A key that exists throughout the scan is in exactly one of its pages. */
   scan(request: ScanRequest, options: StoreOptions, callback: (response: ScanResponse) => void): void
@@ -419,8 +430,8 @@ export type StoreCall =
   | { readonly call: 'resume-watch' | 'cancel-watch'; readonly reader: WatchReader }
 
 /**
- * A `StoreApi` that turns each call into a `StoreCall`. A reader stands for its watch, so each watch needs a reader of
- * its own.
+ * Creates a `StoreApi` that turns each call into a `StoreCall` and passes it to `take`. Watches are identified by their
+ * `WatchReader`, so each watch needs its own.
  */
 export function createStoreApi(take: (call: StoreCall) => void): StoreApi {
   return {

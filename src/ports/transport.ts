@@ -25,23 +25,26 @@ export const OTHER_RELAYS_MAX = 2
 /** The reason of a `dial-failed` if this node itself responds at the address. */
 export const DIALLED_SELF = 'self'
 
-/** The source that stands for the nodes of the local network which have this node's secret. */
+/** The `AddressSource` that resolves to the nodes on the local network which have this node's secret. */
 export const LAN = 'mdns'
 
 /** What can be resolved to addresses: `LAN`, or a multiaddr that begins with `/dns`, `/dns4`, `/dns6` or `/dnsaddr`. */
 export type AddressSource = Multiaddr | typeof LAN
 
-/** A source gives at most this many addresses: the first in sorted order, so that all nodes get the same ones. */
+/**
+ * An `AddressSource` resolves to at most this many addresses: the first in sorted order, so that all nodes get the same
+ * ones.
+ */
 export const SOURCE_ADDRESSES_MAX = 64
 
 /**
- * The addresses that a source resolves to at the moment. A name that does not exist has no addresses, which is no
- * error.
+ * The addresses that an `AddressSource` resolves to at the moment. A DNS name that does not exist has no addresses,
+ * which is no error.
  */
 export interface Resolution {
-  /** IP addresses, with `/p2p/…` if the source tells the peer. This node's own may be among them. */
+  /** The resolved IP addresses, with `/p2p/…` if the peer id is known. They may include this node's own. */
   readonly multiaddrs: readonly Multiaddr[]
-  /** Why addresses may be missing, as a sentence for operators. */
+  /** Why the list of addresses may be incomplete, as a sentence for operators. */
   readonly error: string | undefined
 }
 
@@ -101,7 +104,10 @@ export type SnapshotFrames = AsyncIterable<Uint8Array | ((resume: () => void) =>
  */
 export interface Transport {
   readonly self: PeerId
-  /** The addresses at which this node can be dialled, with `/p2p/…`. Others are told `addressesToTell` of them. */
+  /**
+   * The addresses at which this node can be dialled, with `/p2p/…`. `addressesToTell` selects those that are announced
+   * to other nodes.
+   */
   multiaddrs(): readonly Multiaddr[]
   /**
    * Queues one frame for a peer, and dials the peer at its known addresses if there is no connection. Delivery is not

@@ -183,7 +183,7 @@ const FIXED_TUNING = {
   lazyFlushMs: 2000,
   /**
    * The lowest rate at which dirty records are encoded for the disk: about 45 small records per ms, which takes a tenth
-   * of that ms. A higher value frees their memory sooner; a lower one delays each turn less.
+   * of the event loop's time. A higher value frees their memory sooner; a lower one delays each turn less.
    */
   writeBackBytesPerMs: 16 * 1024,
   /**
@@ -223,7 +223,7 @@ const FIXED_TUNING = {
   appendEntriesMax: 256,
   /**
    * The rate limit of the background scrub while the node has clients (`src/node/scrub/DESIGN.md`, "Throttling"). A
-   * higher value lets a node with much data keep its period; a lower one takes less from the clients.
+   * higher value lets a node with much data finish within its scrub interval; a lower one slows clients down less.
    */
   scrubBytesPerSecond: 1024 * 1024
 }
@@ -253,8 +253,8 @@ const MEMORY_TUNING = {
    */
   snapshotInstallsMax: 8,
   /**
-   * Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, after
-   * these responses have been sent.
+   * Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, so that
+   * the responses so far are sent first.
    */
   turnReadBytesMax: 4 * 1024 * 1024,
   /**
@@ -263,8 +263,8 @@ const MEMORY_TUNING = {
    */
   watchQueuesBytesMax: 64 * 1024 * 1024,
   /**
-   * Bytes that watches may take without their waiting events; further watches are rejected. Enough for some 50,000 of
-   * one short key each.
+   * Bytes of memory for all watches, not counting their queued events. Further watches are rejected. Enough for some
+   * 50,000 watches of one short key each.
    */
   watchesBytesMax: 96 * 1024 * 1024,
   /**
@@ -274,7 +274,7 @@ const MEMORY_TUNING = {
   historyMemoryBytesMax: 8 * 1024 * 1024
 }
 
-/** Every number that a node runs with. */
+/** All tuning parameters of a node: those from the configuration, and the fixed ones. */
 export interface NodeTuning
   extends
     Omit<Tuning, 'electionTimeoutMs' | 'timeoutMsDefault'>,
@@ -289,7 +289,7 @@ export interface NodeTuning
   readonly electionTimeoutMsMax: number
 }
 
-/** Maps each row to a value, under the row's name. */
+/** Builds an object with one property for each setting in `TUNING`, whose value `valueOf` computes. */
 export function mapTuning<Value>(valueOf: (row: TuningRow, name: TuningName) => Value): {
   readonly [Name in TuningName]: Value
 } {
@@ -298,8 +298,8 @@ export function mapTuning<Value>(valueOf: (row: TuningRow, name: TuningName) => 
 }
 
 /**
- * All numbers that a node runs with, given those of its configuration and the budgets of its memory limit, if it has
- * one.
+ * Builds a node's complete tuning from the configuration's `tuning` section, the fixed values, and the memory budgets
+ * if the node has a memory limit.
  */
 export function buildNodeTuning(
   { electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning,

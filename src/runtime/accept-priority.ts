@@ -4,15 +4,15 @@
  */
 const WAIT_MS_MAX = 10
 /**
- * All turns together wait for at most `BUDGET_MS` in each `PERIOD_MS`, so that a flood of connections takes little from
- * connected clients.
+ * Turns are postponed for new connections by at most `BUDGET_MS` in each `PERIOD_MS`, so that a flood of connections
+ * barely slows down connected clients.
  */
 const [BUDGET_MS, PERIOD_MS] = [100, 1000]
 
 /**
- * Decides whether a turn waits for connections that are being accepted. Node.js 20 accepts one connection of a port in
- * each pass of its event loop. With a turn in every pass, the last of 64 clients that connect to a busy node would wait
- * for 64 turns. Passes without a turn are short.
+ * Decides whether to postpone a turn of the main loop while connections are being accepted. Node.js 20 accepts only one
+ * connection per port in each iteration of its event loop. With a turn in every iteration, the last of 64 clients that
+ * connect to a busy node would wait for 64 turns. Iterations without a turn are short.
  */
 export class ConnectionAcceptPrioritizer {
   readonly #acceptedCount: () => number
@@ -29,7 +29,10 @@ export class ConnectionAcceptPrioritizer {
     this.#nowMs = nowMs
   }
 
-  /** To be called once in each pass in which a turn is due. @returns whether to leave the turn to the next pass */
+  /**
+   * To be called once in each event loop iteration in which a turn is due.
+   * @returns whether to postpone the turn to the next iteration
+   */
   postponesTurn(): boolean {
     const count = this.#acceptedCount()
     const hasAccepted = count !== this.#seenCount

@@ -52,8 +52,8 @@ export function createClock({ monotonicMs, wallMs, uptimeMs }: ClockSources = sy
 }
 
 /**
- * Returns the wall clock as its distance from the monotonic clock `nowMs`. The system's reading is rounded down to
- * integer ms, so half a ms is added.
+ * Creates a `WallClock`, which gives the wall clock's offset from the monotonic clock `nowMs`. The system's reading is
+ * rounded down to integer ms, so half a ms is added.
  */
 export const createWallClock = (
   nowMs: () => number,

@@ -9,13 +9,13 @@ import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './youn
  */
 const GROWTH_PERCENT = 60
 /**
- * The heap growth that is allowed while buffers cause the full collections. At 64 MiB of new buffers, V8 starts one in
- * any case.
+ * How far the heap may grow while new buffers, rather than objects, are what triggers full collections. V8 starts one
+ * at 64 MiB of new buffers in any case.
  */
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
 /**
- * The semi-space size from which the young generation counts as doubled, a sign that garbage collection is costly. A
- * lower threshold would misfire: with Node.js 24, it reaches 7 MiB despite its limit.
+ * From this semi-space size on, the young generation counts as doubled, a sign that garbage collection is costly. A
+ * lower threshold would give false positives: with Node.js 24, a semi-space reaches 7 MiB despite its limit.
  */
 const DOUBLED_BYTES_MIN = 1.9 * SEMI_SPACE_BYTES
 /** With a doubled young generation, the heap may grow by this many times the semi-space size. */
@@ -39,14 +39,18 @@ export class HeapGrowthTuner {
   /** How many full collections in a row were attributed to buffers. */
   #forBuffersCount = 0
 
-  /** @param oldBytes what the old generation's objects take after the collection */
+  /**
+   * Records a young collection.
+   * @param oldBytes the size of the old generation's objects after the collection
+   */
   recordYoungCollection(oldBytes: number): void {
     this.#peakBytes = Math.max(this.#peakBytes, oldBytes)
   }
 
   /**
+   * Records a full collection.
    * @param youngBytes the size of one half of the young generation
-   * @returns the growth in percent from now on
+   * @returns by how many percent the heap may grow from now on
    */
   recordFullCollection(oldBytes: number, youngBytes: number, nowMs: number): number {
     const isForBuffers = nowMs - this.#collectedMs < SOON_MS && this.#peakBytes < OBJECTS_GROWTH_FACTOR * oldBytes
@@ -55,8 +59,8 @@ export class HeapGrowthTuner {
     this.#peakBytes = 0
     const busyBytes =
       youngBytes >= DOUBLED_BYTES_MIN ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // capped: a V8 flag may enlarge it
-    // Buffers are blamed only after several collections in a row, because V8 also runs two or three when a process
-    // becomes idle.
+    // Allow the larger growth for buffers only after several full collections in a row were attributed to them, because
+    // V8 also runs two or three when a process becomes idle.
     const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : busyBytes
     return Math.max(GROWTH_PERCENT, Math.round((100 * growthBytes) / oldBytes))
   }

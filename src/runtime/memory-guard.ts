@@ -29,7 +29,7 @@ export function containerMemoryBytes(): number {
   return bytes > 0 && bytes < totalmem() ? bytes : Infinity
 }
 
-/** What the guard needs of V8. */
+/** The functions of V8's heap that `MemoryGuard` uses. */
 export interface Heap {
   /** The bytes of all objects and of their buffers, whether they are garbage or not. */
   usedBytes(): number
@@ -93,7 +93,7 @@ export class MemoryGuard implements MemoryGauge {
     return pauseMs
   }
 
-  /** @returns the bytes still in use after the collection */
+  /** Runs a full garbage collection. @returns the bytes still in use afterwards */
   #collectAll(): number {
     this.#heap.collectAll()
     this.#pausedMs = 0

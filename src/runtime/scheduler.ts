@@ -77,7 +77,7 @@ export class LoopScheduler implements Scheduler {
     if (deadlineMs < this.#timerMs || deadlineMs > this.#timerMs + TIMER_SLACK_MS) this.#arm()
   }
 
-  /** No turn runs after this call. */
+  /** Stops the scheduler. No turn runs after this call. */
   stop(): void {
     this.#stopped = true
     clearImmediate(this.#immediate)

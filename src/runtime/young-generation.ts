@@ -26,7 +26,7 @@ const COSTLY_PERIODS_MIN = 3
 /** If the heap's budget is below this, the young generation is kept at its initial size. */
 const GROWS_FROM_BUDGET_BYTES = 128 * MIB
 
-/** The state after one or more collections. */
+/** The pauses and heap sizes measured for one or more garbage collections. */
 export interface CollectionStats {
   readonly nowMs: number
   /** The duration of each young collection, in ms. */
@@ -73,7 +73,7 @@ export class YoungGenerationSizer {
  */
 export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: boolean): void {
   if (/semi.space.size/.test([...process.execArgv, process.env['NODE_OPTIONS']].join(' '))) return
-  // Young collections run on one thread: for so few objects, waking others costs more than it saves.
+  // Run young collections on one thread: with so few objects, waking helper threads costs more than it saves.
   setFlagsFromString('--no-parallel-scavenge')
   let factor = 2
   const setFactor = (wanted: number): void => {
@@ -96,7 +96,9 @@ export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: bo
 const isYoungCollection = ({ detail }: PerformanceEntry): boolean =>
   (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MINOR
 
-/** The bytes that objects can take in one half of the young generation, and those that they take in the old one. */
+/**
+ * Measures V8's heap: the capacity of one semi-space of the young generation, and the bytes used in the old generation.
+ */
 export function generationSizes(): Pick<CollectionStats, 'youngBytes' | 'oldBytes'> {
   const sizes = { youngBytes: 0, oldBytes: 0 }
   for (const {

@@ -37,11 +37,11 @@ const UNSUPPORTED_OPTIONS = [
   'clock'
 ] as const
 
-/** The limit is low because each node is a thread with its own heap. */
+/** The most nodes of a test cluster. The limit is low because each node is a thread with its own heap. */
 const NODE_COUNT_MAX = 16
 /**
- * The default partition count. It is low because each takes time to place, but above one so that a transaction across
- * partitions fails as in production.
+ * The default partition count of a test cluster. It is low because each partition adds to the start-up time, but above
+ * one so that a transaction across partitions fails as it would in production.
  */
 const PARTITIONS_DEFAULT = 2
 /** The same default as in `open`. */
@@ -58,9 +58,12 @@ export interface ClusterOptions extends Omit<
   readonly nodes?: number | undefined
   /** A power of two up to 1,024. Default 2. */
   readonly partitions?: number | undefined
-  /** 0 gives each node a free port for HTTP and Redis clients; see `urls`. Default: none. */
+  /**
+   * Set to 0 to give each node a free port for HTTP and Redis clients; see `urls`. By default, the nodes open no client
+   * port.
+   */
   readonly port?: 0 | undefined
-  /** 0 gives each node a free port for Redis clients only. Default: none. */
+  /** Set to 0 to give each node a free port for Redis clients only. By default, the nodes open no such port. */
   readonly redisPort?: 0 | undefined
   /** How long to wait for a node to be ready, and for the cluster to tolerate a loss, in ms. Default 60,000. */
   readonly timeout?: number | undefined
@@ -212,8 +215,8 @@ export class TestCluster implements AsyncDisposable {
 
   /** Closes the databases, kills the nodes, and deletes their directories. Pending calls reject. */
   close(): Promise<void> {
-    // Kills the nodes, because a graceful stop would transfer leadership to nodes that are stopping too, and wait for
-    // calls at an isolated node.
+    // Kills the nodes instead of stopping them gracefully. A graceful stop would transfer leadership to nodes that are
+    // stopping too, and would wait for the pending calls of an isolated node.
     this.#closed ??= Promise.all([
       ...this.nodes.map((db) => db.close()),
       ...this.#nodes.map((node) => node.kill())

@@ -49,7 +49,7 @@ export class RestartableNode implements Backend {
   readonly leave: NodeThread['leave'] = () => this.#thread.leave()
   readonly failureTolerance: NodeThread['failureTolerance'] = () => this.#thread.failureTolerance()
 
-  /** Also aborts a restart, which may be waiting for other nodes. */
+  /** Kills the node. Also aborts a restart in progress, which may be waiting for other nodes. */
   async kill(): Promise<void> {
     this.#state = 'killed'
     this.#restart?.controller.abort()

@@ -1,7 +1,7 @@
 import { expect, suite } from '../harness.js'
 import { readTexts } from './sources.js'
 
-/** Words that mark an error as one that Redis does not have. */
+/** Matches error messages about limits or conditions that only GoKeyDB has, and Redis does not. */
 const OWN_WORDS =
   /_MAX|Max\b|at most|too (?:large|long|many|much)|exceed|this (?:node|port)|GoKeyDB|nothing was changed/
 /** These messages match `OWN_WORDS`, but reject no write that Redis would execute. */

@@ -144,7 +144,10 @@ function checkPurity(uses: readonly NameUse[], exceptions: readonly string[], re
   }
 }
 
-/** Timers and deadlines must use `performance.now()`, which is not affected by setting the clock. */
+/**
+ * Reports each use of `Date`. Timers and deadlines must use `performance.now()`, which is not affected by setting the
+ * clock.
+ */
 function checkClock(uses: readonly NameUse[], report: Report): void {
   for (const { text, line } of uses) {
     if (text === 'Date') report(line, 'wall-clock', 'Date: decide by performance.now(), which never goes back')

@@ -6,7 +6,10 @@ export interface ModuleRules {
   readonly packages: readonly string[]
   /** Individual files that it may import, although their modules are not in `modules`. */
   readonly files?: readonly string[]
-  /** No clock, randomness, timers, promises or process, so that a run can be repeated exactly. */
+  /**
+   * Whether the module must be deterministic: no clock, randomness, timers, promises or process, so that a run can be
+   * repeated exactly.
+   */
   readonly pure: boolean
 }
 
@@ -42,7 +45,10 @@ const LIBP2P = [
   'it-pipe'
 ]
 
-/** This file adds features that Node.js 20 lacks. It exports nothing, and is always imported before libp2p. */
+/**
+ * The path of the polyfill that adds features that Node.js 20 lacks. It exports nothing, and is always imported before
+ * libp2p.
+ */
 const POLYFILL = 'src/runtime/polyfill.ts'
 const VERSION = 'src/runtime/version.ts'
 
@@ -84,8 +90,8 @@ const MODULES = [
 ]
 
 /**
- * Imports go only downward (`docs/internals/ARCHITECTURE.md`, "The modules"). Most npm packages may be used in only one
- * module.
+ * The imports that each module is allowed. A module may import only from lower layers
+ * (`docs/internals/ARCHITECTURE.md`, "The modules"). Most npm packages may be used in only one module.
  */
 export const RULES: Readonly<Record<string, ModuleRules>> = {
   protocols: { modules: [], packages: PURE_MODULES, pure: true },
@@ -151,7 +157,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'],
     pure: false
   },
-  // the library's interface also runs in browsers, so it takes only files that import nothing
+  // The library's public interface also runs in browsers, so it may import only files that have no imports themselves.
   'client/database': { modules: [], files: PORTABLE_FILES, packages: [], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's internals. Of node:http it imports only types
   'client/http': {
@@ -172,7 +178,8 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     packages: ['node:', 'classic-level'],
     pure: false
   },
-  // the host's side of `open`. It stays light: the node and its settings are loaded only in the worker
+  // The part of `open` that runs in the application's thread. It imports little: the node and its settings are loaded
+  // only in the worker thread.
   embedded: {
     modules: ['client/database'],
     files: ['protocols/kv/limits.ts', 'src/runtime/validate-runtime.ts'],
@@ -209,7 +216,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     packages: ['preact', 'eventsource-parser'],
     pure: false
   },
-  // src/app, and the two entries directly in src. Only they create adapters.
+  // This module is src/app plus the two entry points directly in src. Only these files create the real I/O adapters.
   app: { modules: MODULES, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
   sim: {

@@ -16,7 +16,10 @@ const COMMANDS = {
   begins: 'touch begun'
 }
 
-/** Runs `suite.js` with a table of `COMMANDS`. */
+/**
+ * Runs the suite runner, `suite.js`, with the arguments `words`. Its real suites are replaced by the fake ones in
+ * `COMMANDS`.
+ */
 function run(...words: string[]): { readonly code: number | null; readonly lines: string[] } {
   const root = temporaryDirectory()
   const rows = Object.entries(COMMANDS).map(([name, command]) => [

@@ -29,7 +29,8 @@ export function scanSource(
   if (errors[0] !== undefined) throw new SyntaxError(`${path}: ${errors[0].message}`)
   const specifiers: Specifier[] = []
   const uses: NameUse[] = []
-  // Parents are visited first, and record here the role of their children.
+  // Syntax nodes are visited parent first. A parent notes here which children are property names, and which property is
+  // accessed on which object.
   const propertyNames = new Set<Span>()
   const propertyByObject = new Map<Span, string>()
   const lineOf = ({ start }: Span): number => source.slice(0, start).split('\n').length

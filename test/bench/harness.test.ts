@@ -50,7 +50,10 @@ suite('the report', ({ test }) => {
 })
 
 suite('the benchmark runner', ({ test }) => {
-  /** Runs two rounds on each of two clusters of the systems a and b. `respond` gets the number of the run, from 1. */
+  /**
+   * Runs the benchmark on the fake systems a and b, each with two clusters and two rounds per cluster. `respond`
+   * returns the result of each measurement, given its number from 1.
+   */
   async function runWith(respond: (number: number) => Run) {
     const [events, errors]: [string[], string[]] = [[], []]
     const launchers = ['a', 'b'].map((title) => ({

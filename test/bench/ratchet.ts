@@ -1,4 +1,4 @@
-/** Decides whether the working tree is slower than the baseline. */
+/** The performance regression check: decides whether the working tree is slower than the baseline commit. */
 import { median } from '../support/statistics.js'
 import { pairRatios } from './report.js'
 import type { Row } from './runner.js'
@@ -10,8 +10,8 @@ import type { Row } from './runner.js'
 export const BASELINE_COMMIT = 'e8b7e449'
 
 /**
- * The thresholds at which a round counts as lost, as the ratio of the working tree to the baseline. The p99 is the
- * noisiest.
+ * For each metric, the ratio of the working tree to the baseline beyond which a benchmark round counts as a regression
+ * (a loss). The p99 is the noisiest, so it has the widest tolerance.
  */
 const TOLERANCES = [
   { metric: 'perSecond', name: 'rate', isLoss: (ratio: number) => ratio < 0.95 },
@@ -19,7 +19,10 @@ const TOLERANCES = [
   { metric: 'p99Ms', name: 'p99', isLoss: (ratio: number) => ratio > 1.25 }
 ] as const
 
-/** The level of the sign test: 12 lost rounds of 15 are significant, or 6 of 6. */
+/**
+ * The significance level of the sign test for regressions. At this level, a build counts as slower than the baseline if
+ * it is worse in 12 of 15 benchmark rounds, or in 6 of 6.
+ */
 const SIGNIFICANCE = 0.02
 
 /** The probability of at least `lostCount` heads in `roundCount` tosses of a coin. */

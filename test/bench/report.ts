@@ -43,7 +43,7 @@ function formatSpread({ workload }: Row, samples: readonly Sample[]): string {
   return `± ${Math.round(100 * Math.max(...values.map((value) => Math.abs(value / median(values) - 1))))} %`
 }
 
-/** Rates only, with a column for each system. */
+/** Formats the benchmark's summary table: only the rates, with a column for each system. */
 export function formatSummary(titles: readonly string[], rows: readonly Row[]): string {
   const [first, ...others] = titles
   const lines = rows.map((row) => [
@@ -54,7 +54,10 @@ export function formatSummary(titles: readonly string[], rows: readonly Row[]): 
   return formatTable(['', ...titles, ...others.map((title) => `${first} ÷ ${title}`)], lines, 1)
 }
 
-/** All figures, with a line for each workload and system, and then the ratios. */
+/**
+ * Formats the benchmark's detailed tables: all measurements, with a line for each workload and system, and then the
+ * ratios between systems.
+ */
 export function formatDetails(titles: readonly string[], rows: readonly Row[]): string {
   const lines = rows.flatMap((row) => {
     const measured = [...row.samples.entries()].filter(([, samples]) => samples.length > 0)

@@ -10,7 +10,7 @@ export interface Run {
   readonly failures?: number
 }
 
-/** A client that is ready to load one system. */
+/** A benchmark client that is ready to generate load on one system. */
 export interface Load {
   /** Runs for `seconds`. A client without a time limit executes `count` operations, which take about as long. */
   run(length: { readonly seconds: number; readonly count: number }): Promise<Run>
@@ -24,7 +24,10 @@ export interface Workload {
    * as one operation, and is shown as a duration.
    */
   readonly isFault?: true
-  /** @returns undefined if the system does not support the workload */
+  /**
+   * Creates the client that runs this workload against `system`.
+   * @returns undefined if the system does not support the workload
+   */
   prepare(system: System): Load | undefined | Promise<Load>
 }
 
@@ -56,7 +59,10 @@ export interface Schedule {
 }
 
 export interface Reporter {
-  /** @param share from 0 to 1 */
+  /**
+   * Reports how far the benchmark has got.
+   * @param share the completed fraction, from 0 to 1
+   */
   progress(share: number, activity: string): void
   /** A workload has failed, or some of its operations have. The other workloads still run. */
   error(message: string): void
@@ -159,7 +165,8 @@ export class BenchmarkRunner {
         progress(0, `preparing ${launcher.title}`)
         samplers.push(await this.#prepare(workload, launcher))
       }
-      // Warm-ups alternate too: a system that idles during another's warm-up starts its rounds slower.
+      // Interleave the warm-ups of the systems, like the measurements: a system that sat idle during another's warm-up
+      // would be slower in its first measurements.
       progress(0, 'warming up')
       for (const cold = new Set(samplers); cold.size > 0;)
         for (const sampler of cold) if ((await sampler.warmUp?.()) !== true) cold.delete(sampler)
@@ -191,7 +198,7 @@ export class BenchmarkRunner {
     const system = running ?? (await launcher.start())
     this.#running.set(launcher, system)
     // Warm a new GoKeyDB cluster up for longer: V8 optimizes each node separately, on shared cores. Three nodes need
-    // about 20 s, seven default warm-ups.
+    // about 20 s, which is seven times the default warm-up.
     const factor = running === undefined && system.main !== undefined ? 4 + system.pids.length : 1
     return prepareSampler(workload, system, factor * this.#schedule.warmUpSeconds)
   }

@@ -1,4 +1,4 @@
-/** The systems that can be measured. A new one is a row of `SYSTEMS`. */
+/** The systems that the benchmark can measure. To add one, add an entry to `SYSTEMS`. */
 import { statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { countText } from '../../src/cli/output/text.js'
@@ -32,7 +32,8 @@ export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
 }
 
 /**
- * @param name a row of `SYSTEMS`, the path of a built `dist/src/main.js`, or a commit
+ * Prepares a system for benchmarking, and returns the launchers that start it.
+ * @param name a key of `SYSTEMS`, the path of a built `dist/src/main.js`, or a commit
  * @throws {UsageError} if it is none of these
  * @throws {NotInstalledError}
  */

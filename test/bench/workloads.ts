@@ -1,4 +1,4 @@
-/** The benchmark's workloads. A new figure is a row of `WORKLOADS`. */
+/** The benchmark's workloads. To add one, add an entry to `WORKLOADS`. */
 import { VALUE_BYTES } from '../support/requests.js'
 import { importLoad, scanLoad } from './clients/command-line.js'
 import { failoverLoad, httpLoad } from './clients/http.js'

@@ -19,7 +19,8 @@ async function failOver({ listed = {}, peer = 'b', status = 202, credentials = {
       return request === MEMBERS ? [200, { members: [{ peer, self: true, http: '' }] }] : [status, {}]
     },
     (other) => {
-      // The other member announces TLS, which a command that began in plaintext skips on this machine.
+      // The other member announces an https URL. The client still contacts it in plaintext, because the command began
+      // in plaintext and the member is on the same machine.
       const members = [
         { peer: 'a', self: true, http: '' },
         { peer: 'b', http: other.replace('http', 'https'), ...listed }

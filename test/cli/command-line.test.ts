@@ -17,7 +17,7 @@ function errorsOf(argv: readonly string[]): string[] {
   return command.kind === 'usage-error' ? command.errors.map(formatConfigError) : [command.kind]
 }
 
-/** Different notations for the same command. */
+/** Groups of command lines that must all parse to the same command. */
 const SAME: ReadonlyArray<{ name: string; lines: string[] }> = [
   {
     name: 'a file and a node',

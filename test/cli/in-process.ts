@@ -19,7 +19,10 @@ const unavailable = (): never => {
   throw new Error('this command needs a process of its own')
 }
 
-/** A host without adapters, for the commands that only talk to nodes. */
+/**
+ * Creates a `Host` (the command line's access to its environment) that cannot run a node. It suffices for commands that
+ * only send requests to nodes.
+ */
 export const createHost = (stdio: Host['stdio'], env: Environment = {}): Host => ({
   version: '0.0.0',
   main: '',
@@ -33,7 +36,10 @@ export const createHost = (stdio: Host['stdio'], env: Environment = {}): Host =>
   machine: unavailable
 })
 
-/** Runs a command without the cost of a process. Not for those that end the process, or handle its signals. */
+/**
+ * Runs a `gokeydb` command in this process, which is faster than starting one. Not for commands that end the process or
+ * handle its signals.
+ */
 export async function runInProcess(
   argv: readonly string[],
   { stdin = '', env = {}, isTerminal = false }: RunOptions = {}

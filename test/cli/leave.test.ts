@@ -19,7 +19,7 @@ async function withResponses(
   return requests
 }
 
-/** The output of the command, followed by its error. */
+/** Runs `gokeydb leave`. Returns its output lines, followed by its error if it fails. */
 async function runLeave(url: string, name?: string): Promise<string[]> {
   const lines: string[] = []
   try {

@@ -14,7 +14,7 @@ const MINUTE_MS = 60_000
  */
 class FakeNodeProcess {
   readonly events: string[] = []
-  /** The lines of the log that say why the stop began, and how it ended. They are not among the `events`. */
+  /** The log lines that say why the shutdown began and how it ended. They are kept here instead of in `events`. */
   readonly reasons: string[] = []
   decide: (failure: KvErrorDetail | undefined) => void = () => {}
   stopped: () => void = () => {}

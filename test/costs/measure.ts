@@ -1,4 +1,7 @@
-/** Counts what operations cost three simulated nodes with the production log and the default tuning. */
+/**
+ * Measures the cost of each operation (messages, bytes and fsyncs) on three simulated nodes, with the production log
+ * and the default tuning.
+ */
 import { SegmentDisk } from '../../sim/disk/segment-disk.js'
 import { AVAILABLE_BYTES } from '../../sim/disk/virtual-disk.js'
 import { calmLink } from '../../sim/network/link-options.js'
@@ -16,8 +19,8 @@ import type { Costs, CostTable } from './table.js'
 
 const PARTITION_COUNTS = [1, 16]
 /**
- * The loads under which each operation is measured. The concurrent one comes first, so that collections have more than
- * one leaf when the single client runs.
+ * The loads under which each operation is measured. The concurrent one comes first, so that each collection's B+tree
+ * has more than one leaf when the single client runs.
  */
 const LOADS = [
   { clientCount: 64, first: 0, count: 512 },
@@ -40,7 +43,10 @@ const CLIENT_US = { roundTrip: 100, gap: 10 }
  * with the next heartbeat.
  */
 const CATCH_UP_MS = 100
-/** How long to wait after a load for all deferred writes of the state, which belong to the cost of an operation. */
+/**
+ * How long to keep counting disk writes after a load has ended, in ms. Nodes write applied data to the disk with a
+ * delay, and those writes are part of an operation's cost.
+ */
 const DRAIN_MS = 12_000
 
 async function startCluster(seed: string, partitions: number): Promise<World> {
@@ -69,7 +75,10 @@ async function startCluster(seed: string, partitions: number): Promise<World> {
   return world
 }
 
-/** Picks the node that clients send to: a slave of database 1, so that it forwards all commands. */
+/**
+ * Picks the node that clients send to: a slave of the partition that holds database 1, so that it forwards all
+ * commands.
+ */
 function findEntryNode(world: World, partitions: number): VirtualNode {
   const partition = partitionOf(databaseBucket(1), partitions)
   const node = world.running().find(({ driver }) => driver?.partitions()[partition]?.role === 'slave')

@@ -1,4 +1,7 @@
-/** The operations whose costs are bounded. A new one is a row here; then run `npm run suite -- record-costs`. */
+/**
+ * The operations whose costs are checked against recorded values. To add one, add an entry here and run `npm run suite
+ * -- record-costs`.
+ */
 import { createHash } from 'node:crypto'
 import type { VirtualNode } from '../../sim/world/world.js'
 import { OPTIONS, replyOf, stepOf } from '../node/program-world.js'

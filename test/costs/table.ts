@@ -1,4 +1,4 @@
-/** The file of recorded costs, and how far a measurement may be from it. */
+/** The file with each operation's expected costs, against which new measurements are compared. */
 export const RECORDED_PATH = 'test/costs/recorded.txt'
 
 const COLUMNS = ['frames', 'messages', 'sentBytes', 'fsyncs', 'logBytes'] as const
@@ -12,7 +12,10 @@ export type CostTable = ReadonlyMap<string, Costs>
  * recorded; otherwise they would hide a later regression.
  */
 const FACTOR = { min: 0.8, max: 1.1 }
-/** Absolute tolerances for costs near zero, which one heartbeat or write-back would change by more than a tenth. */
+/**
+ * Absolute tolerances for costs near zero. A relative bound is too tight for these: a single heartbeat or deferred disk
+ * write would change them by more than 10 %.
+ */
 const SLACK: Costs = { frames: 0.01, messages: 0.01, sentBytes: 4, fsyncs: 0.01, logBytes: 4 }
 
 const round = (cost: number): number => Number(cost.toPrecision(3))

@@ -77,7 +77,7 @@ suite('/v1/overview and /v1/health', ({ test }) => {
   test('skip snapshots for a reader that does not read, and then send it the newest', () =>
     withFixture({}, async ({ node, url }) => {
       const state = healthyState(1, 1)
-      // Large members, so that the kernel's buffers fill quickly.
+      // Give each member a 3 MB address, so that the responses quickly fill the kernel's socket buffers.
       const members = state.members.map((member) => ({ ...member, http: 'x'.repeat(3_000_000) }))
       let looks = 0
       node.clusterState = () => ({ ...state, members, epoch: Math.min(++looks, 14) })

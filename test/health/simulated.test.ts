@@ -21,7 +21,10 @@ const SURVEY_MS = 100
  */
 const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
 
-/** A node's overview, after one round of requests for masters, which must not wait for any failed member. */
+/**
+ * Returns the cluster overview of node `name`, after the node has queried other members once for the partitions' masters.
+ * That query must finish within `limitMs`: it must not wait for a failed member.
+ */
 async function overviewAt(
   world: World,
   name: string,
@@ -43,8 +46,8 @@ async function overviewAt(
 const codesOf = ({ health }: Overview): string => [health.status, ...health.findings.map(({ code }) => code)].join(' ')
 
 /**
- * Splits the one partition of four nodes, which gives d its first replica.
- * @returns the nodes that have listed that replica before d had it
+ * Splits the only partition of a four-node cluster, which gives node d its first replica.
+ * @returns the nodes that reported d as a holder of that replica before d actually had it
  */
 async function tooEarlyInSplit(): Promise<string[]> {
   const world = await startGrownCluster('split', 'abcd', 1)

@@ -1,4 +1,4 @@
-/** Scripts at the Redis port of a simulated node. */
+/** Tests Lua scripts through the Redis port of a simulated node. */
 import { expect, suite } from '../harness.js'
 import { withAuth } from '../server/access/fixture.js'
 import { converse, startRedis } from '../server/redis/fixture.js'

@@ -1,4 +1,7 @@
-/** The expected replies are those of Redis 7.0.15, except where GoKeyDB rejects something that Redis allows. */
+/**
+ * Tests the Lua engine. The expected replies are those of Redis 7.0.15, except where GoKeyDB rejects something that
+ * Redis allows.
+ */
 import { errorReply, status } from '../../src/core/redis/index.js'
 import { expect, suite } from '../harness.js'
 import { LuaScriptFixture } from './scripts.js'

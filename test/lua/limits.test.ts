@@ -1,5 +1,6 @@
 /**
- * Each script here would terminate by itself, in Redis too. It is aborted because its step has little work budget left.
+ * Tests the work limit of Lua scripts. Each script here would terminate by itself, in Redis too. It is aborted only
+ * because the test leaves it a small budget of work units.
  */
 import { expect, suite } from '../harness.js'
 import { LuaScriptFixture } from './scripts.js'

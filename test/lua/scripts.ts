@@ -6,7 +6,7 @@ import { expect } from '../harness.js'
 /** A Lua engine whose Redis commands echo their arguments. */
 export class LuaScriptFixture {
   readonly engine: LuaEngine
-  /** The work meter of the last script. */
+  /** Counts the work units (a measure of CPU cost) that the most recently run script has spent. */
   work = new WorkMeter()
   readonly #sums = new Map<string, string>()
 
@@ -14,7 +14,10 @@ export class LuaScriptFixture {
     this.engine = new LuaEngine(stopwatch)
   }
 
-  /** @returns an error as `-TEXT`, and an exceeded limit as `!TEXT` */
+  /**
+   * Runs a Lua script.
+   * @returns its reply; an error is returned as `-TEXT`, and an exceeded limit as `!TEXT`
+   */
   run(text: string, changes: Partial<ScriptCall> = {}, workLeft?: number): Reply {
     const sum = this.#sums.get(text) ?? `sum${this.#sums.size}`
     this.#sums.set(text, sum)

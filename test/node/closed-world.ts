@@ -22,7 +22,10 @@ export async function invite(world: World, at: string, label: string, ttlMs = 60
   return response
 }
 
-/** @returns `done`, or the error's code and reason */
+/**
+ * Requests a change of who may join the cluster, at node `at`.
+ * @returns `done`, or the error's code and reason
+ */
 export async function change(world: World, at: string, what: AdmissionChange): Promise<string> {
   let outcome: string | undefined
   world.node(at).driver?.changeAdmission(what, { timeoutMs: 5000 }, (failure) => {

@@ -135,7 +135,10 @@ export class CoordinatorFixture {
     )
   }
 
-  /** Runs until the coordinator has proposed no move for `CALM_MS`. @returns the time then, in ms */
+  /**
+   * Runs the coordinator from the time `fromMs` until it has proposed no replica move for `CALM_MS`.
+   * @returns the time at the end, in ms
+   */
   settle(fromMs: number): number {
     let calmMs = fromMs
     for (let nowMs = fromMs; nowMs <= calmMs + CALM_MS; nowMs += 500) {

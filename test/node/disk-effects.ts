@@ -1,7 +1,10 @@
 import { EffectRunner } from '../../src/ports/index.js'
 import type { Completion, Disk, DiskError, Effects } from '../../src/ports/index.js'
 
-/** Handlers for the results of effects, which replace a node's main loop in a test. */
+/**
+ * Callbacks for the results of disk operations. In a test, they stand in for the node's main loop, which normally
+ * receives these results.
+ */
 interface Results {
   flushed?(error: DiskError | undefined): void
   completed?(completion: Completion): void

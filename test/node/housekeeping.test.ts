@@ -4,7 +4,10 @@ import { expect, suite } from '../harness.js'
 
 const FLUSHED: readonly NodeInput[] = [{ kind: 'flushed', error: undefined }]
 
-/** Runs one turn with only data traffic at each given time. `ticks` are the times at which housekeeping ran. */
+/**
+ * Runs one main-loop turn at each given time, with no input other than a completed disk flush. `ticks` are the times at
+ * which housekeeping (the node's periodic background work) ran.
+ */
 function afterTurns(times: readonly number[]): { housekeeping: Housekeeping; ticks: number[] } {
   const ticks: number[] = []
   const housekeeping = new Housekeeping([

@@ -1,6 +1,6 @@
 import type { Disk, DiskError, DiskOperation, FreeSpace } from '../../src/ports/index.js'
 
-/** A disk that only records batches and finishes them when told to. */
+/** A fake disk that only records the write batches, and completes them when the test tells it to. */
 export class RecordingDisk implements Disk {
   readonly batchBytesMax = 1000
   readonly batches: Array<readonly DiskOperation[]> = []

@@ -179,12 +179,13 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
     }
   }
   if (late !== undefined && left.includes(late)) world.start(late)
-  // meanwhile, nodes delete their old replicas of partitions that had moved to the lost machines.
+  // During this wait, nodes may delete their old replicas of partitions that had moved to the lost machines.
   await world.run(pick(random, [500, 1000, 10_000]))
   // End the scenario if the leaving member has already left, having moved all its replicas to the lost machines.
   if (left.some((name) => world.node(name).hasDeparted)) return
   const held = await heldKeys(world, left)
-  // A leaving member continues to leave, unless all other members are lost.
+  // The surviving members that stay in the cluster. A member that was leaving is not among them, unless it is the only
+  // survivor.
   const staying = left.length === 1 ? left : left.filter((name) => name !== leaver)
   const [requested, other] = [pick(random, staying), pick(random, staying)]
   const away = mapOn(world, requested)

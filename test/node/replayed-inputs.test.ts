@@ -8,7 +8,9 @@ import { expect, suite } from '../harness.js'
 import { requestScaling, waitForPlanEnd, writeKeys, waitUntilReady } from './scaling-world.js'
 
 type Start = ConstructorParameters<typeof NodeDriver>
-/** An input without its callbacks, or the time of a turn. */
+/**
+ * One recorded step of a node: an input without its callbacks, or the time in ms at which a turn of the main loop ran.
+ */
 type Step = NodeInput | number
 
 /** Copies plain data, and throws if it contains a function. */
@@ -55,12 +57,12 @@ class InputRecorder {
   readonly #reads: unknown[] = []
   #start: Start | undefined
   /**
-   * False between turns. Inputs that a node gives itself during a turn are not recorded, because a replay produces them
-   * again.
+   * True while the node is starting or running a turn of its main loop. Inputs that it gives itself in that time are
+   * not recorded, because a replay produces them again.
    */
   #isRunning = false
 
-  /** A main loop that records into this object. */
+  /** A subclass of `NodeDriver` (a node's main loop) that records its inputs and effects in this recorder. */
   get Driver(): typeof NodeDriver {
     const [begin, run, note] = [this.#begin.bind(this), this.#run.bind(this), this.#note.bind(this)]
     const started = (): void => {

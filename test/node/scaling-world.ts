@@ -74,7 +74,7 @@ export function mapOn(world: World, name: string): ClusterMap {
   return decodeClusterMap(verifiedPayload(mapKey(), record))
 }
 
-/** Waits until the plan has ended on all nodes. */
+/** Waits until the resharding plan (a change of the number of partitions) has ended on all nodes. */
 export async function waitForPlanEnd(
   world: World,
   state: 'done' | 'cancelled' = 'done',

@@ -32,7 +32,7 @@ class FakeStoppingNode implements StoppingNode {
     this.events.push(`${event} at ${this.#nowMs}`)
   }
 
-  /** Time passes in steps of 50 ms. */
+  /** Advances the fake clock by `ms`, in steps of 50 ms. */
   pass(ms: number): this {
     for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs;) {
       this.#nowMs += 50

@@ -55,7 +55,7 @@ export class WatchClient {
   at = ''
   readonly #world: World
   readonly #request: WatchRequest
-  /** The newest revision of each key since the last reset. */
+  /** The newest revision of each key since the watch's last `reset` event. */
   readonly #revisions = new Map<string, number>()
   #handle: WatchHandle | undefined
   #process = -1

@@ -15,7 +15,7 @@ const KEYS = Array.from({ length: 40 }, (_, i) => `${i % 2 === 0 ? 'even' : 'odd
 interface Watcher {
   readonly client: WatchClient
   readonly keys: readonly string[]
-  /** Whether the watcher must receive every change, unless it is reset. */
+  /** Whether the watcher must receive every change, except for those that it misses when its watch is reset. */
   readonly wantsAll: boolean
 }
 
@@ -48,7 +48,10 @@ function stir(world: World, { client }: Watcher, random: Prng): void {
   }
 }
 
-/** @returns the randomly chosen parameters, how many changes the watchers got, and how often they were reset */
+/**
+ * Runs one seed of watchers under random writes and faults.
+ * @returns the randomly chosen parameters, how many changes the watchers got, and how often their watches were reset
+ */
 export async function runWatchScenario(
   seed: number,
   steps = 600

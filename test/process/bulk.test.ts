@@ -65,7 +65,7 @@ const describe = (waited: readonly number[]): string =>
 
 const portOf = (node: TestNode): number => Number(/tcp\/(\d+)/.exec(addressOf(node))?.[1])
 
-/** Connects two nodes over a link of their own. */
+/** Connects two nodes through a TCP proxy of their own. `rate` limits its bandwidth, in bytes per second. */
 async function connectOver(from: TestNode, to: TestNode, rate?: number): Promise<FaultyLinkProxy> {
   const link = await FaultyLinkProxy.make({ to: portOf(to), ...(rate === undefined ? {} : { rate }) })
   from.transport.dial(`/ip4/127.0.0.1/tcp/${link.port}/p2p/${to.peer}` as Multiaddr)

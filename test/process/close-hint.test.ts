@@ -102,7 +102,7 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
       const logged = ['a', 'b'].map((name) => pair.node(name).err.length)
       for (let i = 0; i < 3; i++) {
         for (const link of pair.links.values()) link.cut()
-        // a failed probe would show within an interval
+        // Watch for one probe interval: if the cut made a probe fail, a suspicion would appear within that time.
         const endMs = performance.now() + PROBE_INTERVAL_MS + SLACK_MS
         await eventually('an interval is over', async () => {
           for (const [at, of] of both) seen.add((await pair.memberView(at, of)).health)

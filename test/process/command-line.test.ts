@@ -22,7 +22,7 @@ import { hasTerminals, PseudoTerminalProcess } from './terminal.js'
 const lone = (directory: string, ...more: string[]): NodeProcess =>
   new NodeProcess([...standaloneFlags(directory), ...more])
 
-/** The shutdown messages in a node's log output, each with its reason if it has one. */
+/** Extracts the shutdown messages from a node's log output, each with its reason if it has one. */
 const stopLines = (log: string): string[] =>
   log
     .split('\n')

@@ -61,8 +61,8 @@ function failOnce(): void {
 }
 
 /**
- * Makes the next small write to LevelDB outlast the startup's timeout for free disk space, which is cut from 30 s to 1
- * ms for this.
+ * Delays the next small write to LevelDB until the startup's wait for free disk space has timed out. To keep the test
+ * short, that timeout is cut from 30 s to 1 ms.
  */
 function delayOnce(): void {
   const { setTimeout: original } = globalThis

@@ -162,7 +162,8 @@ suite('the page "when a machine is lost", followed to the letter', ({ test, afte
     if (smallDisk !== undefined) unmount(smallDisk)
   })
 
-  // All flows run at the same time, because each of them mostly waits until a lost node is replaced.
+  // All flows (the page's procedures) start together with the first test, because each mostly waits until a lost node
+  // is replaced.
   let running: Map<string, Promise<void>> | undefined
   for (const name of Object.keys(flows)) {
     test(

@@ -10,7 +10,8 @@ class ControlGroup {
   readonly #directory: string
 
   /**
-   * @param files what to write into which file, for each version of cgroups
+   * Creates a cgroup for one controller, and sets its limits.
+   * @param files for each version of cgroups, the text to write into each control file
    * @throws if this machine or this user cannot make such a group
    */
   constructor(controller: 'memory' | 'cpu', files: Readonly<Record<'v1' | 'v2', Readonly<Record<string, string>>>>) {
@@ -41,7 +42,7 @@ class ControlGroup {
     return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(this.#directory, 'cgroup.procs')]
   }
 
-  /** To be called when the processes in the group have ended. */
+  /** Deletes the cgroup. All processes in it must have ended. */
   remove(): void {
     rmdirSync(this.#directory)
   }

@@ -77,7 +77,7 @@ export class NetworkNamespace {
     this.ip('link', 'set', there, 'up')
   }
 
-  /** The identifier for `ip` and `nsenter`. */
+  /** The identifier by which `ip` and `nsenter` refer to this network namespace. */
   get id(): string {
     return String(this.#holder.pid)
   }
@@ -100,7 +100,7 @@ export class NetworkNamespace {
   }
 }
 
-/** The switch that connects all machines. */
+/** The name of the virtual network switch that connects all simulated machines. */
 const SWITCH = 'switch'
 
 /** A simulated machine: a network namespace with its own addresses. */
@@ -119,7 +119,10 @@ export class NamespaceMachine {
     this.controlAddress = `10.78.${number}.2`
   }
 
-  /** @param number 1–254, different for each machine */
+  /**
+   * Creates a simulated machine.
+   * @param number 1–254, different for each machine
+   */
   static async make(number: number): Promise<NamespaceMachine> {
     const namespace = await NetworkNamespace.make()
     const machine = new NamespaceMachine(namespace, number)

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { pause } from '../waiting.js'
 
-/** `dist/src/main.js`, from `dist/test/process`. */
+/** The path of the GoKeyDB executable, `dist/src/main.js`, resolved relative to `dist/test/process`. */
 export const MAIN = fileURLToPath(new URL('../../src/main.js', import.meta.url))
 
 const children = new Set<ChildProcess>()
@@ -125,7 +125,9 @@ export class NodeProcess {
   }
 }
 
-/** Thrown by a condition that can never become true. */
+/**
+ * A condition passed to `eventually` throws this error to stop the waiting at once, because it can never become true.
+ */
 export class StopWaitingError extends Error {}
 
 /** Waits until a condition holds. If the condition throws an error, that means "not yet", except for `StopWaitingError`. */
@@ -244,7 +246,7 @@ export async function each<Item>(
 /** The first of `count` consecutive TCP ports that are free now. */
 export async function freePorts(count: number): Promise<number> {
   for (let attempt = 0; attempt < 200; attempt++) {
-    // Below the ephemeral ports of Linux, which begin at 32768.
+    // Pick a port below Linux's ephemeral port range, which begins at 32768.
     const first = 20_000 + Math.floor(Math.random() * 12_000)
     const free = await Promise.all(Array.from({ length: count }, (_, i) => isFree(first + i)))
     if (free.every(Boolean)) return first

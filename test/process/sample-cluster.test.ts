@@ -96,7 +96,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
 
   test('the master of a key is killed: writes succeed again, no acknowledged write is lost, and the killed node catches up after a restart', async () => {
     await cluster.node('node1').kill()
-    // Keys of both groups: one of the groups has lost its master.
+    // The 16 keys cover both replica groups, so some belong to the group that has just lost its master.
     await eventually('writes succeed again', async () => {
       for (const key of KEYS.slice(0, 16)) {
         const response = await setKey(at('node2'), key, `second value of ${key}`, '?timeout=2500')

@@ -113,7 +113,7 @@ const generation = count.map(toGeneration)
 const batchNumber = count.map(toBatchNumber)
 const revision = count.map(toRevision)
 
-/** Uses a cast, because `src/base` has no function that makes a multiaddr. */
+/** Generates libp2p addresses. Uses a cast, because `src/base` has no function that makes a `Multiaddr`. */
 const multiaddr = fc
   .tuple(fc.ipV4(), fc.nat(65_535), fc.boolean())
   .map(
@@ -333,7 +333,10 @@ export const snapshotFrame: fc.Arbitrary<SnapshotFrame> = fc.oneof(
   fc.record({ kind: fc.constant('end' as const), recordCount: count })
 )
 
-/** @param own generates the writes that are valid only in a request, or only in a log entry */
+/**
+ * Generates commands with any kind of write.
+ * @param own generates the writes that are valid only in a request, or only in a log entry
+ */
 const commandWith = (own: fc.Arbitrary<Command['write']>): fc.Arbitrary<Command> =>
   fc.record({
     sequence: count,

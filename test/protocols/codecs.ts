@@ -47,7 +47,10 @@ import type { Plain } from './schema.js'
 export interface CodecCase {
   readonly name: string
   readonly type: ReturnType<typeof schemaType>
-  /** Runs `check` with `runs` generated values, each with its bytes and its form for protobufjs. */
+  /**
+   * Calls `check` for `runs` generated values. Each sample has the value's encoded bytes and its plain object for
+   * protobufjs.
+   */
   each(seed: number, runs: number, check: (sample: Sample) => void): void
   decode(bytes: Uint8Array): unknown
   /** `bytes` after one decode-encode round trip, and after two. The two results are equal if decoding loses nothing. */

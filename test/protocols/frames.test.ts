@@ -333,7 +333,8 @@ suite('several frames', ({ test }) => {
     const noise = Uint8Array.from({ length: 600_000 }, (_, at) => at % 251)
     for (let seed = 0; seed < 100; seed++) {
       const prng = new Prng(`parts-${seed}`)
-      // around 128 and 16,384 bytes, length prefixes grow and messages have to be moved
+      // The sizes put messages on both sides of 128 and 16,384 bytes. There a varint length prefix grows by a byte, so
+      // the encoder has to move the message.
       const payloads = times(prng.between(1, 6), () =>
         times(prng.below(4), () =>
           noise.subarray(prng.below(100), [50, 150, 2100, 8230, 16_400, 600_000][prng.below(6)])

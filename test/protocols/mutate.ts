@@ -29,7 +29,7 @@ function damaged(prng: Prng, bytes: Buffer, other: Uint8Array): Buffer {
     case 3:
       return Buffer.concat([before, bytes.subarray(until)]) // a chunk is missing
     case 4: {
-      // an insertion
+      // Insert 1 to 10 new bytes.
       const inserted = Buffer.from(
         Array.from({ length: prng.between(1, 10) }, () =>
           prng.chance(1, 2) ? prng.below(256) : (AWKWARD[prng.below(AWKWARD.length)] ?? 0)
@@ -40,7 +40,7 @@ function damaged(prng: Prng, bytes: Buffer, other: Uint8Array): Buffer {
     case 5:
       return Buffer.concat([before, bytes.subarray(at, until), bytes.subarray(at)]) // a repeated chunk
     case 6: {
-      // a chunk of another frame
+      // Insert a chunk of another frame.
       const from = prng.below(other.length + 1)
       return Buffer.concat([before, other.subarray(from, from + prng.between(1, 60)), bytes.subarray(until)])
     }

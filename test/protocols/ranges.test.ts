@@ -40,7 +40,10 @@ import type { Plain } from './schema.js'
 const TOO_LARGE = 2 ** 53
 const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(0x61)
 
-/** Returns a function that converts a value for protobufjs, by way of its encoding. */
+/**
+ * Returns a function that converts a value to a plain protobufjs object, by encoding it with `encode` and decoding the
+ * bytes with protobufjs.
+ */
 function plainOf<Value>(protocol: string, message: string, encode: (value: Value) => Buffer): (value: Value) => Plain {
   const type = schemaType(protocol, message)
   return (value) => schemaDecode(type, encode(value))
@@ -501,12 +504,12 @@ suite('numbers and texts out of range', ({ test }) => {
       { 'partitions.0.bucketCount': 128, 'partitions.1.bucketCount': 384 },
       { 'partitions.3.bucketCount': 64, 'partitions.4.bucketCount': 192 },
       { 'partitions.2.bucketCount': 128, 'partitions.3.bucketCount': 256 },
-      // Invalid partition ids and initial counts.
+      // Invalid partition ids, and invalid values of `initialPartitionCount`.
       ...each('partitions.3.id', [0, 5, 65_535, 70_002]),
       { partitionIdMax: 69_999 },
       { partitionIdMax: 2, initialPartitionCount: 4 },
       ...each('initialPartitionCount', [0, 3, 2048]),
-      // Invalid merges.
+      // Invalid states of partition merges, each of which the decoder must reject.
       ...[0, 2, 3].map((place) => ({ [`partitions.${place}.merge`]: { epoch: 4 } })),
       ...each('partitions.1.merge.epoch', [undefined, 0, 6]),
       ...each('partitions.1.merge.sealedAt', [{}, { index: 0, term: 1 }, { index: 1, term: 0 }]),

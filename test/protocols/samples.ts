@@ -39,7 +39,7 @@ export const peerA = toPeerId('12D3KooWGzxzKZYveHXtpG6AsrUJBcWxHBFS2HsEoGTxrMLvK
 export const peerB = toPeerId('12D3KooWQmK3pG1q7QfXgzUYNHSMvh4uLKQ4rhAcJnyY9oXwQJaZ')
 export const clusterId = toClusterId('00112233445566778899aabbccddeeff')
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))
-/** Uses a cast, because `src/base` has no function that makes a multiaddr. */
+/** Casts a string to a libp2p address, because `src/base` has no function that makes a `Multiaddr`. */
 const multiaddr = (text: string): Multiaddr => text as Multiaddr
 
 export const record: MemberRecord = {
@@ -349,8 +349,8 @@ export const map: ClusterMap = {
 
 const pair = { replicas: [toMemberId(1), toMemberId(2)], initialVoters: [toMemberId(1)], merge: undefined }
 /**
- * A map whose plan is being cancelled. Two partitions are due to merge into their neighbours; one is already sealed
- * (closed to reads and writes).
+ * A cluster map whose resharding plan is being cancelled. Two partitions are due to merge into their neighbours; one is
+ * already sealed (closed to reads and writes).
  */
 export const scalingMap: ClusterMap = {
   ...map,

@@ -121,7 +121,7 @@ const twice: WritePart = (writer, part) => {
   writePart(writer, part)
   writePart(writer, part)
 }
-/** A length beyond the end of the frame. */
+/** Writes a field with a length that extends beyond the end of the frame. */
 const tooLong: WritePart = (writer, { schema: { id } }) => {
   writer.varint(id * 8 + 2).varint(2 ** 30)
 }

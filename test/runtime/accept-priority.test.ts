@@ -1,7 +1,10 @@
 import { ConnectionAcceptPrioritizer } from '../../src/runtime/accept-priority.js'
 import { expect, suite } from '../harness.js'
 
-/** The times of the turns, if one is due in every pass of the event loop, and each pass takes 1 ms. */
+/**
+ * Simulates `passCount` passes of the event loop, 1 ms each, with a turn of the node's main loop due in every pass.
+ * Returns the times of the turns that were not postponed to accept connections.
+ */
 function turnsMs(passCount: number, acceptsAt: (nowMs: number) => boolean): number[] {
   let [nowMs, acceptedCount] = [0, 0]
   const priority = new ConnectionAcceptPrioritizer(

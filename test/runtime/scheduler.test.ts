@@ -20,7 +20,7 @@ function timersSet(action: () => void): number[] {
 
 interface Counting {
   readonly scheduler: ReturnType<typeof createScheduler>
-  /** The times of all turns. */
+  /** The time of each call of the scheduler's callback (a turn) so far, in ms. */
   readonly turnsMs: readonly number[]
   /** Waits for the turn with number `count`, counted from 1. Resolves with its time. */
   until(count: number): Promise<number>

@@ -3,7 +3,7 @@ import { MIB } from '../../src/base/index.js'
 import { YoungGenerationSizer } from '../../src/runtime/young-generation.js'
 import { expect, skipped, suite } from '../harness.js'
 
-/** Allocates objects that survive collections, in many turns of the event loop. */
+/** A program that allocates objects that survive garbage collections, spread over many turns of the event loop. */
 const PROGRAM = `
 import { generationSizes, limitYoungGeneration } from '${new URL('../../src/runtime/young-generation.js', import.meta.url).href}'
 limitYoungGeneration(Infinity, false)
@@ -21,7 +21,9 @@ const largestMib = (...flags: string[]): number =>
     execFileSync(process.execPath, [...flags, '--input-type=module', '-e', PROGRAM], { encoding: 'utf8', env: {} })
   )
 
-/** Fills the old generation until the young one has grown beyond 4 MiB, or the time is up. */
+/**
+ * A program that allocates long-lived objects until V8's young generation has grown beyond 4 MiB, or the time is up.
+ */
 const BUSY_PROGRAM = `
 import { generationSizes, limitYoungGeneration } from '${new URL('../../src/runtime/young-generation.js', import.meta.url).href}'
 const [hasAmpleMemory, limitMs] = process.argv.slice(1).map(JSON.parse)
@@ -41,9 +43,12 @@ const afterBusyTime = (hasAmpleMemory: boolean, limitMs: number): number[] =>
     .split(' ')
     .map(Number)
 
-/** One second of collections: how long each takes, and how many KiB it moves to the old generation. */
+/**
+ * One second of young-generation garbage collections: their number, how long each takes, and how many KiB each moves to
+ * the old generation.
+ */
 type Second = readonly [count: number, pauseMs: number, promotedKib: number]
-/** One second of collections as measured on masters under pipelined load. */
+/** One second of young-generation garbage collections, as measured on masters under pipelined load. */
 const PIPELINED: Second = [25, 4, 650]
 const PLAIN: Second = [40, 0.7, 100]
 const RARE: Second = [4, 2, 650]

@@ -171,7 +171,7 @@ suite('crashes of a virtual disk', ({ test }) => {
       }),
       ['cd']
     )
-    // the write outside the range overtakes the second chunk
+    // The write of `d` is outside the cleared range, so it can reach the disk before the second chunk of the clear.
     expect.equal(
       leftovers(pend, (disk, random) => {
         disk.crash('tail', random)

@@ -184,8 +184,8 @@ suite('invariants: logs, violated by', ({ test }) => {
     script.elect('node3', 'node2', 2, 2, 1, 2)
     script.send('node3', 'node2', append(2, 2, 1, 2, [entry(3, 2)]))
     script.send('node2', 'node3', accept(2, 3))
-    // the voter's log is longer than the candidate's, so its vote was wrong as well, but that cannot be seen from
-    // outside
+    // node2's log was longer than that of the candidate it voted for, so its vote was wrong as well. The observer
+    // cannot detect that, so only one violation is expected.
     expectViolations(script, 'append-durability')
   })
 

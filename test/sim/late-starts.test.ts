@@ -12,7 +12,7 @@ function read(text: string): Scenario {
   return result.scenario
 }
 
-/** Every start of a node, as `node5 at 2000 ms`, and the violations. */
+/** Runs a scenario. Returns every start of a node, as `node5 at 2000 ms`, and the invariant violations. */
 async function startsOf(
   scenario: Scenario,
   seed: string

@@ -48,7 +48,10 @@ const KINDS: ReadonlyArray<readonly [string, (random: Prng, operationsMax: numbe
   ]
 ]
 
-/** Calls `check` with histories of every kind. `says` makes an error message that contains the history's seed. */
+/**
+ * Calls `check` with generated operation histories of every kind. The callback's `says` builds an error message that
+ * contains the history's seed.
+ */
 function eachHistory(
   count: number,
   operationsMax: number,
@@ -63,7 +66,10 @@ function eachHistory(
   }
 }
 
-/** The history as it was known when this operation returned. */
+/**
+ * Truncates the history at the moment when the given operation returned. Operations in flight at that moment count as
+ * never having returned.
+ */
 function until(history: readonly RegisterOperation[], { returnedAt: endsAt }: RegisterOperation): RegisterOperation[] {
   return history
     .filter(({ calledAt }) => calledAt <= endsAt)

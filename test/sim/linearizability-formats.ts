@@ -5,7 +5,7 @@ import type { AppendOperation, CasOperation } from '../../sim/linearizability/in
 /** One line of a history file, with Jepsen's field names. The lines are in chronological order. */
 export interface HistoryEvent {
   readonly process: string
-  /** `invoke`, `ok`, `fail`, `info` */
+  /** The kind of event in Jepsen's terms: `invoke`, `ok`, `fail` or `info` (outcome unknown). */
   readonly type: string
   readonly f: string
   readonly key: string

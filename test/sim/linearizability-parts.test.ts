@@ -20,7 +20,7 @@ suite('the parts of the checker', ({ test }) => {
       const placed = new Set<number>()
       for (let i = 0; i < CONFIGURATIONS; i++) {
         for (let j = 0; j < 9; j++) {
-          // an odd number of changes, so that the set is never the same as before
+          // Toggle an odd number of operations (9), so that the new set always differs from the previous one.
           const operation = random.below(OPERATIONS)
           if (!placed.delete(operation)) placed.add(operation)
           configurations.toggle(operation)

@@ -72,7 +72,7 @@ export interface HistoryShape {
    */
   readonly time: number
   readonly durationMax: number
-  /** How many of 10 operations are sets. */
+  /** How many out of every 10 generated operations are sets, on average. */
   readonly sets: number
   readonly deletes: number
   /** One in this many results is unknown. */

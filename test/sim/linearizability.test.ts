@@ -239,7 +239,7 @@ suite('the checker of all keys', ({ test }) => {
     let result = checkByKey(histories)
     let tookMs = Infinity
     for (let i = 0; i < 10; i++) {
-      // the best of ten runs, because other processes may be busy
+      // Take the fastest of ten runs, because other processes may slow down any single run.
       const startMs = performance.now()
       result = checkByKey(histories)
       tookMs = Math.min(tookMs, performance.now() - startMs)

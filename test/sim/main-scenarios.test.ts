@@ -1,4 +1,4 @@
-/** One scenario for each guarantee. `npm run suite -- long` runs all of them. */
+/** Runs one simulator scenario for each of the store's guarantees. `npm run suite -- long` runs all scenarios. */
 import { runsAsExpected } from './scenario-runs.js'
 
 runsAsExpected('the main scenarios', '5', [

@@ -106,7 +106,7 @@ export const logOf = (partition: PartitionId, ...entries: LogEntry[]): DiskOpera
 }
 export const log = (...entries: LogEntry[]): DiskOperation => logOf(P, ...entries)
 
-/** A record that only truncates the log at `from`. */
+/** Builds a log record without entries, which only truncates the log at index `from`. */
 export const cut = (from: number): DiskOperation =>
   put(logKey(P, toLogIndex(from)), withChecksum(logKey(P, toLogIndex(from)), new Uint8Array(0)))
 export const logGone = (first: number): DiskOperation => ({ kind: 'delete', key: logKey(P, toLogIndex(first)) })
@@ -200,7 +200,8 @@ export const onBack = (operation: DiskOperation): DiskOperation => ({
 })
 export const allBack = put(sidesKey(), encodeSides(ALL_FRONT.map(() => true)))
 /**
- * The record which says that a snapshot is replacing the data of all buckets (`false`), or has replaced it (`true`).
+ * Builds the disk record of a draft: an incoming snapshot that replaces the data of all buckets. `isReplaced` is false
+ * while the snapshot is being written, and true once it has replaced the data.
  */
 export const draft = (isReplaced: boolean): DiskOperation =>
   put(draftKey(P), encodeDraft(P, { range: ALL_BUCKETS, isReplaced }))
@@ -406,7 +407,10 @@ export class ScriptedCluster {
     this.observer.onSent(this.nowUs, from, to, 'replication', encodeReplicationFrame(messages), peerOf(to))
   }
 
-  /** Ends a turn. First advances the clock by 1 s, because the observer requests reports only at intervals. */
+  /**
+   * Tells the observer that node `name` has finished a turn of its main loop, with these partition reports. First
+   * advances the clock by 1 s, because the observer requests reports only at intervals.
+   */
   turn(name: string, ...reports: PartitionReport[]): void {
     this.#nowUs += 1_000_000
     this.observer.onTurnEnded(this.nowUs, name, () => reports)

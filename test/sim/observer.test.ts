@@ -63,7 +63,7 @@ import {
 } from './observer-support.js'
 
 const ORIGIN = { index: 0, term: 0 }
-/** A partition id that needs more than two bytes. */
+/** The id of a partition that a split has created. It needs more than two bytes. */
 const BORN = toPartitionId(70_000)
 
 /** Formats facts (the events that the simulator's observer reports) as strings, without their timestamps. */
@@ -211,7 +211,7 @@ suite('damage by the disk is not a violation by the node', ({ test }) => {
 
   test('a replica without durable records has no state to compare (seed 100821)', () => {
     const script = new ScriptedCluster()
-    // A state that came from no log entry, like a cluster's first map.
+    // Store a replica state that no log entry has produced, as is the case for a cluster's first map.
     for (const node of ['node1', 'node2']) script.write(node, state(0, 0, 1, 0))
     script.submit('node3', installing(0, 0))
     script.crash('node3')

@@ -105,7 +105,8 @@ function checkOf(sizes: Sizes, node: fc.Arbitrary<string>): fc.Arbitrary<Check> 
 }
 
 /**
- * Any action except `restore` and `damage`, which need a disk image or segments and are tested by the scenario files.
+ * Generates any scenario action except `restore` and `damage`. Those need a disk image or log segments, and are tested
+ * by the scenario files.
  */
 function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
   const node = selectorOf(sizes, hasIt)

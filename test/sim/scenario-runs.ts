@@ -36,7 +36,10 @@ export function directedScenarios(share: number): void {
   )
 }
 
-/** @param names files in `sim/scenarios` */
+/**
+ * Defines a suite with one test for each scenario file. The simulator must run the scenario without a violation.
+ * @param names files in `sim/scenarios`
+ */
 export function runsAsExpected(title: string, seed: string, names: readonly string[]): void {
   suite(title, ({ test }) => {
     for (const name of names) {

@@ -7,7 +7,10 @@ import { expect, suite } from '../harness.js'
 
 const OPTIONS = { durationUs: 3_000_000, nodes: 3, operationsPerSecond: 100 }
 
-/** Events that must each occur in the test's seeds. A missing one means that a workload is idle. */
+/**
+ * Events that must each occur at least once across the test's seeds. If one is missing, a simulated workload is not
+ * exercising that case.
+ */
 const MUST_HAPPEN = [
   'writes: committed',
   'writes: conflict',

@@ -29,7 +29,7 @@ interface ClusterOptions {
 /** Settings for one process. `data`, `port` and `listen` apply without a configuration file. */
 interface LaunchOptions {
   readonly flags?: readonly string[]
-  /** Variables in addition to the cluster's. */
+  /** Environment variables for this process, in addition to those of the whole cluster. */
   readonly environment?: Readonly<Record<string, string>>
   /** The data directory, if it is not `dataDirectoryOf` the node. */
   readonly data?: string
@@ -57,7 +57,7 @@ interface Status {
   readonly partitions: { readonly replicas: number }
 }
 
-/** A row of `/v1/partitions`. */
+/** One partition in the response of `/v1/partitions`. */
 type Partition = PartitionReport & { readonly masterState: string }
 
 export const getStatus = (url: string): Promise<Status> => json(url, '/status') as Promise<Status>
@@ -215,7 +215,7 @@ export class Cluster {
     await Promise.all(this.names.map((name) => this.launch(name).ready()))
   }
 
-  /** For a failed test: whether each node runs, and the end of its log. */
+  /** Describes each node for the message of a failed test: whether it is running, and the end of its log. */
   describe(): string {
     return [...this.#processes]
       .map(
@@ -225,7 +225,7 @@ export class Cluster {
       .join('\n')
   }
 
-  /** All addresses, beginning with that of one node. */
+  /** The HTTP URLs of all nodes, beginning with that of the node at `index`. */
   urlsFrom(index: number): string[] {
     return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length]!)
   }

@@ -49,10 +49,13 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
   }
 }
 
-/** @returns the name of each partition's master */
+/**
+ * Waits until every partition has a master and, with automatic placement, the masters are spread evenly.
+ * @returns the name of each partition's master
+ */
 async function waitForMasters(url: string, { nodes, partitions, placement }: Layout): Promise<string[]> {
-  // The most partitions that one node may lead. The limit is needed because the bootstrap member is at first the
-  // preferred master of everything.
+  // The most partitions that one node may lead once the cluster has settled. Without this check the wait could end too
+  // early, because the first node starts as the preferred master of all partitions.
   const shareMax = placement === 'automatic' ? Math.ceil(partitions / nodes) : partitions
   let masters: string[] = []
   let key = 0

@@ -40,7 +40,7 @@ export function requestOf({ method, path, body }: RequestTemplate, key: number, 
   return { method, path: fill(path), body: body === undefined ? undefined : fill(body) }
 }
 
-/** The bytes of a request. */
+/** Serializes an HTTP request to raw bytes. */
 export function bytesOf({ method, path, body }: Request, base: string): Buffer {
   const form =
     body === undefined

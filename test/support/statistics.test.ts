@@ -12,7 +12,7 @@ suite('the ratio of two rates', ({ test }) => {
   })
 
   test('has the usual error of a mean if only one side varies', () => {
-    // Standard deviation 10.
+    // These 101 samples have a mean of 100 and a standard deviation of 10.
     const varying = Array.from({ length: 101 }, (_, at) => [at === 100 ? 100 : at % 2 === 0 ? 90 : 110, 1] as const)
     const { value, error } = ratioOfSums(
       varying,

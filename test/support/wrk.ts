@@ -16,11 +16,14 @@ interface WrkOptions {
   readonly connections: number
   /** The duration of the run. Must be an integer. */
   readonly seconds: number
-  /** Gets wrk's process when it starts. */
+  /** Called with wrk's child process when it starts. */
   readonly onStart?: (generator: ChildProcess) => void
 }
 
-/** Sends random requests from a file, in which a line with its size precedes each. */
+/**
+ * The Lua script for wrk. It sends random requests from a file, in which each request is preceded by a line with its
+ * size.
+ */
 const SCRIPT = `
 local requests = {}
 function init(args)

@@ -6,7 +6,7 @@ import { after, duringFailover, healthy, type OverviewJson, withMember, withPart
 const FOUR = healthy(4, 4)
 const told = (from: OverviewJson, to: OverviewJson): string[] => changesBetween(from, to).map(({ text }) => text)
 
-/** Partition 1 of four is split, which renumbers the later ones. */
+/** The cluster overview after partition 1 of four has been split, which renumbers the later partitions. */
 const SPLIT: OverviewJson = {
   ...FOUR,
   partitions: FOUR.partitions

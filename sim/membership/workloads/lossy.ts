@@ -9,7 +9,7 @@ import type { WorkloadReport, WorkloadRequest } from '../workload.js'
 
 /** Number of members in the experiments of the Rapid paper. */
 export const RAPID_SIZE = 1000
-/** Number of members with faults. */
+/** Number of members that have bad links in the packet loss experiments. */
 export const FAULTY = 10
 
 export interface LossyCase {

@@ -39,7 +39,10 @@ const published: Record<
 const ALPHA_4_FIRST_S = 10.34
 const ALPHA_4_FULL_S = 10.89
 
-/** Latencies of one mode, over all parameter combinations. */
+/**
+ * Measures how soon blocked members are declared dead with one variant (mode) of the membership protocol, over all
+ * parameter combinations.
+ */
 function measureThreshold(name: ModeName, request: WorkloadRequest): Latencies {
   const mode = createMode(name, request)
   const latencies: Latencies = { firstS: [], fullS: [], virtualS: 0 }

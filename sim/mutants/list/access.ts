@@ -1,6 +1,9 @@
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in invites, revoked nodes and tokens. `breaks` begins with the invariant that must find the bug. */
+/**
+ * Bugs in invites, revoked nodes and tokens, planted to test the simulator. Each `breaks` begins with the name of the
+ * invariant that must detect the bug.
+ */
 export const accessMutants: readonly Mutant[] = [
   {
     id: 'invite-not-used-up',

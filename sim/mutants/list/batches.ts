@@ -19,7 +19,10 @@ const WITHOUT_RETRY = {
   replace: 'calls.length === 0'
 }
 
-/** Bugs in batches of several clients' commands. */
+/**
+ * Bugs in how a node batches the Redis commands of several clients into one request. They are planted to test whether
+ * the simulator finds them.
+ */
 export const batchMutants: readonly Mutant[] = [
   {
     ...OUTCOME,

@@ -15,7 +15,8 @@ const mutant = (id: string, scenario: string, about: string, file: string, find:
 })
 
 /**
- * Bugs that lose the last good replica of a value. Detecting them takes damage to the same value on several replicas.
+ * Bugs that lose the last good replica of a value. The simulator can detect them only by damaging the same value on
+ * several replicas.
  */
 export const lastReplicaMutants: readonly Mutant[] = [
   mutant(

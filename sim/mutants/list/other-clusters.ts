@@ -9,7 +9,10 @@ const COMMON = {
   liveness: true
 } as const
 
-/** Bugs that leave a second cluster unreported. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs that keep a node from reporting that it has seen a second cluster. They are planted to test whether the
+ * simulator finds them.
+ */
 export const otherClusterMutants: readonly Mutant[] = [
   {
     ...COMMON,

@@ -9,8 +9,8 @@ const RESTORE = {
 } as const
 
 /**
- * Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the guarantee in `STORE_GUARANTEES`
- * that must fire.
+ * Bugs in transactions, expiry, scans, watches and upgrades, planted to test the simulator. Each `breaks` begins with
+ * the name of the check in `STORE_GUARANTEES` that must detect the bug.
  */
 export const storeMutants: readonly Mutant[] = [
   {

@@ -10,7 +10,10 @@ const ATOMIC = {
 const INTERRUPTED = { ...ATOMIC, scenario: 'write-back-interrupted', file: 'src/node/replicas/replica/replica.ts' }
 const BUDGET = { ...ATOMIC, breaks: 'memory stays bounded', file: 'src/node/replicas/replica/write-back-scheduler.ts' }
 
-/** Bugs in how dirty records are frozen, encoded over several turns, and committed. */
+/**
+ * Bugs in write-back, which stores applied values on disk: the dirty records are frozen, encoded over several turns of
+ * the event loop, and then written atomically.
+ */
 export const writeBackMutants: readonly Mutant[] = [
   {
     ...ATOMIC,

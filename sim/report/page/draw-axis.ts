@@ -75,7 +75,7 @@ function drawPhases(surface: CanvasSurface, { data }: ReportModel, view: TimeVie
   }
 }
 
-/** Violations whose flags would overlap share one flag. */
+/** Draws a flag on the time axis for each invariant violation. Violations whose flags would overlap share one flag. */
 function drawFlags(surface: CanvasSurface, { data }: ReportModel, view: TimeViewport, colours: Colours): void {
   const { context } = surface
   context.font = FONT_BOLD

@@ -2,7 +2,7 @@ import { eventId } from './model.js'
 import type { NodesScene } from './draw-nodes.js'
 import { FONT_SMALL } from './surface.js'
 
-/** With more arrows than this, none are drawn. */
+/** If more message arrows than this are in view, none are drawn. */
 export const ARROWS_MAX = 800
 /** With more arrows than this, they are drawn faintly, so that everything behind them stays legible. */
 const STRONG_ARROWS_MAX = 150
@@ -101,8 +101,8 @@ function fillHead(context: CanvasRenderingContext2D, x0: number, y0: number, x1:
 
 const TEXT_CHARACTERS_MAX = 44
 /**
- * Label positions, as fractions of the arrow's length. They vary so that the labels of messages sent together do not
- * overlap.
+ * Positions of the labels on message arrows, as fractions of the arrow's length. They vary so that the labels of
+ * messages sent together do not overlap.
  */
 const TEXT_SHARES = [0.2, 0.5, 0.35, 0.65]
 

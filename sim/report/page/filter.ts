@@ -2,12 +2,12 @@ import { partitionText } from '../format.js'
 import { eventOf } from './model.js'
 import type { EventKind, ReportModel } from './model.js'
 
-/** The user's filter. */
+/** The user's choice of which events the report page shows: by text, partition, node, channel and kind. */
 export class EventFilter {
   text = ''
-  /** -1 selects all partitions. */
+  /** The only partition whose events are shown, or -1 to show all partitions. */
   partition = -1
-  /** -1 selects all nodes. */
+  /** The index of the only node whose events are shown, or -1 to show all nodes. */
   node = -1
   readonly channels: Set<string>
   readonly kinds: Set<EventKind> = new Set(['violation', 'fault', 'fact', 'operation'])

@@ -78,7 +78,7 @@ export class EventList {
     this.#draw()
   }
 
-  /** Selects the next or the previous event in the list. */
+  /** Selects the event that is `by` rows after the selected one, or before it if `by` is negative. */
   step(by: number): void {
     const at = this.#rowOf(this.#selected)
     const row = at < 0 ? this.#first(this.#view.startUs) : Math.min(Math.max(at + by, 0), this.#events.length - 1)

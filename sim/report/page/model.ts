@@ -162,7 +162,10 @@ function sums(differences: readonly number[]): Float64Array {
   return Float64Array.from(differences, (difference) => (sum += difference))
 }
 
-/** The first position whose time is `us` or later. */
+/**
+ * Binary search among `count` items that are sorted by time. Returns the index of the first item whose time is `us` or
+ * later, or `count` if there is none.
+ */
 export function firstAt(count: number, timeOf: (i: number) => number, us: number): number {
   let [low, high] = [0, count]
   while (low < high) {

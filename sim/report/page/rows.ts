@@ -42,7 +42,10 @@ const BAND_HEIGHTS: ReadonlyArray<readonly [number, number]> = [
 
 export const bandKey = (node: number, partition: number): number => node * 65_536 + partition
 
-/** Lays out the lanes. @param partition the only partition to show, or -1 to show all */
+/**
+ * Lays out one horizontal lane for each node, with a row for each of the node's replicas.
+ * @param partition the only partition to show, or -1 to show all
+ */
 export function layOutNodes(data: PageData, partition: number): NodeRows {
   const { nodes, replicas, faults } = data
   const shown = replicas.map((list) => (partition < 0 ? list : list.filter((each) => each === partition)))

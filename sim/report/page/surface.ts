@@ -21,7 +21,7 @@ export interface Hit {
 /** How far the pointer can be from a thin element and still hit it, in px. */
 const REACH = 4
 
-/** A canvas with the screen's resolution, in a box that can scroll its rows. */
+/** A canvas that draws at the screen's pixel density, inside a container that scrolls vertically through the rows. */
 export class CanvasSurface {
   readonly box: HTMLElement
   readonly canvas: HTMLCanvasElement
@@ -47,7 +47,11 @@ export class CanvasSurface {
     return this.box.scrollTop
   }
 
-  /** @param height height of all rows, px @param wanted preferred height of the box, px */
+  /**
+   * Sets the scrollable height, and sizes the container to fit.
+   * @param height the total height of all rows, in px
+   * @param wanted the preferred height of the container, in px
+   */
   setContentHeight(height: number, wanted: number): void {
     if (this.#spacer !== null) this.#spacer.style.height = `${Math.ceil(height)}px`
     this.box.style.flexBasis = `${Math.ceil(Math.min(height, wanted))}px`
@@ -77,7 +81,7 @@ export class CanvasSurface {
     return context
   }
 
-  /** Limits drawing to the area of the time axis, without the names. */
+  /** Clips drawing to the area under the time axis, which excludes the column of row names on the left. */
   clipTime(view: TimeViewport): void {
     this.context.save()
     this.context.beginPath()

@@ -14,6 +14,9 @@ export interface CheckContext {
   readonly floors: ReadFloorTracker
   readonly report: Report
   readonly totals: EventCounters
-  /** Whether a request that was sent at `calledUs` must no longer see a key with this expiry time, by the true time. */
+  /**
+   * Whether a request sent at `calledUs` must no longer see a key that expires at `expiresAtMs`, judged by the
+   * simulator's true time.
+   */
   readonly isOverdue: (request: 'read' | 'scan', expiresAtMs: number | undefined, calledUs: number) => boolean
 }

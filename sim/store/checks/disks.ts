@@ -43,7 +43,7 @@ interface Sample {
 
 const STATE_PREFIX = replicaStateKey(toPartitionId(0))[0] ?? 0
 
-/** The replicas of a disk that have a complete state, except those for which `isKnown` is true. */
+/** Reads the replicas on a node's disk that have a complete state. Skips those for which `isKnown` returns true. */
 export function readReplicas(
   { name, disk }: VirtualNode,
   atUs: number,
@@ -139,7 +139,8 @@ function difference(
     const { database = Number.parseInt(name), generation = 0, keyCount = 0, sizeBytes = 0 } = counted.get(name) ?? {}
     const keys = groups.get(name) ?? []
     const size = keys.reduce((sum, { key, item }) => sum + key.length + item.value.length, 0)
-    // Skip generation 0 of database 0, which stores no counts of its own. The invariant `key-count` covers it.
+    // Skip database 0 until its first clear (generation 0), because it stores no counts of its own until then. The
+    // invariant `key-count` covers it.
     if (database + generation > 0 && (keyCount !== keys.length || sizeBytes !== size))
       return `it counts ${keyCount} keys of ${sizeBytes} bytes in database/bucket ${name}, but there are ${keys.length} of ${size}`
   }

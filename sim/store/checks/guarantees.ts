@@ -6,7 +6,7 @@ import { nameOf, show, textOf } from '../text.js'
 import type { Counter } from '../workloads/counters.js'
 import type { Lock } from '../workloads/locks.js'
 
-/** The values that were read at the end of a run, by `nameOf`. */
+/** The values that were read at the end of a run, keyed by database and key (`nameOf`). */
 export type FinalValues = ReadonlyMap<string, string>
 
 export function checkCounter(

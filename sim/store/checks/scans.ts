@@ -122,8 +122,8 @@ export function checkCount({ model, floors, report, totals }: CheckContext, call
     ...model.reslicedUs,
     ...model.clears.filter(({ emptied }) => emptied.includes(0)).map(({ loggedUs }) => loggedUs)
   ]
-  // Sizes are not checked in a database with collections, because the model does not know the bytes of their trees. The
-  // guarantee `trees` checks that count on the disks.
+  // Sizes are not checked in a database with collections, because the model does not know how many bytes their trees
+  // take. The check `trees` verifies these sizes on the disks instead.
   const hasTrees = model.changes.some((change) => change.database === database && change.type !== undefined)
   const fields =
     hasTrees || (database === 0 && dividedUs.some((atUs) => atUs <= returnedUs))

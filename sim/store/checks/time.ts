@@ -24,12 +24,15 @@ const READING_ERROR_MS = 1000 + 250
 const UNNOTICED_JUMP_MS = 250
 /** How long after the faults a node may still extrapolate its time estimate from a drifting clock, in µs. */
 const RECONNECT_US = 20_000_000
-/** The threshold for expiring soon, in ms. The workloads' keys expire either within seconds or after a day. */
+/**
+ * A key that expires within this many ms counts as expiring soon. The workloads' keys expire either within seconds or
+ * after a day.
+ */
 const SOON_MS = 3_600_000
 
 /**
- * How far a node's estimate may be from the true time, in ms, provided that most wall clocks are right. With exact
- * clocks, it must be exact too.
+ * How far a node's estimate of the time may be from the true time, in ms, provided that most wall clocks are right. If
+ * the scenario has no clock faults, the estimate must be exact.
  */
 function errorOf({ nodes, clocks, steps, durationUs }: Scenario): number {
   const actions = steps.map(({ action }) => action)
@@ -52,7 +55,7 @@ export class ExpiryTimeChecker {
   readonly errorMs: number
   readonly #calmUs: number
 
-  /** @param calmUs from this virtual time on, every partition has a master and is not sealed */
+  /** @param calmUs the virtual time from which every partition has a master, and none is sealed (frozen for a merge) */
   constructor(scenario: Scenario, calmUs: number) {
     this.errorMs = errorOf(scenario)
     this.#calmUs = calmUs

@@ -30,7 +30,7 @@ function take({ records }: Forest, id: string): Buffer {
   return bytes
 }
 
-/** Adds the values of the elements below a node to `found`. */
+/** Walks the subtree below a tree node, and adds the values of its elements to `found`. */
 function walk(forest: Forest, node: Buffer, height: number, found: Buffer[]): Buffer[] {
   for (let at = 0; at < node.length;) {
     const length = node.readUInt16BE(at + 1)
@@ -47,7 +47,10 @@ function walk(forest: Forest, node: Buffer, height: number, found: Buffer[]): Bu
   return found
 }
 
-/** Walks the trees below a collection's root. @returns the values in the first tree */
+/**
+ * Walks the trees whose top nodes are stored in a collection's root record.
+ * @returns the values in the first tree
+ */
 function walkRoot(forest: Forest, root: Buffer, totals: EventCounters): Buffer[] {
   const count = root.readUInt8(root.length - 2)
   const heightsAt = root.length - 2 - count

@@ -10,7 +10,7 @@ import type { WatchHistory } from '../workloads/watches.js'
 export interface WatchVerdict {
   /** The first event that the watcher received although the committed logs do not allow it. */
   readonly violation: { readonly atUs: number; readonly text: string } | undefined
-  /** A change that has not been delivered yet. */
+  /** Describes a change that the watcher should have received, but has not yet. Undefined if there is none. */
   readonly awaited: string | undefined
   readonly changeCount: number
   readonly resetCount: number
@@ -39,7 +39,10 @@ interface Progress {
   readonly latest: Map<string, number>
 }
 
-/** Sorts expected and delivered changes by key, because the order of one transaction's keys is unspecified. */
+/**
+ * Compares two keys, to sort expected and delivered changes. The order of the keys within one transaction is
+ * unspecified.
+ */
 const byKey = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 const laneName = (database: number, bucket: number): string => `${database} ${bucket}`
@@ -253,8 +256,8 @@ class WatchEventChecker {
   }
 
   /**
-   * Called when a partition's change at model step `step` was delivered. Discards the candidate positions that assume
-   * that the watch began after that step.
+   * Called when a partition's change at model step `step` was delivered. That proves that the watch began before this
+   * step, so the candidate start positions after it are discarded.
    * @returns an undelivered change that should have come first
    */
   #passed(partition: number, step: number): Change | undefined {
@@ -302,7 +305,7 @@ class WatchEventChecker {
     return Math.max(...[key, ''].map((each) => this.#progress.latest.get(`${laneName(database, bucket)} ${each}`) ?? 0))
   }
 
-  /** A change that the watcher must still get. */
+  /** Describes a change that the watcher should have received, but has not yet. Undefined if there is none. */
   awaited(): string | undefined {
     if (this.#state !== undefined || this.#progress.places.size === 0) return 'its first position'
     for (const [lane, places] of this.#progress.places) {
@@ -315,7 +318,11 @@ class WatchEventChecker {
   }
 }
 
-/** @param hasDamage whether records are damaged. An event may then omit the previous value, if it says so */
+/**
+ * Checks all events that one watcher received against the model.
+ * @param hasDamage whether the scenario damages records. An event may then omit the previous value, if it is flagged
+ * accordingly
+ */
 export function checkWatch(
   model: StoreModel,
   { name, request, records }: WatchHistory,

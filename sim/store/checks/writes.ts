@@ -28,8 +28,8 @@ function matchesResult({ response }: TransactionCall, { result, isShort }: Appli
 }
 
 /**
- * The id by which a call is matched with its logged write. Omits the failure branch of a single set or delete, which
- * cannot fail and is logged without it.
+ * The id by which a call is matched with its logged write. It omits `onFailure` for a single set or delete, which
+ * cannot fail and is logged without that field.
  */
 const nameOfWrite = (peer: string, transaction: Transaction): string =>
   `${peer} ${canonical(transaction.operations.length === 1 && transaction.operations[0]?.op !== 'add' ? { ...transaction, onFailure: undefined } : transaction)}`
@@ -79,8 +79,8 @@ function pair(
   placed: Placed
 ): AppliedTransaction[] {
   const left = new Set(commands)
-  // Calls are matched in the order of their responses, because a call that returned later can also match a later
-  // command.
+  // Match calls in the order of their responses. A call can match only a command logged before its response, so the
+  // calls that returned later can still match the later commands.
   for (const call of calls.filter(hasResult).toSorted((one, other) => one.returnedUs - other.returnedUs)) {
     const meanwhile = [...left].filter(({ loggedUs }) => loggedUs >= call.calledUs && loggedUs <= call.returnedUs)
     const command = meanwhile.find((each) => matchesResult(call, each))
@@ -114,8 +114,8 @@ function pair(
 }
 
 /**
- * Finds the logged command with the call's idempotency key, if it accounts for the call's response. A retry may have no
- * log entry of its own: a master whose log takes no writes still responds from the key's record.
+ * Finds the logged command that has the call's idempotency key and explains the call's response. A retry may have no
+ * log entry of its own: a master that cannot append to its log still responds with the result stored under that key.
  */
 function firstWithKey(call: TransactionCall, commands: readonly AppliedTransaction[]): AppliedTransaction | undefined {
   const { request, returnedUs, response } = call
@@ -187,14 +187,15 @@ function checkDeletions({ model, report }: CheckContext, calls: readonly ClearCa
 }
 
 /**
- * Checks that a clear of whole databases empties each bucket at most once, and exactly once if it succeeded. One with
- * the outcome "unchanged" may be logged only if it found no keys.
+ * Checks that a request to clear whole databases empties each bucket at most once, and exactly once if it succeeded. A
+ * request with the outcome "unchanged" may appear in a Raft log only if it found no keys.
  */
 function checkClears({ model, report, totals }: CheckContext, calls: readonly ClearCall[], placed: Placed): void {
   const parts = new Map<ClearCall, AppliedClear[]>(
     calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []])
   )
-  // Identical clear requests through one node. The logs do not show which of them counted the deleted keys.
+  // Identical clear calls that were sent through the same node. Their counts of deleted keys are not checked, because
+  // the Raft logs do not show which of them deleted the keys.
   const alike = new Set<ClearCall>()
   for (const clear of model.clears) {
     const owners = [...parts].filter(

@@ -1,6 +1,6 @@
 /**
- * The Redis commands that the workload `collections` sends, on plain arrays. It is written from the documentation of
- * Redis, and shares no code with `src/core/redis`.
+ * A reference implementation, on plain arrays, of the Redis commands that the workload `collections` sends. It is
+ * written from the documentation of Redis, and shares no code with `src/core/redis`.
  */
 import type { ValueType, Words } from '../../../protocols/kv/index.js'
 import { LISTED_KEYS, RAISE, unpackScript } from './scripts.js'
@@ -9,15 +9,15 @@ import { LISTED_KEYS, RAISE, unpackScript } from './scripts.js'
 export type Reply = null | number | string | readonly Reply[]
 
 /**
- * One element of a collection: a field with its value, a member with its score, or an entry's id with its value. Other
- * elements have no name.
+ * One element of a collection: a hash field with its value, a sorted set's member with its score, or a stream entry's
+ * id with its value. The elements of other types have no name.
  */
 type Pair = readonly [name: string, value: string]
 
 /** The immutable value of a key. */
 export interface Content {
   readonly type: ValueType
-  /** The elements. A string has exactly one. */
+  /** The elements of a collection. A string value is stored as exactly one element. */
   readonly pairs: readonly Pair[]
   readonly expiresAtMs?: number | undefined
   /** The id of the last entry, if the value is a stream. */
@@ -124,7 +124,7 @@ const after = ({ pairs }: TypedKeyAccessor, id: string): Pair[] =>
   pairs.filter(([each]) => rankOfId(each) > rankOfId(id))
 const listOf = (reply: Reply | undefined): string[] => (Array.isArray(reply) ? reply.map(String) : [])
 
-/** Sorts the pairs into the order of the store's reply, since any order is valid. */
+/** Sorts the pairs into the order of the store's reply (`told`), for commands whose order Redis leaves unspecified. */
 function ordered(pairs: readonly Pair[], told: Reply | undefined): Pair[] {
   const ranks = new Map(listOf(told).map((name, at) => [name, at]))
   return pairs.toSorted((a, b) => (ranks.get(a[0]) ?? ranks.size) - (ranks.get(b[0]) ?? ranks.size))

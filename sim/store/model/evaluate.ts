@@ -17,7 +17,7 @@ import { bytesOf, textOf } from '../text.js'
 import { visible } from './timelines.js'
 import type { Item } from './timelines.js'
 
-/** The partition before the transaction. */
+/** The partition's state before the transaction. */
 export interface Before {
   readonly find: (key: string) => Item | undefined
   readonly revision: number

@@ -99,7 +99,7 @@ export class StoreModel {
   readonly changes: Change[] = []
   /** Every logged timestamp that advanced a partition's time. */
   readonly times: Array<{ readonly loggedUs: number; readonly partition: number; readonly timeMs: number }> = []
-  /** When splits and merges were logged. */
+  /** The virtual times at which partition splits and merges were logged, in µs. */
   readonly reslicedUs: number[] = []
   readonly #logs: LogEntryArchive
   readonly #totals: EventCounters
@@ -107,7 +107,10 @@ export class StoreModel {
   readonly #blockCalls: readonly BlockCall[]
   readonly #parts = new CollectionRestoreModel()
   readonly #partitions = new Map<number, PartitionModel>()
-  /** All commands that have taken effect. Unlike a session, the model never forgets one. */
+  /**
+   * The ids of all commands that have taken effect, to detect duplicates. Unlike the store's deduplication sessions,
+   * the model never forgets one.
+   */
   readonly #applied = new Set<string>()
   readonly #firstResults = new Map<
     string,
@@ -163,7 +166,7 @@ export class StoreModel {
     }
   }
 
-  /** Replays one partition's log as far as it can. @returns whether there was an entry to replay */
+  /** Replays one partition's committed log, as far as is possible now. @returns whether any entry was replayed */
   #follow(partition: PartitionModel): boolean {
     const before = partition.index
     for (
@@ -252,7 +255,8 @@ export class StoreModel {
       })
       for (const { sequence, write, beganMs = Infinity } of origin.commands) {
         const name = `${origin.peer} ${origin.generation} ${sequence}`
-        // A program's logged writes (`effects`) skip deduplication, because later effects build on them.
+        // The logged effects (resulting writes) of a Redis program are never deduplicated, because later effects build
+        // on them.
         if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects, aheadMs)
         else if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
         else if (
@@ -265,7 +269,10 @@ export class StoreModel {
     }
   }
 
-  /** @returns false if the write is not for this partition */
+  /**
+   * Applies a logged write to the model.
+   * @returns false if the write is not for this partition
+   */
   #write(partition: PartitionModel, peer: string, write: LoggedWrite, aheadMs: number): boolean {
     if (write.op === 'time' || write.op === 'program' || write.op === 'effects') return false
     if (write.op === 'block') return this.#block(partition, peer, write.block, aheadMs)
@@ -294,8 +301,8 @@ export class StoreModel {
         : { kind: 'rejected', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
     if (result.kind === 'rejected' && result.reason === 'superseded')
       this.#totals.add('slots: late duplicates rejected')
-    // Remember the result for retries. The store may keep an idempotency slot up to a minute longer than the model, but
-    // no run lasts until then.
+    // Remember the result for retries. The store may keep an idempotency slot's record up to a minute longer than the
+    // model does, but no simulation runs long enough for that to matter.
     if (name !== undefined && !isRepetition)
       this.#firstResults.set(name, {
         request: canonical(transaction),

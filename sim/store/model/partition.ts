@@ -1,9 +1,9 @@
 /** The model's state of one partition, apart from its keys. */
 import type { OriginCommands } from '../../../protocols/kv/index.js'
 
-/** A partition after one entry of its log. */
+/** A partition's state after one entry of its Raft log. */
 export interface Position {
-  /** The model's last step in this partition so far. */
+  /** The sequence number of the last operation that the model has applied in this partition. */
   readonly step: number
   readonly first: number
   readonly last: number
@@ -25,7 +25,10 @@ export class PartitionModel implements Position {
   last: number
   revision = 0
   timeMs = 0
-  /** Deduplication sessions up to this time have been dropped, so commands begun by then take no effect. */
+  /**
+   * The partition has dropped its deduplication sessions up to this time. Commands that began at or before it are
+   * ignored, because their duplicates could no longer be detected.
+   */
   forgottenMs = 0
   /**
    * `index` is the last replayed entry. `loggedUs` is the time by which that entry and all earlier ones had been passed
@@ -59,8 +62,8 @@ export class PartitionModel implements Position {
   }
 
   /**
-   * Updates a peer's session.
-   * @returns the lowest sequence number of this process that may still take effect here
+   * Merges `session` into the deduplication session that the partition keeps for `peer`.
+   * @returns the lowest sequence number of the sending process that may still take effect in this partition
    */
   admit(peer: string, session: Session): number {
     const known = this.#sessions.get(peer) ?? session

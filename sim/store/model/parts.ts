@@ -24,7 +24,7 @@ export function appendPart(earlier: Content | undefined, saved: SavedKey): Conte
   return { type, pairs: [...(earlier?.pairs ?? []), ...added], ...(lastId !== undefined && { lastId }) }
 }
 
-/** The state of the database before the block is applied. */
+/** The state of the database before a block (bulk write) is applied. */
 interface Before {
   readonly find: (key: string) => Item | undefined
   readonly timeMs: number

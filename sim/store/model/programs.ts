@@ -48,10 +48,10 @@ function contentOf(stored: Item | undefined): Content | undefined {
 class HashTagMismatchError extends Error {}
 
 /**
- * Runs a program's steps on the model.
+ * Runs the steps of a program (batch of Redis commands) on the model.
  * @param told the store's replies
- * @param isFull whether the store stopped early, for lack of room or to list keys. If so, only the steps that it
- * replied to are run
+ * @param isFull whether the store stopped the program early, because it had no room for more or had to list keys for
+ * `KEYS`. If so, only the steps that it replied to are run
  */
 export function runSteps(
   { database, steps }: ProgramCall['request'],
@@ -92,7 +92,10 @@ export function runSteps(
   return { replies, written }
 }
 
-/** Calls `runSteps`, and compares the result with the store's output. `violation` describes the difference. */
+/**
+ * Runs a program on the model (`runSteps`), and compares the replies with the store's `output`. Returns the model's
+ * writes, and a `violation` that describes the difference if there is one.
+ */
 export function compare(
   request: ProgramCall['request'],
   find: Find,

@@ -16,7 +16,10 @@ export const SCRIPT: Script = {
     return replies`
 }
 
-/** The keys of a database above 0 that the pattern of `LIST_KEYS` matches, in order. No other workload has such keys. */
+/**
+ * The keys that the pattern of `LIST_KEYS` matches in a database above 0, sorted. No other workload uses keys that
+ * match it.
+ */
 export const LISTED_KEYS: Words = ['hash', 'jobs', 'list', 'mail', 'zset']
 export const LIST_KEYS = ['keys', '[hjlmz][aois][sbie][hslt]'] as const
 

@@ -9,7 +9,7 @@ import type { Content } from './commands.js'
 export interface Item {
   /** The stored value. For a collection, the bytes of its tree's root node. */
   readonly value: string
-  /** The decoded value. Set only if a program wrote the key. */
+  /** The decoded value. Set only if a program (batch of Redis commands) wrote the key. */
   readonly content?: Content
   readonly revision: number
   readonly expiresAtMs: number | undefined
@@ -28,7 +28,7 @@ export interface Moment {
 }
 
 export interface Version extends Moment {
-  /** Undefined if the key is not stored. */
+  /** The key's stored state in this version. Undefined if the key is not stored. */
   readonly item: Item | undefined
 }
 
@@ -56,7 +56,10 @@ export class KeyTimeline {
     return this.versions.at(-1)?.item
   }
 
-  /** A step is atomic: if it changes a key several times, only the last change can be seen. */
+  /**
+   * Appends a version of the key. A model step is atomic: if it changes a key several times, only the last change is
+   * kept.
+   */
   put({ step, loggedUs }: Moment, item: Item | undefined): void {
     if (this.versions.at(-1)?.step === step) this.versions.pop()
     this.versions.push({ step, loggedUs, item })
@@ -66,7 +69,7 @@ export class KeyTimeline {
     return this.versions.findLastIndex((version) => version.step <= step)
   }
 
-  /** The key after this step. */
+  /** The key's stored state after model step `step`, or undefined if it was not stored then. */
   at(step: number): Item | undefined {
     return this.versions[this.#indexAt(step)]?.item
   }

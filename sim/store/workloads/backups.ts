@@ -11,7 +11,7 @@ import { nameOf, textOf } from '../text.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
 
-/** An export that was read to its end. */
+/** An export (partition snapshot) that was read completely. */
 export interface ReadExport {
   readonly calledUs: number
   readonly bucket: number
@@ -72,7 +72,10 @@ export function backUp(
   })
 }
 
-/** Starts the workload, which adds its exports to `readExports`. */
+/**
+ * Starts the workload `backups`. Each export (partition snapshot) that it reads completely is added to `readExports`.
+ * @param broken called when a client sees something that the API does not allow
+ */
 export function runBackups(stage: WorkloadContext, readExports: ReadExport[], broken: (text: string) => void): void {
   for (const name of ['backup1', 'backup2']) {
     const actor = new SimulatedClient(stage, name)

@@ -43,7 +43,10 @@ const placeOf = (database: number, key: string): Place => ({
   key: bytesOf(key)
 })
 
-/** Keys that only blocks (bulk writes) create. They are interleaved with the keys of a shared `Space`. */
+/**
+ * Keys that only blocks (bulk writes) create. They sort between the keys that the other workloads use under the same
+ * prefix.
+ */
 const ownKeys = (database: number, prefix: string): Place[] =>
   ['a0', 'ac', 'b\x00', 'k1', 'k2', 'z'].map((ending) => placeOf(database, prefix + ending))
 
@@ -73,7 +76,7 @@ const isFinal = (detail: KvErrorDetail): boolean =>
   detail.code === 'bad_request' || (detail.code === 'write_unknown' && detail.reason.includes('slot'))
 
 class BlockWriter extends SimulatedClient {
-  /** The blocks that a node has reported as applied. */
+  /** The blocks (bulk writes) that a node has reported as applied. */
   readonly succeeded: Block[] = []
   readonly #buckets: readonly Place[][]
   readonly #scans: Scan[]
@@ -87,8 +90,8 @@ class BlockWriter extends SimulatedClient {
   }
 
   /**
-   * Sends one block (bulk write), and a late duplicate of it. One of its keys is set at about the same time, and read
-   * afterwards.
+   * Sends one block (bulk write), and sometimes a late duplicate of it. Often one of its keys is also set by a
+   * concurrent plain write, and read afterwards. Then calls `again`.
    */
   round(again: () => void): void {
     const { random, stage } = this

@@ -17,7 +17,10 @@ import type { WorkloadContext } from './simulated-client.js'
 import { CheckedConnection } from './connection.js'
 import { StoreWatcher } from './watches.js'
 
-/** Keys that one program may combine. */
+/**
+ * A database and hash tag whose keys are all in one bucket, so that one program (batch of Redis commands) may use any
+ * of them together.
+ */
 interface Space {
   readonly database: number
   readonly tag: string | undefined
@@ -79,7 +82,7 @@ export class CollectionWorkload extends SimulatedClient {
   readonly #blocked = new Map<ProgramCall, () => void>()
   /** The elements that were sent to each key, so that later commands can name them. */
   readonly #sent = new Map<string, string[]>()
-  /** The ids of the entries of streams that clients have seen. */
+  /** The stream entry ids that clients have seen in replies. */
   readonly #ids = ['0-0']
   /** The key spaces in use. There are few, so that clients contend for keys. */
   readonly #spaces: readonly Space[]
@@ -100,7 +103,10 @@ export class CollectionWorkload extends SimulatedClient {
     this.keepSending(0.06, () => this.withNode((node) => this.#sendBurst(node, this.pick(this.#spaces))))
   }
 
-  /** Starts a watcher of this workload's keys. It connects after a delay, so their partitions may begin unwatched. */
+  /**
+   * Starts a watcher of this workload's keys. It connects after a delay, so that some writes reach partitions that
+   * nobody watches yet.
+   */
   startWatcher(broken: (text: string) => void): StoreWatcher {
     const targets = this.#spaces.map(
       (space) => ({ database: space.database, kind: 'prefix', key: bytesOf(keyOf(space, '')) }) as const
@@ -123,7 +129,7 @@ export class CollectionWorkload extends SimulatedClient {
     for (const node of this.stage.world.running()) if (node.isOpen) this.#consume(node, true)
   }
 
-  /** At the end of a run, adds an element for each blocked command, even if its node is gone. */
+  /** At the end of a run, adds enough elements to wake every blocked command, including those whose node is gone. */
   feed(): void {
     for (const space of this.#spaces) {
       const commands = (['jobs', 'mail', 'due', 'log'] as const).flatMap((name) =>
@@ -229,8 +235,8 @@ export class CollectionWorkload extends SimulatedClient {
   }
 
   /**
-   * Fills collections until their trees have several levels. Long members lower a branch's fan-out; a list needs 400
-   * elements.
+   * Fills collections until their trees have several levels. Long members get there sooner, because fewer fit into a
+   * tree node; a list needs 400 elements.
    */
   #fill(space: Space): void {
     const { random } = this
@@ -255,7 +261,10 @@ export class CollectionWorkload extends SimulatedClient {
     return this.pick(this.#sent.get(key) ?? ['none'])
   }
 
-  /** Commands that add elements. Only hashes, sets and sorted sets may get an element that they already contain. */
+  /**
+   * Draws commands that add `count` elements to a collection. For hashes, sets and sorted sets, some elements may
+   * already be present; for other types, all are new.
+   */
   #adding(type: CollectionType, space: Space, name: string, count: number, size?: number): Words[] {
     const key = keyOf(space, name)
     const many = <Item>(draw: () => Item): Item[] => Array.from({ length: count }, draw)
@@ -362,7 +371,8 @@ export class CollectionWorkload extends SimulatedClient {
     const commands = Array.from({ length: this.pick([1, 1, 2, 4]) }, () =>
       this.#commands(space, isRead || random.chance(1, 5))
     ).flat()
-    // Sometimes add a key with another hash tag, which stops the program after the step has changed something.
+    // Sometimes add a key with another hash tag. That stops the program in the middle of this step, after the step has
+    // already made changes.
     if (space.database === 0 && random.chance(1, 12)) commands.push(['llen', '{other}list'])
     if (space.database > 0 && random.chance(1, 5)) commands.splice(random.between(0, commands.length), 0, LIST_KEYS)
     if (random.chance(1, 3)) {
@@ -418,7 +428,10 @@ export class CollectionWorkload extends SimulatedClient {
     }
   }
 
-  /** Draws one step of a burst, mostly on the same few keys, so that the changes of a batch are merged. */
+  /**
+   * Draws one program step for a burst of concurrent writes. Most steps use the same few keys, so that the node merges
+   * their changes when it batches them.
+   */
   #burstStep(space: Space): ProgramStep {
     const [list, spare] = [keyOf(space, 'list'), keyOf(space, 'spare')]
     const push = ['rpush', list, this.#element(list, 0)]
@@ -453,8 +466,8 @@ export class CollectionWorkload extends SimulatedClient {
   }
 
   /**
-   * Sends a blocking command. Commands with the same reply must have the same effect, because the model cannot tell
-   * them apart in a log.
+   * Sends a random blocking command. The commands are chosen so that two with the same reply also have the same effect,
+   * because the model identifies them in the Raft log only by their replies.
    */
   #consume(node: VirtualNode, isLast = false): void {
     if (!isLast && (this.stage.isClosing || this.#blocked.size >= BLOCKED_COUNT_MAX)) return
@@ -473,7 +486,7 @@ export class CollectionWorkload extends SimulatedClient {
     ])
     const step = stepOf(space, [words])
     const request = { ...requestOf(space, [step], words[0] === 'xread'), step, keys, type, waitMs }
-    /** The prefix of the elements that are pushed after the command is cancelled. */
+    /** The prefix of the elements that are pushed after the blocking command is cancelled. */
     const later = `${this.unique()}!`
     const { call, cancel } = this.stage.clients.runBlocking(node, request, this.options(), (over) => {
       this.#blocked.delete(over)

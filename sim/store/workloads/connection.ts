@@ -30,7 +30,10 @@ export class CheckedConnection implements Requester {
     return this.isClosed
   }
 
-  /** Returns a violation in the result or the routing of a write without scripts, if there is one. */
+  /**
+   * Checks a write without scripts against this connection's state. Returns a violation if the write ran without
+   * permission, got another connection's error, or was routed wrongly.
+   */
   findViolation(result: ProgramResponse): string | undefined {
     if (result.kind === 'ran') return this.#wasPermitted ? this.#violation : 'it was executed without permission'
     const text = JSON.stringify(result.detail)

@@ -20,7 +20,7 @@ const QUIET_DATABASE = 11
 const QUIET_TTL_MS = 200
 
 export class FinalCheckClient extends SimulatedClient {
-  /** The counters' final values, by `nameOf`. */
+  /** The counters' final values, keyed by database and key (`nameOf`). */
   readonly values = new Map<string, string>()
   readonly #scans: Scan[]
   readonly #watch: (watcher: StoreWatcher) => void
@@ -43,7 +43,10 @@ export class FinalCheckClient extends SimulatedClient {
     this.#broken = broken
   }
 
-  /** @returns a violation, if any. The responses themselves are checked later */
+  /**
+   * Sends the final requests, and waits for their responses, whose contents are checked later.
+   * @returns a violation, if any
+   */
   async run(
     counters: readonly Counter[],
     time: ExpiryTimeChecker,

@@ -7,7 +7,10 @@ import { bytesOf } from '../text.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
 
-/** The results that the clients of one lock received. A fencing token is the revision of the lock's key. */
+/**
+ * A lock, with the fencing tokens and write results that its clients received. A fencing token is the revision of the
+ * lock's key.
+ */
 export interface Lock {
   readonly database: number
   readonly key: Buffer
@@ -18,11 +21,11 @@ export interface Lock {
 }
 
 const CLIENT_COUNT = 3
-/** Maximum number of requests under one fencing token. */
+/** The maximum number of requests that a client makes while it holds a lock. */
 const STEP_COUNT_MAX = 5
 
 class LockClient extends SimulatedClient {
-  /** Tries to take the lock, and works under it. */
+  /** Tries to acquire the lock, and on success makes some requests while holding it. Then calls `again`. */
   take(lock: Lock, again: () => void): void {
     const { database, key } = lock
     const ttlMs = this.pick([50, 200, 600])

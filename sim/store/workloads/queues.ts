@@ -13,7 +13,10 @@ import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
 import { keyOf, requestOf, SPACES, stepOf } from './collections.js'
 
-/** The actions that neither delay messages nor change clocks. */
+/**
+ * The scenario actions that neither delay messages nor change clocks. Only scenarios limited to these are checked for
+ * the order in which blocked clients are served (`isOrderly`).
+ */
 export const ORDERLY_ACTIONS: ReadonlySet<Action['do']> = new Set([
   'crash',
   'stop',
@@ -33,7 +36,7 @@ export const isOrderly = ({ network, clocks, slowness, steps }: Scenario): boole
   steps.every(({ action }) => ORDERLY_ACTIONS.has(action.do))
 
 const LONG_TIMEOUT = { timeoutMs: 30_000 }
-/** Workers arrive at least this many µs after each other. */
+/** The minimum interval between the arrivals of two workers, in µs. */
 const GAP_US = 10_000
 const BLOCKED_COUNT_MAX = 12
 /**
@@ -102,7 +105,7 @@ export class QueueWorkload extends SimulatedClient {
 
   /**
    * In a third of the runs, queues jobs, fills all disks, and checks that workers can still take the jobs.
-   * @param collect waits until the garbage is gone
+   * @param collect waits until the records of deleted collections are gone from the disks
    */
   async drainFullDisks(collect: () => Promise<void>): Promise<void> {
     const { world, totals } = this.stage
@@ -127,7 +130,8 @@ export class QueueWorkload extends SimulatedClient {
     for (const { disk } of world.nodes.values()) disk.availableBytes = hasReserve ? 0 : -1
     await world.run(NOTICE_MS)
     await expect(false, ...this.#push('backlog', 1))
-    // Taking a job must succeed even together with a small write, because a real worker also writes a lock.
+    // On a full disk, taking a job must succeed even together with a small write, because a real worker also writes a
+    // lock when it takes a job.
     await expect(true, ['lmove', backlog, active, 'left', 'right'], ...this.#push('active', 1, 2000))
     for (let count = 0; count < 5; count++) {
       await expect(true, [this.pick(['lpop', 'rpop']), backlog])
@@ -183,7 +187,10 @@ export class QueueWorkload extends SimulatedClient {
     this.#blocked.set(call, cancel)
   }
 
-  /** Checks that a call's outcome is unknown only if its node's process has ended. */
+  /**
+   * Checks that the node did not lose a call's reply: in a scenario without message delays or clock faults, the outcome
+   * may be unknown only if the node's process has ended.
+   */
   #checkKept(node: VirtualNode, call: ProgramCall): void {
     if (this.isOrderly && node.isOpen && call.response !== undefined && outcomeOf(call) === 'unknown')
       this.#report('reply-kept', call.returnedUs, describeCall(call))

@@ -20,8 +20,8 @@ import { requestOf, stepOf } from './collections.js'
 const SOURCE = { database: 21, tag: undefined }
 const TARGET_DATABASE = 22
 /**
- * The maximum rate of restore rounds, whatever the rate of the other workloads: a round costs as much as hundreds of
- * their requests.
+ * The maximum number of backup-and-restore rounds per second, whatever the rate of the other workloads. One round costs
+ * as much as hundreds of their requests.
  */
 const ROUNDS_PER_SECOND = 2
 const BLOCK_KEY_COUNT = 32

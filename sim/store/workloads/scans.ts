@@ -10,12 +10,12 @@ import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
 import { LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
-/** One scan, from its first page on. */
+/** One scan: its request, and the pages received so far. */
 export interface Scan {
   readonly request: ScanRequest
   /** The calls that returned a page. */
   readonly pages: ScanCall[]
-  /** Whether the last page has come. */
+  /** Whether the scan's last page has been received. */
   isComplete: boolean
 }
 

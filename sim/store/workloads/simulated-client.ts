@@ -18,7 +18,7 @@ export interface WorkloadContext {
   readonly totals: EventCounters
   /** Set when the faults end. Clients then finish what they have begun, and begin nothing new. */
   isClosing: boolean
-  /** Number of clients with an operation in progress that they must finish. */
+  /** The number of clients that are in the middle of an operation, which they must finish before the run can end. */
   busyCount: number
 }
 
@@ -72,8 +72,8 @@ export class SimulatedClient {
   }
 
   /**
-   * Calls `step` again and again until the run is closing, with `share` of the load's rate. It does not wait for
-   * responses.
+   * Calls `step` repeatedly until the faults end, without waiting for responses. The rate is `share` times the
+   * scenario's `operationsPerSecond`.
    */
   keepSending(share: number, step: () => void): void {
     this.loop(share, (again) => {
@@ -82,7 +82,10 @@ export class SimulatedClient {
     })
   }
 
-  /** Like `keepSending`, but the pause before the next round begins only when `round` calls `again`. */
+  /**
+   * Calls `round` repeatedly, like `keepSending`, but in a closed loop: the pause before the next call begins only when
+   * `round` calls `again`.
+   */
   loop(share: number, round: (again: () => void) => void): void {
     const { stage } = this
     if (stage.load.operationsPerSecond <= 0) return

@@ -4,7 +4,7 @@
  */
 import { bytesOf } from '../text.js'
 
-/** Keys that one transaction may combine. */
+/** A group of keys that are in one bucket, so that one transaction may use any of them together. */
 export interface Space {
   readonly database: number
   /** The common prefix of the space's keys. */
@@ -13,7 +13,8 @@ export interface Space {
 }
 
 /**
- * Key suffixes: some are prefixes of others, and some are not UTF-8. On disk, the store's own records begin with 0xFF.
+ * The suffixes of the test keys, chosen as edge cases: some are prefixes of others, and some are not UTF-8. Two begin
+ * with 0xFF, like the store's internal records on disk.
  */
 const SUFFIXES = ['a', 'a\x00', 'ab', 'b', 'n', '\xff', '\xff\xff\x00']
 

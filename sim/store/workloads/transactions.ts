@@ -11,12 +11,15 @@ import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 import type { Space } from './spaces.js'
 import { trueWallMs } from '../wall-time.js'
 
-/** Keys live for at most `SHORT_TTL_MS_MAX`, or longer than any run lasts. */
+/** The longest of the short ttls, in ms. Every other key outlives the run. */
 const SHORT_TTL_MS_MAX = 3000
 const TTLS_MS = [1, 20, 100, 100, 400, 400, 1200, SHORT_TTL_MS_MAX, 86_400_000]
 const ADDENDS = [1n, 1n, 5n, -3n, 0n, 2n ** 63n - 1n, -(2n ** 63n)]
 
-/** Draws transactions. It remembers what it has read, so that its checks often hold. */
+/**
+ * A client that sends random transactions. It remembers the values and revisions that it has seen, so that its
+ * transactions' checks often hold.
+ */
 class TransactionClient extends SimulatedClient {
   readonly #hasExpiry: boolean
   readonly #seen = new Map<
@@ -164,7 +167,7 @@ class TransactionClient extends SimulatedClient {
       }
     }
     if (request.idempotencyKey === undefined || this.stage.isClosing || this.random.chance(1, 2)) return
-    // The same request again, or now and then another one with the same idempotency key.
+    // Resends the same request, or sometimes a different one with the same idempotency key.
     const other: Operation = { op: 'set', key: request.operations[0]!.key, value: bytesOf(this.uniqueValue()) }
     const next = this.random.chance(1, 5) ? { ...request, operations: [other] } : request
     this.after(100_000, () => {
@@ -189,8 +192,8 @@ export function runTransactions(stage: WorkloadContext): void {
 }
 
 /**
- * Counts databases, and clears prefixes and databases above 0. With the workload `clears`, also clears database 0 and
- * everything.
+ * Starts a client that counts the keys of databases, and clears prefixes and databases above 0. With the workload
+ * `clears`, it also clears database 0, and all databases at once.
  */
 export function runClears(stage: WorkloadContext): void {
   const actor = new SimulatedClient(stage, 'clear')

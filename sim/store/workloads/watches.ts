@@ -12,7 +12,7 @@ import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
 /** One action of a watcher, or one event that it received. */
 export type WatchRecord = { readonly atUs: number; readonly through: string } &
-  /** `after` is the index of the record whose position the watch continues from. */
+  /** The watcher opened a connection. `after` is the index of the record whose position the watch resumes from. */
   (
     | { readonly kind: 'opened'; readonly after: number | 'now' | 'start' }
     | { readonly kind: 'event'; readonly event: WatchEvent }
@@ -38,8 +38,8 @@ export class StoreWatcher extends SimulatedClient implements WatchHistory {
   readonly request: WatchRequest
   readonly records: WatchRecord[] = []
   /**
-   * The mean times for which the watcher stays connected and disconnected, and whether each connection starts at the
-   * present instead of resuming.
+   * The watcher's behaviour: the mean times for which it stays connected (`staysUs`) and disconnected (`pausesUs`), and
+   * whether each connection starts a new watch instead of resuming (`isForgetful`).
    */
   protected habits = { staysUs: [200_000, 1_000_000, 4_000_000], pausesUs: [5000, 50_000, 500_000], isForgetful: false }
   /** The positions that the watcher has received, each with the index of its record. */
@@ -125,7 +125,8 @@ export class StoreWatcher extends SimulatedClient implements WatchHistory {
       this.#broken(
         `${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`
       )
-    // Stay connected until the watch has started, because slow starts are the most error-prone.
+    // A watcher that never resumes schedules its disconnect only now, after its first event, so that slow watch starts,
+    // which are the most error-prone, are not cut short.
     if (this.habits.isForgetful && this.#positions.length === 0) this.#leaveLater(connection)
     if (event.kind === 'reset') totals.add('watches: resets for lost history', this.hasPosition ? 1 : 0)
     if (event.kind === 'reset') this.#positions.splice(0, Infinity, { position: 'start', at: 'start' })

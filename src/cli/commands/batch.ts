@@ -39,7 +39,10 @@ above 0:
   run: batch
 })
 
-/** Sends the JSON of `POST /v1/batch`, which the node checks. */
+/**
+ * Runs `gokeydb batch`: reads the JSON body for `POST /v1/batch`, and sends it. Validating it is mostly left to the
+ * node.
+ */
 async function batch({ source, conditions }: BatchAction, session: Session): Promise<number> {
   const database = session.isDatabaseGiven ? session.database : undefined
   const given = parseBatch(await session.streams.read(source, 'the batch', TEXT_BYTES_MAX))

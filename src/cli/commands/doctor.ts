@@ -152,7 +152,8 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
     ...diagnoseDisk(settings.dataDirectory, facts)
   ]
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
-  // Probes the node's port instead of trusting the stored PID, which may come from another PID namespace.
+  // Finds out whether the node runs by probing its port. The PID stored in the data directory is not trusted, because
+  // it may come from another PID namespace.
   const reached =
     isUnnamed || (facts !== undefined && 'exists' in facts && facts.exists)
       ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))

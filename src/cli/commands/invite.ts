@@ -15,7 +15,7 @@ type InviteAction =
   | { readonly kind: 'create'; readonly ttlMs: number | undefined }
   | { readonly kind: (typeof ACTIONS)[number] }
 
-/** One invite in `GET /v1/invites`. */
+/** One invite in the response to `GET /v1/invites`. */
 interface Listed {
   readonly required: boolean
   readonly invites: ReadonlyArray<{ readonly key: string; readonly expiresAt: number; readonly state: string }>
@@ -53,7 +53,10 @@ See docs/reference/security.md.`,
   }
 })
 
-/** Takes the action's word, if there is one, from the front of `words`. */
+/**
+ * Parses the action of `gokeydb invite`, and removes its name from the front of `words`. Without a name, the action is
+ * `create`.
+ */
 function readInviteAction(args: ArgumentReader, words: string[]): InviteAction {
   const kind = ACTIONS.find((word) => word === words[0])
   if (kind === undefined) return { kind: 'create', ttlMs: args.ms('ttl', 1) }

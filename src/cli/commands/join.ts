@@ -21,7 +21,7 @@ change that. To replace a node of a configuration file, add --config and -node.`
     return { options: { ...readOptions(args), invite } }
   },
   run({ options }, { runNode }) {
-    // Overwrites the command line, where other users of the machine could read the invite.
+    // Hides the command line from `ps`, where other users of the machine could read the invite.
     process.title = 'gokeydb join'
     return runNode(options)
   }

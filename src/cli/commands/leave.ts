@@ -207,8 +207,9 @@ async function checkCoordinator(node: NodeClient, member: string): Promise<void>
 }
 
 /**
- * Checks that the queried node has been admitted as a member. The node's own error advises a retry, which is dangerous
- * if it is waiting to replace a lost member of the same name: after admission, the retry would remove the new node.
+ * Checks that the queried node has been admitted as a member. The node's own error would advise retrying the command.
+ * That is dangerous if the node is waiting to replace a lost member of the same name: once it is admitted, the retry
+ * would remove the new node.
  * @throws {Error} if it is not a member; the message names the next command
  */
 function checkAdmitted(peers: readonly Member[], address: string): void {

@@ -83,9 +83,9 @@ function collectNotes(members: readonly Member[]): string[] {
 }
 
 /**
- * Returns advice on which member to restart if the cluster still uses an older configuration file than the queried
- * node, whose own file assigns it replicas. The advice is read from `/readyz`, because such a node can be ready, and
- * its status then omits the advice.
+ * Returns advice on which member to restart if the queried node's configuration file assigns replicas to that node, but
+ * the cluster still uses an older file. The advice is read from `/readyz`, because the node can be ready in this state,
+ * and `/status` omits the advice for a ready node.
  */
 async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus): Promise<string[]> {
   const isAdvice = (text: unknown): text is string =>

@@ -30,7 +30,7 @@ const PRINT_EVERY_MS = 1000
 
 /** What `gokeydb scale` should do. */
 export type ScaleAction =
-  /** Show the running plan, or the last one. */
+  /** Show the running scaling plan, or else the last one. */
   | { readonly kind: 'show' }
   /** Show the steps that a change to this number of partitions would take. */
   | { readonly kind: 'propose'; readonly partitions: number }
@@ -82,7 +82,7 @@ export const scaleCommand = defineCommand({
 
 function readAction(args: ArgumentReader): ScaleAction {
   const [first = ''] = args.words
-  // Tells a partition count from an IPv4 address, which has four parts.
+  // Treats a numeric argument as a partition count, unless it has four dot-separated parts like an IPv4 address.
   if (/^[-+]?[0-9.]+$/.test(first) && first.split('.').length < 4) {
     const wrong = validatePartitionCount(Number(first))
     if (wrong !== undefined)

@@ -13,7 +13,10 @@ import { defineCommand } from '../parsing/command.js'
 /** How often the members are polled, and how often progress is printed without a terminal, in ms. */
 const POLL_INTERVAL_MS = 250
 const LINE_EVERY_MS = 10_000
-/** How long the scrub waits for a member that does not respond, and for one that makes no progress, in ms. */
+/**
+ * How long the command waits for a member that does not respond, in ms. `STALLED_MS_MAX` is the same for a member that
+ * responds, but makes no progress.
+ */
 const SILENT_MS_MAX = 15_000
 const STALLED_MS_MAX = 60_000
 

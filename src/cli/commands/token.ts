@@ -73,7 +73,10 @@ See docs/reference/security.md.`,
     runToken(await findResponsiveNode(urls), action, { json, ...(await getCredentials()) })
 })
 
-/** Takes the action's words from the front of `words`. Undefined if `args` has recorded an error. */
+/**
+ * Parses the action of `gokeydb token`, and removes its arguments from the front of `words`. Undefined if `args` has
+ * recorded an error.
+ */
 function readTokenAction(args: ArgumentReader, words: string[]): TokenAction | undefined {
   const kind = words.shift()
   if (kind !== 'create' && kind !== 'list' && kind !== 'revoke')

@@ -121,7 +121,7 @@ export class BackupCommandRunner {
 class ProgressReporter implements ProgressObserver {
   readonly #terminal: Terminal
   #shownAtMs: number
-  /** The first report of the present step, from which its rate is measured. */
+  /** The first progress report of the current step (such as "restoring"). The step's rate is measured from it. */
   #first = { step: '', done: 0, atMs: 0 }
 
   constructor(stderr: Stdio['stderr']) {

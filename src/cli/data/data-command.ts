@@ -48,7 +48,7 @@ interface DataCommand<Action, FlagName extends string> extends CommandInfo {
   readonly hasDatabase?: false
   readonly wordCountMax: number
   parse(args: ArgumentReader<FlagName>): Action
-  /** @returns the exit code */
+  /** Runs the command. @returns the exit code */
   run(action: Action, session: Session): Promise<number>
 }
 

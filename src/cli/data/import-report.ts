@@ -42,7 +42,10 @@ export class ImportReport {
     this.#run.say(`not taken: ${place.join(', ') || this.#options.source}: ${error}`, 'stderr')
   }
 
-  /** @returns the exit code */
+  /**
+   * Prints the result of the import.
+   * @returns the exit code
+   */
   finish(result: ImportResult): number {
     const { source, dryRun, json } = this.#options
     const { failure, ...counts } = result

@@ -67,7 +67,8 @@ export function readTtl(args: ArgumentReader): Expiry | undefined {
 }
 
 /**
- * `POST /v1/batch`, whose response `--json` prints as it is. A failed check is returned, with status 412.
+ * Sends `POST /v1/batch`, and returns the raw JSON response, which `--json` prints as it is. A failed check does not
+ * throw, but gives status 412.
  * @param kind only a batch that is `atomic` can have an idempotency key, and so be retried
  */
 export async function sendBatch(

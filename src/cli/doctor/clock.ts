@@ -68,8 +68,8 @@ export async function diagnoseClock(
 }
 
 /**
- * By how much this machine's clock is ahead of the `Date` header of a node, which has a resolution of one second. Empty
- * if there is no such response.
+ * Measures how far this machine's clock is ahead of the `Date` header in a node's response, which has a resolution of
+ * one second. Returns one measurement, or none if no response with that header arrives.
  */
 function measureSkew(
   { host, port }: Endpoint,

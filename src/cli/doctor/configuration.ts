@@ -18,7 +18,7 @@ const DESCRIPTORS_MIN = 4096
 export const invalid = (error: ConfigError): Diagnosis =>
   critical('configuration_invalid', formatConfigError(error), 'Correct this: the node does not start with it.')
 
-/** Names each file with a secret in it that is not private. */
+/** Reports each file that contains a secret and is accessible to other users. */
 export const diagnoseSecretFiles = (paths: readonly string[], machine: Machine): Diagnosis[] =>
   [...new Set(paths)]
     .filter((path) => machine.isExposed(path))

@@ -28,7 +28,7 @@ export function createDiagnosisFactories(area: Area): Readonly<Record<Diagnosis[
   return { ok: maker('ok'), skipped: maker('skipped'), warning: maker('warning'), critical: maker('critical') }
 }
 
-/** The report by area, with the exit code of `gokeydb check`. */
+/** Renders the doctor's findings, grouped by area. The exit code follows the same rules as that of `gokeydb check`. */
 export function renderReport(found: readonly Diagnosis[], json: boolean): Outcome {
   const checks = AREAS.flatMap((area) => found.filter((each) => each.area === area))
   const [critical = 0, warnings = 0] = ['critical', 'warning'].map(

@@ -12,7 +12,7 @@ const EXAMINE_MS_MAX = 10_000
  * hard disks about 10.
  */
 const SYNC_SLOW_MS = 25
-/** Space is low below this share of the disk, unless that is more than `LOW_BYTES_MAX`. */
+/** Free space counts as low below this fraction of the disk's capacity, or below `LOW_BYTES_MAX` if that is less. */
 const LOW_SHARE = 0.1
 const LOW_BYTES_MAX = 10 * 1024 ** 3
 /** The maximum number of directory entries that one message names. A data directory has about eight. */
@@ -97,8 +97,8 @@ function dataExposed(directory: string, exposed: readonly string[]): Diagnosis {
 }
 
 /**
- * Checks the database's log files. The findings are only warnings, because only the opened database knows whether a
- * file is needed.
+ * Checks the files of the node's storage log. Missing or damaged files are only warnings, because whether a file is
+ * still needed can be known only by opening the database.
  */
 function* diagnoseLog(
   folder: string,

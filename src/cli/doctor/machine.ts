@@ -25,7 +25,7 @@ export type DirectoryFacts =
       readonly syncMs: readonly number[]
     }
 
-/** `Resolution` of `src/ports/transport.ts`, which documents the fields. */
+/** The result of an address lookup. Same as `Resolution` in `src/ports/transport.ts`, which documents the fields. */
 export interface Resolved {
   readonly multiaddrs: readonly string[]
   readonly error: string | undefined

@@ -5,8 +5,8 @@ import type { Options } from '../start/options.js'
 import type { ReadFile } from '../start/resolve-start.js'
 
 /**
- * The number of nodes that `local` runs without a configuration file: the fewest that tolerate a failure. It then
- * generates `LOCAL_FILE` next to the data.
+ * The number of nodes that `gokeydb local` runs without a configuration file: the fewest that tolerate a failure. In
+ * that case, the command generates a file (`LOCAL_FILE`) in the data directory.
  */
 export const LOCAL_NODE_COUNT_DEFAULT = 3
 const LOCAL_FILE = 'local.yaml'
@@ -47,6 +47,7 @@ export function localFile({ nodeCount: given, environment, flags }: Options, fil
   const before = files.exists(path) ? parseConfig(files.read(path), path, overrides) : undefined
   if (before?.ok === false) return before
 
+  // Rejects a directory that holds more nodes than its generated file lists, and a lower `--nodes` than before.
   // Starting only some of a cluster's nodes could leave partitions without a majority.
   const countBefore = before?.config.nodes.length ?? 0
   if (files.exists(join(dataDirectory, `node${countBefore + 1}`)))

@@ -47,7 +47,8 @@ export function resolveLocal(options: Options, files: Files, containerBytes = In
 
 function resolveFile(given: Options, file: string, readFile: ReadFile, containerBytes: number): LocalResult {
   const { report, errors } = collectErrors()
-  // A port in a flag is used as given, whereas a port in a variable is a base port that the nodes count up from.
+  // Passes port flags to the nodes as environment variables. A port in a flag would be the same for all nodes, whereas
+  // a port in a variable is a base port that the nodes count up from.
   const ports = given.flags.filter(({ key }) => SINGLE_NODE_KEYS.includes(key))
   const env = Object.fromEntries(ports.map(({ key, texts }) => [variableOf(key), texts.join(',')]))
   const options: Options = {
@@ -110,7 +111,7 @@ function resolveFile(given: Options, file: string, readFile: ReadFile, container
       replicas
     },
     warning: share?.warning,
-    // no draining: all nodes stop together, so a load balancer has no other node to switch to
+    // `--drain=0`: all nodes stop together, so a load balancer has no other node to switch to.
     nodes: all.map(({ name = '', dataDirectory, httpHost }) => ({
       name,
       dataDirectory,

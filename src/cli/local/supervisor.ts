@@ -17,7 +17,10 @@ export interface Child {
 export interface ChildEvents {
   readonly onOutput: (line: string) => void
   readonly onLog: (line: string) => void
-  /** @param reason e.g. `exit code 1`, `SIGKILL`, or why it could not be started */
+  /**
+   * Called when the process has exited, or could not be started.
+   * @param reason e.g. `exit code 1`, `SIGKILL`, or why it could not be started
+   */
   readonly onExit: (reason: string) => void
 }
 
@@ -39,7 +42,10 @@ export interface SupervisorIo extends Clock {
 export const STOP_LIMIT_MS = 5000
 /** How long the supervisor waits after the start before it warns about nodes that are not ready yet, in ms. */
 export const START_WARNING_MS = 15_000
-/** How often to check whether a stopped node was restarted outside the supervisor, in ms. */
+/**
+ * How often to check which process holds a stopped node's data directory, in ms. This detects a restart outside the
+ * supervisor.
+ */
 export const HOLDER_EVERY_MS = 500
 
 interface Run {

@@ -55,8 +55,8 @@ export function buildAdvice(
   // no replicas are missing. The advice is then to wait.
   const isAwaitingReplicas =
     (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('redundancy: this node is new'))
-  // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would
-  // split the cluster.
+  // If this node has the wrong cluster secret, the members that it reports as missing are running and probably have a
+  // quorum. So do not advise a recovery, which would split the cluster.
   const isSecretWrong = reasons.some((reason) => reason.includes('cluster.secret'))
   return [
     ...reasons.map((reason) => `${name} is not ready: ${reason}`),

@@ -27,7 +27,10 @@ export interface Outcome {
   readonly code: number
 }
 
-/** Prints an outcome and ends the process, which a name lookup or a request that is still open would keep running. */
+/**
+ * Prints a command's output, and exits with its exit code. The exit is explicit, because a pending DNS lookup or
+ * request would keep the process running.
+ */
 export function finish({ text, code }: Outcome): Promise<never> {
   return new Promise(() => {
     const exit = (): never => process.exit(code)

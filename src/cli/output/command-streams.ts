@@ -57,7 +57,11 @@ export class CommandStreams {
     this.#stdio.stderr.write(`${sanitizeText(sentence)}\n`)
   }
 
-  /** @throws {Error} if the source cannot be read, or has more than `sizeBytesMax` */
+  /**
+   * Reads a whole file, or stdin.
+   * @param what the name of the input in messages
+   * @throws {Error} if the source cannot be read, or has more than `sizeBytesMax`
+   */
   async read({ file }: Source, what: string, sizeBytesMax: number): Promise<Buffer> {
     const { stdin } = this.#stdio
     if (file === '-' && stdin.isTTY === true) this.printMessage(`reading ${what} from the terminal; Ctrl-D ends it`)

@@ -72,7 +72,7 @@ function shareOf({ steps, bytes }: Plan): number {
   return shares.length === 0 ? 0 : shares.reduce((sum, share) => sum + share, 0) / shares.length
 }
 
-/** A plan in one sentence, in any state. */
+/** Describes a scaling plan in one sentence, whatever its state. */
 export function formatHeadline(plan: Plan): string {
   const {
     state,

@@ -1,7 +1,10 @@
 import { escapeBytes, oneLine } from './escapes.js'
 import { barText, countText, formatDuration, listText, formatSize } from './text.js'
 
-/** The parts of a response to `POST /v1/cluster/scrub`. `src/server/http/routes/scrub.ts` explains each field. */
+/**
+ * Damage or a replica mismatch found by a scrub, as in the response to `POST /v1/cluster/scrub`.
+ * `src/server/http/routes/scrub.ts` explains each field.
+ */
 export interface Finding {
   readonly kind: 'damaged' | 'differing'
   readonly state: 'repaired' | 'open' | 'lost'
@@ -51,7 +54,7 @@ export interface ScrubResult {
   readonly lost: ReadonlyArray<Pick<Finding, 'partition' | 'bucket' | 'db' | 'key' | 'keyEncoding'>>
 }
 
-/** The progress as one line. It has a bar at a terminal. */
+/** Formats a scrub's progress as one line, with a progress bar if `hasBar` is set. */
 export function progressText(
   { totalBytes, leftBytes, readBytes }: Pick<MemberProgress, 'totalBytes' | 'leftBytes' | 'readBytes'>,
   elapsedMs: number,
@@ -69,7 +72,7 @@ function placeText({ partition, bucket, db, key, keyEncoding }: ScrubResult['los
   return bucket === undefined ? "a record of the node's own" : `partition ${partition}, bucket ${bucket}`
 }
 
-/** One line for each finding, then what to do, and the verdict last. */
+/** Formats a scrub's result: one line for each finding, then advice, then the verdict. */
 export function resultLines(result: ScrubResult): string[] {
   const { outcome, members, repaired, damaged, differing, lost } = result
   const lineOf = (word: string, finding: MemberFinding): string =>

@@ -12,7 +12,7 @@ const VALUE_WIDTH_MIN = 24
 /** A text, or a stored value, which is escaped, and cut to fit the line. */
 export type Cell = string | Buffer
 
-/** A table that is printed in parts. A column is as wide as its widest cell so far. */
+/** A table whose rows are printed in batches, as they arrive. A column is as wide as its widest cell so far. */
 export class Table {
   #header: readonly string[] | undefined
   readonly #widths: number[]
@@ -23,7 +23,7 @@ export class Table {
     this.#widths = [...widths]
   }
 
-  /** Renders rows as text. The first call also renders the header. */
+  /** Renders the next rows as text. The first call also renders the header. */
   text(rows: ReadonlyArray<readonly Cell[]>): string {
     const all = this.#header === undefined ? rows : [this.#header, ...rows]
     this.#header = undefined

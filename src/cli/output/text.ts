@@ -18,7 +18,7 @@ export function formatSize(bytes: number): string {
 
 const BAR_WIDTH = 24
 
-/** A progress bar. @param share from 0 to 1 */
+/** A progress bar. @param share the completed fraction, from 0 to 1 */
 export const barText = (share: number): string => '█'.repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, '░')
 
 /** A count with its noun in singular or plural: `1 split`, `2 splits`. */

@@ -17,7 +17,7 @@ const BAD_USAGE = 2
 
 type Parsed<Name extends CommandName> = { readonly kind: Name } & ReturnType<(typeof COMMANDS)[Name]['parse']>
 
-/** A command's name as `kind`, with what its `parse` has returned. */
+/** A parsed command: its name in `kind`, and the fields that the command's `parse` returned. */
 export type Invocation = { [Name in CommandName]: Parsed<Name> }[CommandName] & { readonly access?: Access }
 
 /** The command line is invalid: show the errors and exit. */
@@ -43,7 +43,7 @@ export function parseCommandLine(argv: readonly string[], env: Environment): Com
   return line.kind === 'usage-error' ? { ...line, errors: line.errors.map((each) => redactSource(each, argv)) } : line
 }
 
-/** An error names the offending argument. If the argument could be a secret, this substitutes its position. */
+/** Replaces the argument that an error quotes with its position ("argument 3") if the argument could be a secret. */
 function redactSource(found: ConfigError, argv: readonly string[]): ConfigError {
   const { source } = found
   const index = argv.findIndex((arg) => arg === source || arg.startsWith(`${source}=`))

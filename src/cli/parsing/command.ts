@@ -14,11 +14,14 @@ export interface CommandInfo {
   readonly summary: string
   /** What `--help` prints above the flags. It wraps lines after 100 columns. */
   readonly details?: string
-  /** All flags but `--help` and `--version`. A command with `url` talks to nodes, and presents a token to them. */
+  /**
+   * The command's flags, except `--help` and `--version`. A command that has the flag `url` contacts nodes, and sends
+   * them its credentials.
+   */
   readonly flags: Flags
   /** What `--help` prints below the flags. */
   readonly notes?: string
-  /** The fixed words that may follow the command. */
+  /** The subcommands or other fixed words that may follow the command's name. */
   readonly words?: readonly string[]
   /** What else shells complete: the name of a file as an argument, or another command line after `--`. */
   readonly completes?: 'file' | 'command'
@@ -85,7 +88,7 @@ export interface Context extends Host {
   readonly commands: CommandTable
   /**
    * Reads the command's token and client certificate.
-   * @param withKey false if `--data` does not name a member's key
+   * @param withKey whether to use the node key in the `--data` directory. False if that node is not a member
    */
   readonly getCredentials: (withKey?: boolean) => Promise<ClientCredentials>
 }

@@ -26,7 +26,10 @@ export interface Flag {
   readonly help: string
 }
 
-/** Flags by their names, without dashes. A name takes a value in all commands that have it, or in none. */
+/**
+ * Flags by their names, without dashes. A flag with a given name must take a value either in all commands that have it,
+ * or in none.
+ */
 export type Flags<Name extends string = string> = Readonly<Record<Name, Flag>>
 
 export const JSON_FLAG: Flag = { help: 'prints JSON, for programs' }

@@ -25,7 +25,10 @@ export function readAccess(args: ArgumentReader): Access | undefined {
   return { token }
 }
 
-/** @throws {Error} if the key or the certificate cannot be read */
+/**
+ * Loads the command's token and client certificate.
+ * @throws {Error} if the node's key or the certificate cannot be read
+ */
 export async function loadCredentials(
   access: Access | undefined,
   withKey: boolean,

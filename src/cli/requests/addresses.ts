@@ -104,8 +104,8 @@ export function readNodes(
 }
 
 /**
- * The first of the nodes that responds at all, or else the first, whose failure the command will then explain. The
- * choice is made before the command begins, so that no change is ever sent twice.
+ * Returns the first of `urls` whose node responds. If none does, returns the first URL, so that the command fails there
+ * with an explanation. Choosing before the command begins ensures that no change is ever sent twice.
  */
 export async function findResponsiveNode(urls: readonly string[]): Promise<string> {
   const probe = (url: string): Promise<boolean> =>

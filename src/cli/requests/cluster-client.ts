@@ -6,9 +6,9 @@ import type { NodeResponse, ClientCredentials } from './node-client.js'
 
 /** How long a command retries without any response before it fails, in ms. Elections and restarts take much less. */
 export const WAIT_TIMEOUT_MS = 60_000
-/** Milliseconds between two tries. */
+/** The pause between two attempts of a request, in ms. */
 const RETRY_EVERY_MS = 500
-/** The timeout of one try, in ms. */
+/** The timeout of one attempt of a request, in ms. */
 const ATTEMPT_MS = 8000
 /**
  * HTTP statuses of temporary errors, after which a retry may succeed: overloaded (429), no quorum or not ready (503),
@@ -32,7 +32,10 @@ export class ClusterClient {
   readonly #given: NodeClient
   readonly #nodes: NodePool
   readonly #io: CommandIo
-  /** The statuses that are retried if they come from another node than the given one. */
+  /**
+   * The HTTP statuses that are retried if they come from a failover node, that is, not from the node given to the
+   * constructor.
+   */
   readonly #retriedStatuses: readonly number[]
 
   /** `command` and `flags` are passed on to `NodeClient`, which suggests them if no node responds. */
@@ -42,7 +45,8 @@ export class ClusterClient {
     this.#given = new NodeClient(url, command, flags, io)
     this.#nodes = new NodePool({ urls: [url], token, certificate, discover: true, rewriteUrl })
     this.#io = io
-    // Without credentials, only the node on the command's own machine accepts it, so it waits for that node to return.
+    // Without credentials, only a node on this machine accepts the command. So a 401 or 403 from another node is
+    // retried until the local node is back.
     const hasCredentials = token !== undefined || (url.startsWith('https:') && certificate !== undefined)
     this.#retriedStatuses = hasCredentials ? TEMPORARY_STATUSES : [...TEMPORARY_STATUSES, 401, 403]
   }
@@ -74,7 +78,7 @@ export class ClusterClient {
         nodes.recordFailure(node, error)
         if (reason === undefined)
           this.#io.say(`${error.message}; retrying${nodes.count > 1 ? ', also at the other nodes' : ''}`)
-        // A node's error is more informative than a connection failure.
+        // Remember the most informative error: one that a node returned says more than a connection failure.
         if (reason === undefined || error.code !== 'unreachable') reason = error.message
         if (this.#io.nowMs() > untilMs)
           throw new Error(`timed out after ${WAIT_TIMEOUT_MS / 1000} s: ${reason}`, { cause: error })

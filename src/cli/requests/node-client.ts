@@ -51,8 +51,10 @@ export class NodeClient {
   }
 
   /**
+   * Sends one request to the node, and returns the response.
    * @param timeoutMs how long to wait for the response
-   * @throws {Error} if there is no response, and {AccessDeniedError}; the message says what to do
+   * @throws {AccessDeniedError} if the node denies access
+   * @throws {Error} if there is no response; the message says what to do
    */
   async request(path: string, method: Method = 'GET', timeoutMs = TIMEOUT_MS, json?: object): Promise<NodeResponse> {
     const response = await this.#send(path, method, AbortSignal.timeout(timeoutMs), json)

@@ -30,7 +30,7 @@ export interface Options {
   readonly flags: readonly KeyOverride[]
 }
 
-/** The flags of one node. `join`, `local` and `doctor` borrow from them. */
+/** The command-line flags for starting one node. The commands `join`, `local` and `doctor` reuse some of them. */
 export const START_FLAGS = {
   config: {
     value: 'FILE',

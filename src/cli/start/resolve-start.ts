@@ -26,7 +26,7 @@ import type { GivenValue, Options } from './options.js'
 export type LogLevel = (typeof LOG_LEVELS)[number]
 export const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 
-/** Everything that a node needs to start, checked. */
+/** The validated settings with which a node starts. */
 export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' | 'tls'> {
   readonly secret: string | undefined
   readonly fallback: Fallback<string> | undefined
@@ -85,7 +85,7 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
       'storage.hold_replicas',
       'needs a cluster to join, because a member without replicas never bootstraps one: add --join or --mdns'
     )
-  // A member without replicas only dials out, and has no data to move when it stops.
+  // A member without replicas only makes outgoing connections, and has no data to move when it stops.
   return { ...result, settings: { ...settings, listen: [], announce: [], leave: false } }
 }
 
@@ -245,7 +245,7 @@ export function readConfigFile(file: string, readFile: ReadFile, report: Report)
   try {
     return readFile(file)
   } catch (error) {
-    // The value is not quoted, because the file's content may include the secret.
+    // The error message omits the value if it looks like a file's content, because that may include the cluster secret.
     if (/\n|: /.test(file)) report(originOf('--config'), 'must be the path of the file, not its content')
     else
       report(

@@ -128,7 +128,10 @@ export class ShutdownController {
     this.#drain(Math.max(this.#options.departedMs, this.#options.drainMs))
   }
 
-  /** Stops the node after load balancers have had time to notice. If it is a member, it stays one. */
+  /**
+   * Stops the node once load balancers have had time to notice that it is not ready. The node does not leave its
+   * cluster.
+   */
   stop(reason: string): void {
     this.#begin(reason)
     this.#stopAsMember()

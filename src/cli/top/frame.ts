@@ -25,7 +25,7 @@ export interface Size {
   readonly rows: number
 }
 
-/** Lines that belong together. If they do not all fit, the first ones are kept. */
+/** One section of the dashboard, as lines. If they do not all fit on the screen, the first ones are kept. */
 type Section = readonly Line[]
 
 const HOT_ROWS_MAX = 10
@@ -52,8 +52,8 @@ function cut(text: string, columns: number): string {
 }
 
 /**
- * Fits the sections into `rows` lines. The header is never truncated. The other sections get a row each in turn, so
- * that 50 nodes leave room for the keys.
+ * Fits the dashboard's sections into `rows` lines. The header is never truncated. The other sections share the rows
+ * round-robin, so that a list of 50 nodes leaves room for the list of keys.
  */
 function fitSections([first = [], ...sections]: readonly Section[], rows: number): Line[] {
   let left = rows - first.length

@@ -19,7 +19,10 @@ export class Screen {
   #isEntered = false
   #drawn = ''
 
-  /** @param quit called for `q`, Ctrl-C and signals, and if the terminal is gone */
+  /**
+   * @param frame renders the lines to show, for the terminal's current size
+   * @param quit called on `q`, Ctrl-C or a terminating signal, and if the terminal is closed
+   */
   constructor(frame: (size: Size) => readonly Line[], quit: () => void) {
     this.#frame = frame
     this.#quit = quit

@@ -20,8 +20,8 @@ export interface OpenFile {
   readonly name: string
   readonly file: FileHandle
   /**
-   * The file's path with symbolic links resolved, since a link like `latest` names another file tomorrow. Undefined if
-   * the bytes came from a pipe.
+   * The file's path with symbolic links resolved, because a link such as `latest` may later point to another file.
+   * Undefined if the bytes came from a pipe.
    */
   readonly path: string | undefined
 }
@@ -129,8 +129,8 @@ export async function publish(file: FileHandle, { path, partialPath }: Target): 
     `${partialPath} was removed or replaced, perhaps by another command that writes the same file`
   )
   if (!(await isAt(file, partialPath))) throw replaced
-  // A concurrent backup may replace the partial file at any moment. So the file is moved to a unique name, and checked
-  // again there.
+  // A concurrent backup may replace the partial file at any moment. So rename it to a unique name first, and check
+  // again under that name that it is still this backup's file.
   const ownPath = join(dirname(path), `gokeydb-${randomUUID()}.partial`)
   await rename(partialPath, ownPath)
   const isOwn = await isAt(file, ownPath)
@@ -144,8 +144,8 @@ export async function publish(file: FileHandle, { path, partialPath }: Target): 
 }
 
 /**
- * The errors of a directory that may be written but not read, and of systems that cannot sync one: Windows, and some
- * network file systems.
+ * The error codes that mean that a directory cannot be fsynced, and are ignored. They occur if the directory is
+ * writable but not readable, on Windows, and on some network file systems.
  */
 const CANNOT_SYNC: readonly unknown[] = ['EACCES', 'EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP', 'EBADF']
 

@@ -52,7 +52,7 @@ interface Job {
   readonly observer: ProgressObserver
   readonly chain: Chain
   readonly header: Header
-  /** About how many keys the cluster has. */
+  /** The approximate number of keys in the cluster. */
   readonly keyCount: number
   readonly skipLost: boolean
 }
@@ -158,7 +158,10 @@ async function rejectForeign({ header }: Job, files: BackupFileManager, path: st
   )
 }
 
-/** The complete sections of an interrupted backup. Undefined if it has none, or an older format. */
+/**
+ * Finds the complete sections in the file of an interrupted backup, which a resumed backup keeps. Undefined if there
+ * are none, or if the file has an older format.
+ */
 async function findKept(
   { header, observer }: Job,
   file: FileHandle,
@@ -204,8 +207,9 @@ async function write(
         ? [{ ...saved, value: undefined, expiresAtMs: undefined }]
         : []
   /**
-   * Passes pages through, and records the names of lost keys in the backup. Only in an incremental backup do these keys
-   * stay in the stream, so that their older values are kept.
+   * Passes the pages through, and writes the names of keys with lost values to the backup file. A full backup drops
+   * these keys from the stream. An incremental one keeps them there, so that their values in earlier backups stay
+   * valid.
    */
   async function* withLostNoted(live: Pages): Pages {
     const brokenCount = broken.length

@@ -17,7 +17,8 @@ import { EMPTY_OUTCOME, retryRejected } from './rejected-blocks.js'
 import type { BlockOutcome } from './rejected-blocks.js'
 
 /**
- * How far in the future a block's deadline is set, in ms. The margin to `BLOCK_DEADLINE_MS_MAX` allows for clock error.
+ * How far in the future the deadline of a block (bulk write) is set, in ms. It is below the cluster's limit,
+ * `BLOCK_DEADLINE_MS_MAX`, to allow for clock error.
  */
 const DEADLINE_MS = 2 * 60_000
 /**
@@ -27,7 +28,7 @@ const DEADLINE_MS = 2 * 60_000
 const RECORD_BEYOND_DEADLINE_MS = BLOCK_DEADLINE_MS_MAX
 const ROUNDS_PER_BLOCK_MAX = 8
 
-/** Encoded keys that make a block. */
+/** The encoded keys of a block (bulk write) that has not been sent yet. */
 export interface UnsentBlock {
   readonly bucket: number
   readonly keys: Buffer
@@ -62,7 +63,10 @@ function parseResults(body: Uint8Array, count: number): { timeMs: number; blocks
 
 const notOurs = (): BackupError => new BackupError('the response is not from a GoKeyDB node; check the address')
 
-/** Sends blocks and retries them, deduplicated by the idempotency slots of one session. */
+/**
+ * Sends blocks (bulk writes) and retries them. The cluster deduplicates the retries by the idempotency slots of this
+ * sender's session.
+ */
 export class BlockSender {
   readonly #cluster: Cluster
   readonly #mode: SentBlock['mode']
@@ -71,7 +75,10 @@ export class BlockSender {
   /** For each bucket, the idempotency slots whose blocks have no result yet. */
   readonly #busySlots = new Map<number, Set<number>>()
   #sequence = 0
-  /** The cluster's time minus `nowMs`. */
+  /**
+   * The offset to add to the local monotonic clock (`nowMs`) to get the cluster's time. Undefined until the first
+   * response.
+   */
   #offsetMs: number | undefined
 
   constructor(cluster: Cluster, mode: SentBlock['mode'], signal: AbortSignal) {
@@ -132,7 +139,7 @@ export class BlockSender {
     onResult: (block: PendingBlock, result: Result) => void
   ): Promise<boolean> {
     let open = blocks
-    // Resends the pending blocks. Each round either times out, or gets a result or a new deadline for at least one
+    // Resends the pending blocks. Each iteration either times out, or gets a result or a new deadline for at least one
     // block.
     for (let round = 1; round <= ROUNDS_PER_BLOCK_MAX * blocks.length; round++) {
       const results = await this.#post(open)

@@ -1,4 +1,4 @@
-/** Writes many keys as blocks (`DESIGN.md`, "Writing blocks"). */
+/** Writes many keys as blocks (bulk writes). See `DESIGN.md`, "Writing blocks". */
 import { BUCKET_COUNT, messageOf, MIB } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import {
@@ -72,7 +72,10 @@ export type NewKey = Omit<SavedKey, 'bucket'>
  */
 export interface BlockTotals {
   readonly writtenCount: number
-  /** Keys skipped because they existed, or were added before. */
+  /**
+   * The number of keys that were skipped because they already existed in the cluster, or had already been added to this
+   * writer.
+   */
   readonly keptCount: number
   /** Keys skipped because they had expired by the cluster's time. */
   readonly expiredCount: number
@@ -93,13 +96,19 @@ function throwRejected(name: KeyName, reason: string): never {
   throw new Error(`the key ${keyName(name)} cannot be written: ${reason}`)
 }
 
-/** A bucket's keys that are in no block yet, encoded in the order of their arrival. */
+/**
+ * Buffers the keys of one bucket that are not in a block (bulk write) yet. They are encoded, in the order of their
+ * arrival.
+ */
 interface BucketBuffer {
   bytes: Buffer
   sizeBytes: number
   /** The number of this bucket's blocks (bulk writes) that have no result yet. */
   openCount: number
-  /** The multi-part collection that is being added. Once one part is rejected, the remaining ones are skipped. */
+  /**
+   * The multi-part collection that is being added. `discard` is the block that deletes its parts if it is never
+   * finished. Once a part is rejected (`rejection`), the remaining ones are skipped.
+   */
   unfinished?: { readonly discard: UnsentBlock; rejection?: string } | undefined
 }
 
@@ -109,8 +118,8 @@ interface Place extends Pick<SavedKeyCursor, 'database' | 'keyAt' | 'valueAt' | 
 }
 
 /**
- * Buffers keys by bucket, and writes them as blocks. Not for concurrent use: wait for each call before the next. Only
- * `abort` may be called at any time.
+ * Buffers keys by bucket, and writes them as blocks (bulk writes). Not for concurrent use: wait for each call before
+ * the next. Only `abort` may be called at any time.
  */
 export class BlockWriter {
   readonly #replaces: boolean
@@ -128,7 +137,7 @@ export class BlockWriter {
    * goes to few partitions.
    */
   #nextBucket = 0
-  /** How many more buckets are flushed regardless of how little is buffered. */
+  /** How many of the next buckets in the round-robin order are flushed even if they buffer very little. */
   #dueCount = 0
   #idleTimer: NodeJS.Timeout | undefined
   readonly #unsent: Array<UnsentBlock & { readonly keyCount: number }> = []
@@ -136,8 +145,8 @@ export class BlockWriter {
   #load: number = LOAD.first
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
   /**
-   * The error that stopped the writer. Never a `GoKeyDbError`, which `walk` would mistake for a lost export, and retry
-   * after the timeout.
+   * The error that stopped the writer. It is never a `GoKeyDbError`: `walk` would mistake that for a lost export
+   * (partition snapshot), and retry after the timeout.
    */
   #failure: BackupError | undefined
   #wake = (): void => {}
@@ -206,7 +215,7 @@ export class BlockWriter {
     this.#pump()
   }
 
-  /** Waits until all keys of a bucket are applied. */
+  /** Sends a bucket's buffered keys, and waits until the cluster has applied all of them. */
   async #drain(gathered: BucketBuffer): Promise<void> {
     while (gathered.openCount > 0 || gathered.sizeBytes > 0) {
       if (gathered.openCount === 0) this.#release(gathered)
@@ -234,7 +243,10 @@ export class BlockWriter {
     return this.totals
   }
 
-  /** Drops what was not sent, and aborts the requests in flight, which may take effect for some minutes more. */
+  /**
+   * Discards the unsent keys, and aborts the requests in flight. The cluster may still apply those requests during the
+   * next few minutes.
+   */
   async abort(): Promise<void> {
     this.#fail(new Error('the write was aborted'))
   }
@@ -273,7 +285,7 @@ export class BlockWriter {
     this.#bufferedBytes += addedBytes
   }
 
-  /** Starts as many requests as the load limit allows. */
+  /** Starts as many requests as the adaptive limit on requests in flight (`#load`) allows. */
   #pump(): void {
     try {
       while (this.#failure === undefined && this.#runningCount < Math.round(this.#load / this.#requestShare)) {
@@ -311,8 +323,8 @@ export class BlockWriter {
   }
 
   /**
-   * Flushes the next bucket if it is due or full enough. Skips it while its earlier blocks are pending, since they may
-   * have the same keys.
+   * Flushes the next bucket in round-robin order, if a flush is forced (`#dueCount`) or the bucket buffers at least the
+   * average amount. Skips the bucket while its earlier blocks are pending, since they may have the same keys.
    */
   #flushNextBucket(): void {
     const gathered = this.#buckets[this.#nextBucket]!
@@ -361,7 +373,10 @@ export class BlockWriter {
     return sorted.subarray(0, sizeBytes)
   }
 
-  /** Splits sorted keys into blocks (bulk writes), each with either strings or one database's collections. */
+  /**
+   * Splits sorted keys into blocks (bulk writes). A block holds either only strings, or only collections of one
+   * database.
+   */
   #cut(sorted: Buffer): void {
     const keys = hasCollections(sorted)
       ? encodeSavedKeys(

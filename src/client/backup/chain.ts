@@ -17,9 +17,12 @@ export interface Backup extends OpenFile {
   readonly header: Header
   readonly sections: readonly Section[]
   readonly sizeBytes: number
-  /** The last checksum, in hex. It depends on every byte of the file. */
+  /** The checksum of the file's last block, in hex. Checksums are chained, so it depends on every byte of the file. */
   readonly checksum: string
-  /** The number of keys in the cluster, and of records in this file. They differ in an incremental backup. */
+  /**
+   * `keyCount` is the number of keys in the cluster, and `recordCount` the number of records in this file. They differ
+   * in an incremental backup.
+   */
   readonly keyCount: number
   readonly recordCount: number
   readonly lost: LostKeyList

@@ -16,7 +16,10 @@ const MARK_KEY = Buffer.from(RESTORE_MARK.key)
 export const isMark = ({ database, key }: SavedKey): boolean =>
   database === RESTORE_MARK.database && MARK_KEY.equals(key)
 
-/** The timeout for one page of an export. Beyond it, starting a new export at another replica is quicker. */
+/**
+ * The timeout for reading one page of an export (partition snapshot), in ms. If a page takes longer, opening a new
+ * export at another replica is quicker.
+ */
 const PAGE_TIMEOUT_MS = 15_000
 /** The timeout for releasing an export. It is short, because an unreleased export expires anyway. */
 const RELEASE_TIMEOUT_MS = 3000
@@ -36,18 +39,21 @@ export interface HeldExport extends SectionBegin {
   readonly id: string
   readonly clusterId: string
   readonly keys: number
-  /** By how much the partition's own time is ahead of `timeMs`. 0 unless the clocks were set back. */
+  /**
+   * How far the partition's clock (the time in its Raft log) is ahead of `timeMs`. 0 unless the members' wall clocks
+   * were set back.
+   */
   readonly aheadMs: number
   /**
-   * Routes the export's requests to one node (see `Request.lane`). The queried node holds the export itself if it has a
-   * replica.
+   * Routes all requests for this export to the same node (see `Request.lane`). If that node has a replica of the
+   * partition, it serves the export from that replica.
    */
   readonly lane: number
 }
 
 /** A filter for the keys of an export. The replica reads only matching keys from its disk. */
 export interface KeySelection {
-  /** Default: all databases. */
+  /** The only database to export. Default: all databases. */
   readonly database?: number | undefined
   readonly prefix?: Uint8Array | undefined
 }
@@ -113,7 +119,10 @@ export async function release(cluster: Cluster, { id }: HeldExport): Promise<voi
     })
 }
 
-/** @returns the encoded keys, and the cursor of the next page, or `end` */
+/**
+ * Reads one page of an export (partition snapshot).
+ * @returns the encoded keys, and the cursor of the next page, or `end`
+ */
 export async function readPage(
   cluster: Cluster,
   exported: HeldExport,
@@ -162,7 +171,7 @@ export async function survey(cluster: Cluster): Promise<Survey> {
   return { clusterId: clusterId!, timeMs, keyCount, unfinishedRestore: await readRestoreMark(cluster) }
 }
 
-/** The text of `RESTORE_MARK`. Undefined unless a restore is running or was interrupted. */
+/** Reads the value of the marker key `RESTORE_MARK`. Undefined unless a restore is running or was interrupted. */
 export async function readRestoreMark(cluster: Cluster): Promise<string | undefined> {
   const { database, key } = RESTORE_MARK
   const mark = await cluster.request({

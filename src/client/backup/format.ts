@@ -10,7 +10,7 @@ import { isObject, parseObject } from '../http/index.js'
 export const MAGIC = Buffer.from('GOKEYDB-BACKUP\n')
 /** The version of the backup format that is written. Format 1 is the same without collections, and is still read. */
 export const FORMAT_VERSION = 2
-/** The magic and the version. The chain of checksums begins with these bytes. */
+/** The first bytes of a backup file: the magic bytes and the format version. The first block's checksum covers them. */
 export const PREAMBLE = Buffer.concat([MAGIC, Buffer.of(FORMAT_VERSION)])
 
 /** A block is type(1) ‖ size(4) ‖ CRC-32 of both(4) ‖ content ‖ checksum(32). */
@@ -70,8 +70,8 @@ export function encodeHead(type: number, sizeBytes: number): Buffer {
 }
 
 /**
- * Undefined unless the value is an object with these integer and string fields. Other fields are allowed, for later
- * versions.
+ * Returns `value` if it is an object whose fields `numbers` are non-negative integers and whose fields `texts` are
+ * strings, and otherwise undefined. Other fields are allowed, so that later versions can add some.
  */
 export function matchShape<Shape>(
   value: unknown,

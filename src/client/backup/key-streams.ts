@@ -90,7 +90,9 @@ export async function* changesBetween(
   }
 }
 
-/** The keys of a full backup after the changes of incremental ones, oldest first. */
+/**
+ * Yields the keys of a full backup with the changes of incremental backups applied. `changes` are ordered oldest first.
+ */
 export function withChanges(full: Keys, changes: readonly Keys[]): Keys {
   if (changes.length === 0) return full
   // The changes are merged first, so that the keys of the full backup are compared only once.
@@ -100,7 +102,9 @@ export function withChanges(full: Keys, changes: readonly Keys[]): Keys {
   )
 }
 
-/** Counts and hashes the keys that pass through it, for `SectionClose`. */
+/**
+ * Counts and hashes the keys of one section of a backup file, for the record that closes the section (`SectionClose`).
+ */
 export class KeyDigest {
   count = 0
   readonly #hash = createHash('sha256')
@@ -111,7 +115,7 @@ export class KeyDigest {
     this.#hash.update(page)
   }
 
-  /** Finalises the hash. */
+  /** Finishes the hash, and returns it. */
   sha256(): string {
     return this.#hash.digest('hex')
   }

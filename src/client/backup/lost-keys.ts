@@ -27,7 +27,7 @@ export class LostKeyList {
 
   add(keys: readonly SavedKey[]): void {
     this.count += keys.length
-    // Copied, because the keys are views of much larger blocks.
+    // Copy the keys. They are subarrays of much larger buffers, which they would otherwise keep in memory.
     for (const { database, key } of keys.slice(0, LOST_NAMED_MAX - this.named.length))
       this.named.push({ database, key: Buffer.from(key) })
   }

@@ -42,7 +42,7 @@ export function countKeys(page: Buffer, isCounted: (cursor: SavedKeyCursor) => b
   return count
 }
 
-/** Reads a stream one range of buckets after the other. */
+/** Reads a stream of pages of encoded keys in pieces, each ending at a given bucket. */
 export class PageCursor {
   readonly #source: AsyncIterator<Buffer>
   #rest: Buffer = NO_KEYS
@@ -51,7 +51,7 @@ export class PageCursor {
     this.#source = pages[Symbol.asyncIterator]()
   }
 
-  /** The next keys of buckets up to `last`. Empty if there are no more. */
+  /** Returns the next page of encoded keys, cut off after bucket `last`. Empty if no such keys remain. */
   async next(last?: number): Promise<Buffer> {
     while (this.#rest.length === 0) {
       const step = await this.#source.next()
@@ -81,7 +81,8 @@ function endOfBucket(page: Buffer, last: number): number {
 }
 
 /**
- * Like `mergeStreams`, but decodes only pages that differ. So `pick` may not be called for keys that are equal in both.
+ * Like `mergeStreams`, but skips the pages that are byte-identical in both streams, without decoding them. So `pick` is
+ * not necessarily called for keys that are equal in both.
  */
 export async function* mergeDiffering(left: Pages, right: Pages, pick: Choice): Keys {
   const cursors = { left: new PageCursor(left), right: new PageCursor(right) }

@@ -24,15 +24,17 @@ import type { Header, Section, SectionBegin } from './format.js'
 import { LostKeyList } from './lost-keys.js'
 
 /**
- * An open file, and its name for use in messages. It stays open, so that every pass reads the same file, even if
- * another one takes its name.
+ * An open backup file, and its name for use in messages. The file stays open, so that reading it again gives the same
+ * content even if another file has replaced it at its path.
  */
 export interface Input {
   readonly name: string
   readonly file: Pick<FileHandle, 'read'>
 }
 
-/** A position between two blocks: its offset, and the checksum of the block before. */
+/**
+ * A position between two blocks of a backup file: its offset (`sizeBytes`), and the checksum of the preceding block.
+ */
 export interface Mark {
   readonly sizeBytes: number
   readonly checksum: Buffer
@@ -95,11 +97,11 @@ class KeyOrderValidator {
 export class BackupReader {
   /** The file's header. Undefined until `pages` has read it. */
   header: Header | undefined
-  /** The sections that were read to their ends. */
+  /** The sections of the file (one per partition) that have been read completely. */
   readonly sections: Section[] = []
   /** The lost keys that were read so far. `pages` does not return them. */
   readonly lost = new LostKeyList()
-  /** The number of lost keys in `sections`. */
+  /** The number of lost keys in the sections that were read completely (`sections`). */
   sectionsLostCount = 0
   lastSectionEnd = START
   /** The version of the file's format, once its header is read. */
@@ -107,7 +109,7 @@ export class BackupReader {
   readonly #input: Input
   readonly #wasChecked: boolean
   #mark = START
-  /** Where the block begins that is being read or was read last. */
+  /** The file offset of the block that is being read, or was read last. */
   #blockAt = 0
   #begun: SectionBegin | undefined
 
@@ -117,12 +119,12 @@ export class BackupReader {
     this.#wasChecked = wasChecked
   }
 
-  /** How far the file was read. */
+  /** The position between two blocks up to which the file has been read. */
   get mark(): Mark {
     return this.#mark
   }
 
-  /** Instead of `pages`: reads no further than the header. */
+  /** Reads only the file's header. Call this instead of `pages`. */
   async readHeader(): Promise<Header> {
     await this.#readPreamble()
     return await this.#expect(BLOCK_TYPE.header, 'the header', parseHeader)
@@ -218,7 +220,7 @@ export class BackupReader {
     return { type, content }
   }
 
-  /** Returns fewer bytes only at the end of the file. */
+  /** Reads `sizeBytes` at `position`. Returns fewer bytes only at the end of the file. */
   async #read(position: number, sizeBytes: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(sizeBytes)
     let filled = 0

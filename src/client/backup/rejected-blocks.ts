@@ -3,7 +3,10 @@ import { decodeElements, encodeElement } from '../../../protocols/kv/index.js'
 import type { BlockCounts, BlockRejection, Element, Part, SavedKey } from '../../../protocols/kv/index.js'
 import { isSameKey } from './lost-keys.js'
 
-/** The idempotency slot of the rejected block. All parts of a collection must use the same one. */
+/**
+ * Writes under the idempotency slot of a rejected block (bulk write). Retries need that slot, because all parts of a
+ * collection must use the same one.
+ */
 export interface BlockSlot {
   write(keys: readonly SavedKey[]): Promise<BlockCounts | BlockRejection>
   /** Deletes the parts of a collection that were written so far. */
@@ -12,11 +15,11 @@ export interface BlockSlot {
 
 export interface RejectedKey {
   readonly saved: SavedKey
-  /** Why the cluster rejected the block (see `BlockRejection`). */
+  /** Why the cluster rejected the block (bulk write) with this key. See `BlockRejection`. */
   readonly reason: string
 }
 
-/** The outcome of a block's keys. */
+/** What happened to the keys of a block (bulk write): their counts by outcome, and the rejected keys. */
 export interface BlockOutcome extends BlockCounts {
   readonly rejected: readonly RejectedKey[]
 }
@@ -60,7 +63,10 @@ const halve = <Item>(items: readonly Item[]): [Item[], Item[]] => [
   items.slice(items.length >> 1)
 ]
 
-/** Splits a block into two that together have the same effect. Undefined for a single element. */
+/**
+ * Splits a block (bulk write) into two that together have the same effect: by keys, or by elements if it has a single
+ * collection. Undefined if only one element is left.
+ */
 function halveBlock(keys: readonly SavedKey[]): SavedKey[][] | undefined {
   if (keys.length > 1) return halve(keys)
   const saved = keys[0] as Required<SavedKey>
@@ -69,6 +75,7 @@ function halveBlock(keys: readonly SavedKey[]): SavedKey[][] | undefined {
   const blockOf = (elements: readonly Element[], part: Part): SavedKey[] => [
     { ...saved, value: Buffer.from(elements.map(encodeElement).join(''), 'latin1'), part }
   ]
-  // The second half can always be part 1, because the cluster checks only whether a part's number is 0.
+  // The second half can always have the part number 1, because the cluster only distinguishes a collection's first part
+  // (0) from later ones.
   return [blockOf(first, { ...saved.part, isLast: false }), blockOf(second, { ...saved.part, number: 1 })]
 }

@@ -172,7 +172,8 @@ async function load(
       )
       const { totals } = writer
       doneBytes += page.length
-      // Progress is shown in bytes, because one collection may be most of a backup.
+      // If the backup has multi-part collections, progress is shown in bytes, because one key may be most of the
+      // backup.
       if (hasParts) observer.progress('restoring', doneBytes, sizeBytes, 'bytes')
       else observer.progress('restoring', totals.writtenCount + totals.expiredCount + endedCount, keyCount, 'keys')
     }

@@ -21,7 +21,8 @@ const AHEAD = { exports: 2, ranges: 2, pages: 3 } as const
  */
 const RANGE_KEY_COUNT = 6000
 /**
- * How often held exports are renewed. A node releases one that is not read within its first 15 s, or for 60 s later on.
+ * How often open exports (partition snapshots) are renewed, in ms. A node releases an export that is not read within
+ * its first 15 s, or for 60 s later on.
  */
 const RENEW_EVERY_MS = 5000
 /**
@@ -37,7 +38,7 @@ const ATTEMPTS_MAX = 8
  */
 export interface Walk {
   readonly clusterId: string
-  /** The range of buckets. Default: all. */
+  /** The first bucket to read; `last` is the last one. Default: all buckets. */
   readonly first?: number
   readonly last?: number
   readonly selection?: KeySelection
@@ -49,13 +50,13 @@ export interface Walk {
    */
   held?(): Promise<void>
   /**
-   * Processes one export. `live` has the cluster's keys of its buckets, and `saved` the backup's. Must read both
-   * streams to their ends.
+   * Processes one export (partition snapshot). `live` streams the cluster's keys in the export's buckets, and `saved`
+   * the backup's keys in the same buckets. Must read both streams to their ends.
    */
   visit(exported: HeldExport, pages: { readonly live: Pages; readonly saved: Pages }): Promise<void>
   /**
-   * Called after `visit`, when the export is released. After `lost`, its buckets are visited again with new exports,
-   * whose bucket ranges may differ.
+   * Called after `visit`, when the export (partition snapshot) is released. If the outcome is `lost`, the export's
+   * buckets are visited again with new exports, whose bucket ranges may differ.
    */
   leave?(outcome: 'read' | 'lost'): Promise<void>
 }
@@ -99,7 +100,8 @@ class ExportPrefetcher {
     this.#cluster = cluster
     this.#plan = plan
     this.#renewal = setInterval(() => {
-      // Renews the exports. Errors are ignored, because the reader of a lost export finds out with its next page.
+      // Keeps the open exports (snapshots) from expiring, with an empty read. Errors are ignored: if an export is lost,
+      // its reader notices that when it requests the next page.
       for (const exported of this.#held) readPage(cluster, exported, NO_KEYS, this.#closed.signal).catch(() => {})
     }, renewEveryMs)
   }
@@ -185,7 +187,10 @@ export async function walk(
   }
 }
 
-/** Returns the error if retrying with a new export may help, and otherwise throws it. */
+/**
+ * Returns the error if it means that the export (partition snapshot) is lost, so that retrying with a new export may
+ * help. Throws any other error.
+ */
 function asLoss(error: unknown): GoKeyDbError {
   if ((error instanceof GoKeyDbError && error.code === 'export_gone') || isTemporary(error)) return error
   throw error

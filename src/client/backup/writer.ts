@@ -67,14 +67,15 @@ export class BackupWriter {
   }
 
   /**
-   * Writes the keys as blocks at once. None is buffered for a later block, because they are views of much larger pages.
+   * Writes the keys to the file immediately, as one or more blocks. No key is buffered for a later block, because keys
+   * are subarrays of much larger pages, which they would keep in memory.
    */
   async keys(keys: readonly SavedKey[], type: 'keys' | 'lost' = 'keys'): Promise<void> {
     for (const block of groupBySize(keys, BLOCK_BYTES_TARGET))
       await this.#block(BLOCK_TYPE[type], encodeSavedKeys(block))
   }
 
-  /** Writes a page of an export as one block. */
+  /** Writes a page of encoded keys, as read from a partition's export (snapshot), as one block of the file. */
   async page(keys: Buffer): Promise<void> {
     if (keys.length > 0) await this.#block(BLOCK_TYPE.keys, keys)
   }

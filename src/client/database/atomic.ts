@@ -138,7 +138,8 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
         if (fence !== undefined) throw fenceError(fence.key)
         return { ok: false, check: response.check - fences.length, revision }
       }
-      // A retried transaction may come back without results. That is an error, except for `set`, which needs none.
+      // The response to a retried transaction may lack the operations' results. That is an error, except for `set`,
+      // which has no result.
       const stored = response.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
       const results: unknown[] = []
       for (const [index, result] of stored.entries()) {

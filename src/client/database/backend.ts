@@ -74,7 +74,7 @@ export interface Bound {
   readonly isIncluded: boolean
 }
 
-/** One page of a scan, as in `src/ports/store-api.ts`. */
+/** A request for one page of a scan, as in `src/ports/store-api.ts`. */
 export interface ScanRequest {
   readonly database: number
   readonly prefix?: Bytes | undefined
@@ -92,7 +92,7 @@ export interface ScanRequest {
 export interface StoredEntry {
   readonly key: Bytes
   readonly revision: number
-  /** Undefined in a scan without values, and for a collection. */
+  /** The key's value. Undefined in a scan without values, and for a collection. */
   readonly value?: Bytes | undefined
   /** The collection's type. Undefined unless the key holds a collection. */
   readonly type?: CollectionType | undefined
@@ -118,7 +118,7 @@ export interface WatchRequest {
    */
   readonly since?: string | undefined
   readonly withPrevious: boolean
-  /** A reader that falls behind gets only the newest change of each key. */
+  /** If true, a reader that falls behind gets only the newest change of each key. */
   readonly latestOnly: boolean
 }
 
@@ -144,7 +144,7 @@ export interface Message {
   readonly value: Bytes
 }
 
-/** The number of subscriptions that matched a message, or the error. */
+/** The result of publishing one message: the number of subscriptions that matched it, or an error. */
 export type PublishResult = number | { readonly code: ErrorCode; readonly outcome: Outcome; readonly message: string }
 
 export interface SubscribeRequest {
@@ -167,7 +167,10 @@ export interface Member {
   readonly health: 'alive' | 'suspect' | 'dead' | 'left' | 'unknown'
   /** Whether the member is moving its replicas away, to leave the cluster permanently. */
   readonly leaving: boolean
-  /** Set for a member without replicas. It is listed only by itself, and by the nodes that it is connected to. */
+  /**
+   * Set for a member without replicas. Such a member appears only in its own member list, and in those of the nodes
+   * that it is connected to.
+   */
   readonly hasNoReplicas?: true
   /** The member's rack or data centre. Absent if it was started without a zone. */
   readonly zone?: string

@@ -7,7 +7,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export const bytesOf = (bytes: Bytes): Uint8Array => (typeof bytes === 'string' ? encoder.encode(bytes) : bytes)
 
-/** Undefined if the bytes are not UTF-8. */
+/** Decodes UTF-8. Undefined if the bytes are not valid UTF-8. */
 export function textOf(bytes: Bytes): string | undefined {
   try {
     return typeof bytes === 'string' ? bytes : decoder.decode(bytes)

@@ -7,15 +7,16 @@ import type { Interruption } from './follow.js'
 export type FollowedEvent = StoreEvent | Interruption
 
 /**
- * How many changes since a watch's last position are remembered for deduplication, at about 100 bytes each. Those
- * beyond may come twice after an interruption.
+ * The maximum number of changes that a watch remembers since its last resume position, at about 100 bytes each. They
+ * are used to drop duplicates after a reconnect, so any further changes may be delivered twice.
  */
 const REMEMBERED_COUNT_MAX = 200_000
 
 /**
- * The events of a watch, until the signal aborts. Once it has begun, it reconnects indefinitely.
- * @param isContinued whether this resumes an earlier watch, and so counts as already begun
- * @throws {GoKeyDbError} if the watch is rejected, or cannot begin in time
+ * Yields the events of a watch until the signal aborts. Once the watch is established, it reconnects after every
+ * failure.
+ * @param isContinued whether this resumes an earlier watch, and so counts as already established
+ * @throws {GoKeyDbError} if the watch is rejected, or cannot be established in time
  */
 export function followChanges(
   backend: Pick<Backend, 'watch'>,
@@ -55,7 +56,10 @@ export class WatchPositionTracker {
     return this.#position
   }
 
-  /** @returns the event without duplicate changes, which may leave none */
+  /**
+   * Processes a received event, and updates the resume position.
+   * @returns the event without the changes that were already delivered, which may leave none
+   */
   take(event: StoreEvent): StoreEvent {
     if (event.kind === 'reset') {
       this.#reach('start') // a partial snapshot is useless, so it restarts after an interruption

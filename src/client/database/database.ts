@@ -98,8 +98,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * An embedded node's URL for Redis clients: `redis://HOST:PORT` or `rediss://HOST:PORT`, with `/N` in a view of a
-   * database above 0. Without that suffix, a connection begins in `redisDatabase`.
+   * An embedded node's URL for Redis clients: `redis://HOST:PORT` or `rediss://HOST:PORT`. In a view of database N
+   * above 0, it ends with `/N`. Without that suffix, a connection uses the database of the `open` option
+   * `redisDatabase`.
    */
   get redisUrl(): string | undefined {
     const { handle, database } = this.#view
@@ -282,7 +283,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     })
   }
 
-  /** Lets a key expire after `ttl` ms. It keeps its revision. @returns whether it exists */
+  /** Lets a key expire after `ttl` ms. The key keeps its revision. @returns whether the key exists */
   expire(key: KeyInput, ttl: number, options?: WriteOptions): Promise<boolean> {
     return this.#call(async () => {
       const operation = { op: 'expire', key: checkKey('key', key), expiry: parseTtl('ttl', ttl) } as const
@@ -290,7 +291,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     })
   }
 
-  /** Removes a key's expiry. It keeps its revision. @returns whether it exists */
+  /** Removes a key's expiry. The key keeps its revision. @returns whether the key exists */
   persist(key: KeyInput, options?: WriteOptions): Promise<boolean> {
     return this.#call(async () =>
       wasFound(await this.#writeForResult({ op: 'persist', key: checkKey('key', key) }, checkOptions(options, WRITE)))
@@ -317,8 +318,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       checkFunction('change', change)
       const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
       const { signal, timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = parseRequestOptions(given)
-      // Local updates of one key are serialised, so that they do not conflict. Each blocks the next only until its
-      // timeout, because `change` may hang, or wait for another update of this key.
+      // This client's updates of one key run one after the other, so that they do not conflict. An update delays the
+      // next one for at most its timeout, because its `change` callback may hang, or wait for another update of this
+      // key.
       const name = `${database} ${identityOf(checked)}`
       const before = handle.updates.get(name) ?? Promise.resolve()
       const updated = abortable(before, signal, (aborted) => abortError(aborted, 'unchanged')).then(() =>

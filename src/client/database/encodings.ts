@@ -28,6 +28,7 @@ export type SchemaResult<Output> =
 
 export interface Encoding<Value> {
   /**
+   * Encodes a value for storage.
    * @param replaced in an update, the stored value. Fields that `decode` strips from it are kept
    * @throws {GoKeyDbError} `invalid_argument`, also if `decode` would not return an equal value
    */
@@ -140,7 +141,10 @@ function parse<Value>(
   })
 }
 
-/** Stores the schema's output, and only if a read would return an equal value (`DESIGN.md`, "JSON views"). */
+/**
+ * Creates the encoding of a JSON view. With a schema, a write stores the schema's output, and is rejected if reading it
+ * back would give a different value (`DESIGN.md`, "JSON views").
+ */
 export function jsonEncoding<Value>(schema: Schema<unknown, Value> | undefined): Encoding<Value> {
   if (schema === undefined) return PLAIN_JSON as Encoding<Value>
   if (typeof (schema as Partial<Schema> | null)?.['~standard']?.validate !== 'function')

@@ -28,14 +28,14 @@ export type Outcome = 'unchanged' | 'unknown' | 'committed'
 
 /** The error with which every call rejects. */
 export class GoKeyDbError extends Error {
-  /** Identifies the error where `instanceof` fails, because the package is installed twice. */
+  /** Lets callers recognise this error even if `instanceof` fails because the package is installed twice. */
   override readonly name = 'GoKeyDbError'
   /** Why the call has failed. Codes are stable; messages are not. */
   readonly code: ErrorCode
-  /** Whether the call has changed anything. */
+  /** Whether the failed call has changed anything: no, maybe or yes (see `Outcome`). */
   readonly outcome: Outcome
 
-  /** Public so that tests can simulate a failure. */
+  /** The constructor is public so that an application's tests can simulate a failure. */
   constructor(
     message: string,
     { code, outcome, cause }: { readonly code: ErrorCode; readonly outcome: Outcome; readonly cause?: unknown }

@@ -70,7 +70,10 @@ export class Lease {
   #cancelDeadline = (): void => {}
   #lastFailure = 'no response has arrived, or this process was paused'
 
-  /** @param sentMs when the request that set the ttl was first sent. The cluster counts the ttl from a later moment */
+  /**
+   * @param sentMs when the request that set the ttl was first sent. Counting the ttl from then is safe, because the
+   * cluster counts it from a later moment
+   */
   constructor(request: LeaseRequest, revision: number, sentMs: number) {
     this.#request = request
     this.revision = revision
@@ -79,7 +82,10 @@ export class Lease {
     })
   }
 
-  /** Aborts, with a sentence as its reason, as soon as the holder must stop. It never does after a release. */
+  /**
+   * A signal that aborts as soon as the holder must stop using the lease, with a human-readable reason. It never aborts
+   * after a release.
+   */
   get lost(): AbortSignal {
     return this.#lost.signal
   }

@@ -18,13 +18,14 @@ const READ_AGAIN_MS_MAX = 5000
 
 export interface LockRequest extends LeaseRequest {
   readonly backend: Pick<Backend, 'transact' | 'scan' | 'watch'>
-  /** How long to wait, in ms. May be 0 or Infinity. */
+  /** How long to wait for the lock, in ms. May be 0 or Infinity. */
   readonly waitMs: number
   readonly onWaiting?: (() => void) | undefined
   readonly signal: AbortSignal
 }
 
 /**
+ * Acquires a lock, waiting in its FIFO queue if it is held or others are waiting.
  * @returns undefined on timeout or abort
  * @throws {GoKeyDbError} if the cluster does not respond
  */
@@ -53,7 +54,8 @@ export async function acquireInOrder(request: LockRequest): Promise<Lease | unde
         turn.abort()
         await place.release().catch(() => false) // on failure, the key expires
       }
-      // Checks that the lock is still held, because releasing the waiter's key may have taken a full ttl.
+      // Checks that the lock is still held, because deleting this waiter's key from the queue may have taken a full
+      // ttl.
       if (lease?.lost.aborted === false) return lease
     }
     return undefined
@@ -148,9 +150,9 @@ async function awaitChange(
 }
 
 /**
- * The key prefix of a lock's waiters. It begins with the lock's key, so that a token's permissions cover it. Its tag
- * keeps the waiters in one bucket, where their revisions are their order; the hash (FNV-1a) spreads the queues of
- * different locks.
+ * The key prefix of a lock's waiters. It begins with the lock's key, so that an access token that covers the lock also
+ * covers its waiters. Its hash tag keeps the waiters in one bucket, so their revisions give their order. The tag is a
+ * hash (FNV-1a) of the lock's key, which spreads the queues of different locks over the buckets.
  */
 function queuePrefixOf(key: Bytes): Bytes {
   const hash = bytesOf(key).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5)

@@ -30,7 +30,10 @@ export interface LockOptions {
   readonly holder?: string | undefined
   /** Called once if the caller has to wait, when it has its place in the queue. */
   readonly onWaiting?: (() => void) | undefined
-  /** Ends the wait with the code `aborted`. If the lock is held by then, `lock.signal` aborts. */
+  /**
+   * Aborting this signal ends the wait for the lock with the code `aborted`. If the lock is held by then, `lock.signal`
+   * aborts.
+   */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -79,8 +82,8 @@ export class Lock implements AsyncDisposable {
     on(given, () => {
       stop.abort(given?.reason)
     })
-    // On close, tells the holder to stop. If it does not release the lock in time, the lock is left to expire, because
-    // the holder may still be at work.
+    // When the database closes, tells the holder to stop. If the holder does not release the lock in time, the lock is
+    // left to expire instead of being released, because the holder may still be working.
     on(handle.closing, () => {
       stop.abort(handle.closing.reason)
       const cancel = after(Math.min(ttlMs, LOCK_TTL_MS_DEFAULT) * STOP_SHARE, () => {
@@ -116,7 +119,7 @@ export class Lock implements AsyncDisposable {
 export const lostError = (key: KeyInput, why: string): GoKeyDbError =>
   new GoKeyDbError(`the lock ${quoteKey(key)} is lost: ${why}`, { code: 'lock_lost', outcome: 'unknown' })
 
-/** See `Database.acquire`. */
+/** Acquires the lock with the key `name`. Implements `Database.acquire`, which documents the options. */
 export async function acquire(
   handle: BackendHandle,
   database: number,
@@ -139,7 +142,7 @@ export async function acquire(
   const errorOf = (): GoKeyDbError => (given?.aborted === true ? abortError(given, 'unchanged') : closedError())
   const waiting = linkSignals(given, handle.closing)
   const { signal } = waiting
-  // The acquisition continues after an abort, so that it can release any key that it has taken.
+  // This promise keeps running after the caller aborts, so that it can release the lock if it still acquires it.
   const taking = handle.call(async () => {
     const lease = await acquireInOrder({
       backend: handle.backend,

@@ -11,7 +11,7 @@ export function andThen<Value, Next>(
 ): MaybePromise<Next> {
   if (!(value instanceof Promise)) return next(value)
   const result = value.then(next)
-  // Avoids an unhandled rejection, because a transaction awaits this only when it is committed.
+  // Avoids an unhandled rejection: a transaction builder awaits this promise only later, in `commit`.
   result.catch(() => false)
   return result
 }

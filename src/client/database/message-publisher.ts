@@ -5,7 +5,10 @@ import { afterInput, onAbort } from './time.js'
 
 /** The maximum number of messages that a node accepts in one request. */
 const BATCH_COUNT_MAX = 128
-/** The maximum length of a batch with several messages, before JSON escaping, which can multiply it by six. */
+/**
+ * The maximum total length of the messages in one request, unless it has only one. It is measured before JSON escaping,
+ * which can multiply it by six.
+ */
 const BATCH_LENGTH_MAX = 256 * 1024
 /** After this many consecutive failed requests, all queued messages fail without being sent. */
 const FAILURE_COUNT_MAX = 2
@@ -39,7 +42,8 @@ export class MessagePublisher {
   }
 
   /**
-   * @param message a promise keeps its place until it settles, and is not sent if it rejects
+   * Queues a message for publishing.
+   * @param message if it is a promise, it keeps its place in the queue until it settles, and is not sent if it rejects
    * @returns the number of receivers
    */
   publish(message: MaybePromise<Message>, { signal, timeoutMs }: RequestOptions): Promise<number> {

@@ -11,9 +11,10 @@ import type { View } from './view.js'
 type Messages = AsyncGenerator<ChannelEvent | Interruption, void>
 
 /**
- * The events of a subscription, until the signal aborts. Once it has begun, it resubscribes indefinitely. Messages may
- * have been missed before a `gap`, and before each further `subscribed`.
- * @throws {GoKeyDbError} if it is rejected, or cannot begin in time
+ * Yields the events of a subscription until the signal aborts. Once the subscription is established, it resubscribes
+ * after every failure. Messages may have been missed before a `gap` event, and before each `subscribed` event but the
+ * first.
+ * @throws {GoKeyDbError} if the subscription is rejected, or cannot be established in time
  */
 export const followMessages = (backend: Backend, request: SubscribeRequest, signal: AbortSignal): Messages =>
   follow(
@@ -50,7 +51,7 @@ export class Subscription<Value = string, Key = string>
     this.#events = abortOnReturn(this.#read(begun), this.#ended)
   }
 
-  /** The events. They can be read only once. */
+  /** Iterates over the subscription's events. They can be read only once. */
   [Symbol.asyncIterator](): AsyncGenerator<SubscriptionEvent<Value, Key>, void> {
     return this.#events
   }

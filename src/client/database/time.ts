@@ -23,7 +23,10 @@ export function after(ms: number, body: () => void): () => void {
   }
 }
 
-/** Calls `body` when the present tick is over. Browsers slow their timers down, so they get a microtask. */
+/**
+ * Calls `body` after the current event loop iteration, with `setImmediate`. Browsers lack that and throttle timers, so
+ * a microtask is used there.
+ */
 export function afterTick(body: () => void): void {
   if (setImmediate === undefined) void Promise.resolve().then(body)
   else setImmediate(body)

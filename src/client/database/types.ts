@@ -11,9 +11,12 @@ export interface Entry<Value = string, Key = string> {
   readonly value: Value
   /** Always undefined, which distinguishes an `Entry` from a `CollectionEntry`. */
   readonly type?: undefined
-  /** Grows with every write of the key, and is never used again. A change of the expiry alone keeps it. */
+  /**
+   * The key's revision. It grows with every write of the key, and no revision is ever used again. Changing only the
+   * expiry does not change it.
+   */
   readonly revision: number
-  /** Unix time in ms, or undefined if the key does not expire. */
+  /** When the key expires, as Unix time in ms. Undefined if it does not expire. */
   readonly expiresAt: number | undefined
 }
 
@@ -27,7 +30,7 @@ export interface CollectionEntry<Key = string> extends Omit<Entry<undefined, Key
 
 /** Options of every call. */
 export interface CallOptions {
-  /** Ends the call with the code `aborted`. A write may take effect all the same. */
+  /** Aborting this signal makes the call reject with the code `aborted`. A write may still take effect. */
   readonly signal?: AbortSignal | undefined
   /**
    * The timeout of each request of the call, including retries: 1 to 300,000 ms. Default: 15,000, or the `timeout` of
@@ -60,17 +63,17 @@ export interface FenceOptions extends CallOptions {
  * it rejects with `invalid_argument`.
  */
 export interface WriteOptions extends FenceOptions {
-  /** Only if the key does not exist. */
+  /** Writes only if the key does not exist. */
   readonly ifAbsent?: boolean
-  /** Only if the key is still at this revision. 0 means that it does not exist. */
+  /** Writes only if the key is still at this revision. 0 means that the key must not exist. */
   readonly ifRevision?: number
 }
 
-/** When a key expires. Give at most one. */
+/** When a key expires. Give at most one of these options. */
 export interface ExpiryOptions {
   /** The time to live in ms, at least 1. */
   readonly ttl?: number | undefined
-  /** Unix time in ms, by the cluster's clocks. */
+  /** When the key expires, as Unix time in ms, by the cluster's clocks. */
   readonly expiresAt?: number | undefined
 }
 
@@ -83,19 +86,22 @@ export interface SetExpiryOptions extends Omit<ExpiryOptions, 'ttl'> {
 /** Which keys to list. The prefix and the bounds all narrow the range. Keys are ordered by their bytes. */
 export interface ListOptions extends ReadOptions {
   readonly prefix?: KeyInput | undefined
-  /** Only keys above this one. */
+  /** Lists only keys that sort after this one. */
   readonly gt?: KeyInput | undefined
-  /** Only this key and those above it. Cannot be combined with `gt`. */
+  /** Lists only this key and those that sort after it. Cannot be combined with `gt`. */
   readonly gte?: KeyInput | undefined
-  /** Only keys below this one. */
+  /** Lists only keys that sort before this one. */
   readonly lt?: KeyInput | undefined
-  /** Only this key and those below it. Cannot be combined with `lt`. */
+  /** Lists only this key and those that sort before it. Cannot be combined with `lt`. */
   readonly lte?: KeyInput | undefined
-  /** Begins with the greatest key. */
+  /** Lists the keys in descending order. */
   readonly reverse?: boolean | undefined
   /** The maximum number of keys. Default: no limit. */
   readonly limit?: number | undefined
-  /** `any` returns keys unordered, and is much faster in database 0. Default: `bytes`. */
+  /**
+   * The order of the keys: `bytes` sorts them by their bytes. `any` returns them unordered, and is much faster in
+   * database 0. Default: `bytes`.
+   */
   readonly order?: 'bytes' | 'any' | undefined
   /**
    * Called for each key whose value is damaged on every node, with the error `value_lost`, and the listing continues.
@@ -116,9 +122,15 @@ export type Condition<Input = string> = { readonly key: KeyInput } & (
 
 /** The result of `Atomic.commit`. */
 export type CommitResult<Results> =
-  /** `revision` is that of all keys that the transaction wrote. `results` has one result for each operation. */
+  /**
+   * The transaction was committed. `revision` is the new revision of all keys that it wrote. `results` has one result
+   * for each operation.
+   */
   | { readonly ok: true; readonly revision: number; readonly results: Results }
-  /** Nothing was changed, because the check with this index failed. `revision` is its key's, or 0 if that is absent. */
+  /**
+   * Nothing was changed, because the check at index `check` failed. `revision` is the current revision of that check's
+   * key, or 0 if the key is absent.
+   */
   | { readonly ok: false; readonly check: number; readonly revision: number }
 
 /** Options of `db.watch`. Without `key` and `prefix`, all keys of the database are watched. */
@@ -127,15 +139,15 @@ export interface WatchOptions {
   readonly key?: KeyInput | readonly KeyInput[] | undefined
   readonly prefix?: KeyInput | readonly KeyInput[] | undefined
   /**
-   * The `position` after which to resume, from any earlier watch of the same keys. `start` begins with `reset`, and the
-   * present state. Default: from now on.
+   * Resumes after this `position`, which may come from any earlier watch of the same keys. With `start`, the watch
+   * begins with a `reset` event, followed by the present state of the keys. Default: only changes from now on.
    */
   readonly since?: string | undefined
   /** Whether each change includes the key's previous value. Default: false. */
   readonly previous?: boolean | undefined
   /** If true, a reader that falls behind gets only the newest change of each key. Default: false. */
   readonly latest?: boolean | undefined
-  /** Aborting it ends the `for await` loop, without an error. */
+  /** Aborting this signal ends the `for await` loop, without an error. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -156,7 +168,7 @@ export type WatchEvent<Value = string, Key = string> = {
         readonly collectionType: CollectionType
         readonly previous: Value | undefined
       })
-    /** The key no longer exists. */
+    /** The key no longer exists: it was deleted, or has expired. */
     | {
         readonly type: 'delete' | 'expired'
         readonly key: Key
@@ -183,7 +195,7 @@ export interface SubscribeOptions {
   readonly channel?: KeyInput | readonly KeyInput[] | undefined
   /** One pattern of channels or several, as in Redis: `news.*`, `user:?`, `room:[a-c]`. */
   readonly pattern?: KeyInput | readonly KeyInput[] | undefined
-  /** Aborting it ends the `for await` loop, without an error. */
+  /** Aborting this signal ends the `for await` loop, without an error. */
   readonly signal?: AbortSignal | undefined
 }
 

@@ -52,7 +52,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     return this.#position
   }
 
-  /** The events. They can be read only once. */
+  /** Iterates over the watch's events. They can be read only once. */
   [Symbol.asyncIterator](): AsyncGenerator<WatchEvent<Value, Key>, void> {
     return this.#events
   }

@@ -44,11 +44,13 @@ const CLEAR_DEADLINE_MS = 60_000
  * is frozen or isolated.
  */
 const SILENCE_FACTOR = 2.5
-/** A node sends a `mark` event on each watch at least this often. */
+/**
+ * A node sends a `mark` event (a resume position that serves as a keep-alive) on each watch at least this often, in ms.
+ */
 const MARK_MS_MAX = 10_000
 /** A subscription gets a keep-alive at least this often. */
 const KEEP_ALIVE_MS_MAX = 5000
-/** For how long a node may wait for the others to confirm a subscription. */
+/** How long the receiving node may wait for the other nodes to confirm a new subscription, in ms. */
 const CONFIRM_MS_MAX = 2000
 /**
  * The longest query string. Longer parameters are sent as a body, because a node takes request headers of 16 KiB, and
@@ -63,7 +65,7 @@ const QUERY_BYTES_MAX = 4096
  */
 const BROWSER_STREAM_COUNT_MAX = 5
 const IS_BROWSER = 'document' in globalThis || 'importScripts' in globalThis
-/** The watches and subscriptions of all databases of this page. */
+/** The open watches and subscriptions of all `Database` instances in this browser page. */
 const browserStreams = new Set<Request>()
 
 /**

@@ -17,7 +17,7 @@ import { HttpBackend } from './backend.js'
 import { isObject } from './failures.js'
 import type { ClientCertificate, Fetch } from './send.js'
 
-/** How to reach a cluster. */
+/** The options of `connect`. */
 export interface ConnectOptions {
   /**
    * An access token from `gokeydb token create`. By default, clients on a node's own machine need none. A function is
@@ -30,15 +30,20 @@ export interface ConnectOptions {
    * behind thousands of others, it starts when the call is sent, as long as the queue advances. Default: 15,000.
    */
   readonly timeout?: number | undefined
-  /** Ends `connect` with the code `aborted`. It has no effect afterwards. */
+  /**
+   * Aborting this signal makes `connect` reject with the code `aborted`. It has no effect once `connect` has resolved.
+   */
   readonly signal?: AbortSignal | undefined
   /** Whether the other nodes are learned from the given ones. Turn it off behind a proxy. Default: true. */
   readonly discover?: boolean | undefined
-  /** Sends the requests. Default: `node:http` and `node:https` in Node.js, and the global `fetch` elsewhere. */
+  /**
+   * A custom `fetch` that sends the requests. Default: `node:http` and `node:https` in Node.js, and the global `fetch`
+   * elsewhere.
+   */
   readonly fetch?: Fetch | undefined
   /**
-   * Presented to `https://` nodes. It gives the permissions of the token that its CN names, unless `token` is set too.
-   * Only in Node.js, and not with `fetch`.
+   * The client certificate to present to `https://` nodes. It grants the permissions of the token whose name is the
+   * certificate's CN, unless `token` is set too. Only in Node.js, and not with `fetch`.
    */
   readonly certificate?: ClientCertificate | undefined
   /** The certificates to trust instead of the system's, as PEM. Only in Node.js, and not with `fetch`. */
@@ -64,7 +69,7 @@ export async function connect(
   const { token, fetch, certificate, ca } = given
   const signal = checkSignal(given.signal)
   if (fetch !== undefined) checkFunction('options.fetch', fetch)
-  // `certificate` and `ca` are not quoted, because they may contain private keys.
+  // The error messages omit the values of `certificate` and `ca`, because they may contain private keys.
   if (certificate !== undefined && !(isObject(certificate) && isPem(certificate.cert) && isPem(certificate.key)))
     throw invalidArgument('options.certificate', 'must be an object with cert and key, as strings or bytes')
   if (ca !== undefined && !isPem(ca)) throw invalidArgument('options.ca', 'must be a string or bytes')

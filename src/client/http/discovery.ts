@@ -1,4 +1,4 @@
-/** Which of the members' addresses a client may use. */
+/** Decides which of the members' addresses a client may use. */
 import type { JsonObject } from './failures.js'
 
 /** Whether the host of a URL is a loopback or wildcard address. */

@@ -3,18 +3,19 @@ import { GoKeyDbError, isTemporary, nowMs, backoffMs, TIMEOUT_MS_MAX } from '../
 import type { ErrorCode, Outcome } from '../database/index.js'
 
 /**
- * The longest deadline of one attempt, which otherwise gets a third of the timeout. Leaves time to fail over from a
- * frozen node.
+ * The maximum duration of one attempt, in ms. An attempt gets a third of the call's timeout, up to this limit, which
+ * leaves time to fail over from a frozen node.
  */
 const ATTEMPT_MS_MAX = 5000
 
 /**
- * Decides whether a request may be retried. `repeatable`: a write that is applied once, or does no harm, if it arrives
- * twice. A write that is `once` is only sent again if it has certainly changed nothing.
+ * What resending a request would do, which decides whether it may be retried. `read`: nothing. `repeatable`: a write
+ * that is applied once, or does no harm, if it arrives twice. `once`: a write that is only resent if it has certainly
+ * changed nothing.
  */
 export type Effect = 'read' | 'repeatable' | 'once'
 
-/** The errors that came with `Retry-After`, and its time in ms. */
+/** The `Retry-After` delay in ms, for each error whose response had that header. */
 export const retryAfterMs = new WeakMap<GoKeyDbError, number>()
 
 /** Tracks the attempts of one call, and decides whether and when to retry. */
@@ -41,11 +42,11 @@ export class RetryTracker {
     return this.#isInDoubt
   }
 
-  /** Notes why an attempt has failed. */
+  /** Records the error of a failed attempt, and whether that attempt may have taken effect. */
   note(error: GoKeyDbError): void {
     const raisesDoubt = error.outcome === 'unknown' && this.#effect !== 'read'
     this.#isInDoubt ||= raisesDoubt
-    // A node's error is more informative than a connection failure.
+    // Remember the most informative error: one that a node returned says more than a connection failure.
     if (this.#reason === undefined || raisesDoubt || error.code !== 'unreachable') this.#reason = error
   }
 
@@ -106,7 +107,10 @@ export const unexpectedResponse = (what: string, outcome: Outcome): GoKeyDbError
     outcome
   })
 
-/** @param mayHaveArrived false only if it is certain that no connection was made */
+/**
+ * Creates the error for a request that got no response: `tls_failed` or `unreachable`.
+ * @param mayHaveArrived false only if it is certain that no connection was made
+ */
 export function unreachable(url: string, cause: unknown, mayHaveArrived: boolean): GoKeyDbError {
   const { code, message = 'an unknown error' } = (isObject(cause) ? cause : {}) as { code?: unknown; message?: string }
   const name = typeof code === 'string' ? code : undefined

@@ -4,7 +4,7 @@ import type { Bytes, Check, Operation, StoredChange, StoredEntry, TransactionRes
 import { parseError, isObject, unexpectedResponse } from './failures.js'
 import type { JsonObject } from './failures.js'
 
-/** Undefined unless the text is a JSON object. */
+/** Parses a JSON object. Undefined if the input is anything else. */
 export function parseObject(given: Bytes): JsonObject | undefined {
   try {
     const value: unknown = JSON.parse(textOf(given) ?? '')
@@ -124,14 +124,20 @@ export function parseTransactionResponse(json: JsonObject): TransactionResponse 
   return { kind: 'committed', revision: readNumber(json, 'revision'), results }
 }
 
-/** @throws {GoKeyDbError} if the field is no number */
+/**
+ * Reads a numeric field of a response.
+ * @throws {GoKeyDbError} if the field is missing or not a number
+ */
 export function readNumber(object: JsonObject | undefined, field: string): number {
   const value = object?.[field]
   if (typeof value !== 'number') throw unexpectedResponse(`it has no "${field}"`, 'unknown')
   return value
 }
 
-/** @throws {GoKeyDbError} if the field is no list of objects */
+/**
+ * Reads a field of a response that holds a list of objects.
+ * @throws {GoKeyDbError} if the field is missing or holds anything else
+ */
 export function readObjects(object: JsonObject | undefined, field: string): readonly JsonObject[] {
   const value = object?.[field]
   if (!Array.isArray(value) || !value.every(isObject)) throw unexpectedResponse(`it has no "${field}"`, 'unknown')
@@ -140,7 +146,7 @@ export function readObjects(object: JsonObject | undefined, field: string): read
 
 export type QueryField = readonly [name: string, value: Bytes | number | undefined]
 
-/** A query or a form. Fields without a value are left out. */
+/** Encodes fields as a URL query string or a form body. Fields without a value are left out. */
 export const encodeQuery = (fields: readonly QueryField[]): string =>
   fields
     .flatMap(([name, value]) =>

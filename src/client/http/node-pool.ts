@@ -19,7 +19,10 @@ import { readObjects, parseObject } from './json.js'
 import { createSender } from './send.js'
 import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
 
-/** A node responds by its deadline. The client times out after this multiple of the deadline. */
+/**
+ * The client gives up on an attempt after this multiple of the deadline that it gave the node. A healthy node always
+ * responds by the deadline.
+ */
 const SILENCE_FACTOR = 1.2
 /**
  * A request that times out also ends its node's streams, but only after at least this many ms. A shorter timeout does
@@ -55,9 +58,9 @@ export interface Request extends Outgoing {
   readonly effect: Effect
   /** The codes of errors that are returned as responses, not thrown. */
   readonly allowedErrorCodes?: readonly string[]
-  /** Finds an error in a successful response, with which the attempt then fails. */
+  /** Looks for an error in the body of a successful response. If it returns one, the attempt counts as failed. */
   readonly findFailure?: (response: BufferedResponse) => GoKeyDbError | undefined
-  /** For how long the node may hold the request back on purpose, in ms. */
+  /** How long the node may deliberately wait before it responds, as in a long poll, in ms. */
   readonly waitMs?: number
   /**
    * The deadline that the node is given, in ms. Default: a third of the timeout, at most 5 s. `none` is for a route
@@ -65,8 +68,8 @@ export interface Request extends Outgoing {
    */
   readonly deadlineMs?: number | 'none'
   /**
-   * Spreads heavy reads: requests with the same number are first tried at the same node, and those with the next number
-   * at the next one. A node that has ever failed is left out.
+   * Spreads heavy reads over the nodes: requests with the same lane number are first tried at the same node, and
+   * consecutive numbers map to consecutive nodes. A node that has ever failed is skipped.
    */
   readonly lane?: number
 }
@@ -117,7 +120,7 @@ export class NodePool {
   constructor({ urls, token, timeoutMs = TIMEOUT_MS_DEFAULT, discover = false, ...options }: NodePoolOptions) {
     if (urls.length === 0) throw invalidArgument('urls', 'must have the address of at least one node')
     const origins = urls.map((url, index) => {
-      // The address is not quoted, because it may have a password.
+      // The error message omits the address, because it may contain a password.
       const origin = parseOrigin(url)
       if (origin !== undefined) return origin
       throw invalidArgument(`urls[${index}]`, 'must be http://HOST:PORT or https://HOST:PORT, without a path or a user')
@@ -326,8 +329,8 @@ export class NodePool {
   }
 
   /**
-   * Fetches the member list from a node. At a discovered address, which may lead anywhere, every error counts as
-   * `unreachable`.
+   * Fetches the member list from a node. If its address was discovered and not configured, every error counts as
+   * `unreachable`, because the address may by now belong to something other than this cluster.
    */
   async #members(node: Node, attemptMs: number, signal: AbortSignal | undefined): Promise<readonly JsonObject[]> {
     const isGiven = this.#given.includes(node.url)

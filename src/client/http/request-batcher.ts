@@ -80,7 +80,7 @@ interface SlotPool {
 
 interface InFlightRequest {
   readonly url: string
-  /** The number of calls that still wait for this request. */
+  /** The number of calls in this HTTP request that still wait for their response. */
   openCount: number
   /** Aborts when all calls of this request have been abandoned. */
   readonly abandoned: AbortController
@@ -90,7 +90,7 @@ interface Lane {
   /** Calls to retry. They already count as in flight, so they must not wait behind new calls. */
   readonly again: Call[]
   fresh: Call[]
-  /** The index of the first call in `fresh` that has not been taken. */
+  /** The index of the first call in `fresh` (the calls that were never sent) that is not in a request yet. */
   index: number
 }
 
@@ -184,7 +184,7 @@ export class RequestBatcher {
     })
   }
 
-  /** The calls of the next request. */
+  /** Removes as many calls from a lane (queue) as fit into the next request, retries first. */
   #take(lane: Lane): Call[] {
     const now = nowMs()
     const wallNow = wallMs()
@@ -282,7 +282,8 @@ export class RequestBatcher {
   ): Array<[Call, GoKeyDbError]> {
     const failures: Array<[Call, GoKeyDbError]> = []
     const responses = lines.filter((line) => line !== '').map((line) => parseObject(line) ?? {})
-    // A malformed response must throw before any call is detached from the request.
+    // Look up all calls first. If a line is malformed, this throws while every call still belongs to the request, and
+    // so fails or is retried with it.
     const responded = responses.map((json) => calls[readNumber(json, 'index')])
     for (const [index, json] of responses.entries()) {
       const call = responded[index]
@@ -298,7 +299,10 @@ export class RequestBatcher {
     return failures
   }
 
-  /** Calls that failed together back off together, so that they are batched again. */
+  /**
+   * Schedules failed calls for a retry, or rejects those that cannot be retried. Calls that failed together share one
+   * backoff delay, so that they are batched again.
+   */
   #retry(failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void {
     const paused: Call[] = []
     let shortestMs = Infinity
@@ -355,8 +359,9 @@ export class RequestBatcher {
   }
 
   /**
-   * Frees the idempotency slot even if the write's outcome is unknown: after reuse with a higher sequence number, that
-   * write is applied once or rejected.
+   * Removes a finished call from the pending ones, and frees its idempotency slot, even if the write's outcome is
+   * unknown. That is safe: once the slot is reused with a higher sequence number, the earlier write has either been
+   * applied once, or will be rejected.
    */
   #settle(call: Call): void {
     if (!this.#pending.delete(call)) return
@@ -376,7 +381,10 @@ export class RequestBatcher {
   }
 }
 
-/** Detaches a call from its request. */
+/**
+ * Marks a call as no longer waiting for the HTTP request that carries it, and returns the call. A later response to it
+ * in that request is ignored.
+ */
 function detachCall(call: Call): Call {
   if (call.flight !== undefined) call.flight.openCount--
   call.flight = undefined

@@ -31,7 +31,7 @@ export interface Outgoing {
 /** A response whose headers have arrived. */
 export interface Incoming {
   readonly status: number
-  /** @param name in lower case */
+  /** Returns a response header's value. @param name in lower case */
   header(name: string): string | undefined
   readonly body: AsyncIterable<Uint8Array>
 }
@@ -57,11 +57,14 @@ const UNCONNECTED_CODES = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CO
 const { process: host } = globalThis as { readonly process?: Partial<NodeJS.Process> }
 const pemOf = (pem: string | Uint8Array): string => (typeof pem === 'string' ? pem : new TextDecoder().decode(pem))
 
-/** @throws {GoKeyDbError} if the options cannot be used here */
+/**
+ * Creates the `Sender` for this runtime: one that uses the HTTP modules of Node.js, or `fetch`.
+ * @throws {GoKeyDbError} if the options cannot be used in this runtime
+ */
 export function createSender({ fetch: given, certificate, ca }: SenderOptions): Sender {
   const hasModules = given === undefined && host?.getBuiltinModule !== undefined
   if (certificate === undefined && ca === undefined) {
-    // Deno and Bun only imitate the modules of Node.js.
+    // Use `fetch` in Deno and Bun, because they only emulate the HTTP modules of Node.js.
     const isNode = hasModules && host?.versions?.['deno'] === undefined && host?.versions?.['bun'] === undefined
     return isNode ? moduleSender({}) : fetchSender(given ?? ((url, init) => fetch(url, init)))
   }
@@ -85,7 +88,7 @@ export function validateCertificate({ cert, key }: ClientCertificate): string | 
   const { createPrivateKey, X509Certificate } = process.getBuiltinModule('node:crypto')
   let error = 'the client certificate is not PEM; it needs a line "-----BEGIN CERTIFICATE-----"'
   try {
-    // Passes a string, because from bytes `X509Certificate` would also accept DER, which node:tls does not.
+    // Pass the certificate as a string. Given bytes, `X509Certificate` would also accept DER, which node:tls rejects.
     const certificate = new X509Certificate(pemOf(cert))
     error =
       'the key of the client certificate is not PEM, or needs a passphrase; "openssl pkey -in FILE" prints it without one'

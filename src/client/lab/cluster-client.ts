@@ -4,9 +4,15 @@ import { text } from 'node:stream/consumers'
 import { parseError, isObject, parseObject } from '../http/index.js'
 import type { WriteOutcome } from './history-verifier.js'
 
-/** The deadline that a node is given. It is short, so that a node without a quorum is seen to reject requests. */
+/**
+ * The deadline that each request passes to the node, in ms. It is short, so that the check sees a node without a quorum
+ * reject requests.
+ */
 const DEADLINE_MS = 2000
-/** The client-side request timeout. A frozen node that thaws finds the requests of this last period still pending. */
+/**
+ * The client-side request timeout. When a frozen node is thawed, the requests that were sent to it within this time are
+ * still pending.
+ */
 const SILENCE_MS = 3000
 
 /**
@@ -100,7 +106,10 @@ export class HttpClusterClient implements ClusterClient {
     return this.#request(node, 'POST', '/v1/batch?', { atomic: false, operations: keys.map((key) => ({ op, key })) })
   }
 
-  /** @param path ends with `?` or `&` */
+  /**
+   * Sends one HTTP request to a node.
+   * @param path must end with `?` or `&`, because a query parameter is appended to it
+   */
   async #request(node: string, method: 'GET' | 'POST' | 'DELETE', path: string, json?: object): Promise<Reply> {
     const endpoint = await this.#endpointOf(node)
     if (endpoint === undefined || this.#isClosed) return 'unsent'

@@ -4,24 +4,27 @@ import { HistoryVerifier } from './history-verifier.js'
 import type { Write } from './history-verifier.js'
 import type { CheckReport, LabNodeState } from './report.js'
 
-/** One write and one read begin this often: 40 of each in a second. */
+/** The interval at which the workload starts one write and one read: 40 of each per second. */
 const TICK_MS = 25
 /** A key that the check could not delete expires after this time. */
 export const TTL_MS = 600_000
 /** A key that is this old is no longer verified, because it may expire before a read is served. */
 const VERIFIABLE_MS_MAX = TTL_MS - 60_000
 /**
- * A write is read again when it is this old, and its node has had no fault for as long: a rejected write might appear
- * when the node is back.
+ * A write is read back for verification once it is this old, and its node has had no fault for as long. The wait is
+ * needed to catch a rejected write that takes effect after all when the node is back.
  */
 export const SETTLE_MS = 5000
 const AUDIT_EVERY_MS = 500
 /** The maximum number of keys that are read back at once: the limit of a batch request. */
 const AUDIT_KEYS_MAX = 128
-/** The maximum number of failed writes that are retried to measure the outage. The oldest ones suffice. */
+/**
+ * The maximum number of failed writes that are retried at the same time, to measure an outage. Retrying the oldest ones
+ * is enough to measure its length.
+ */
 const RETRYING_MAX = 8
 const RETRY_AFTER_MS = 100
-/** How long a stopping check tries to read its last writes. */
+/** How long the consistency check keeps trying to read back its last writes when it is stopped. */
 export const FINISH_MS_MAX = 10_000
 
 export interface CheckWorld extends Clock {
@@ -40,14 +43,17 @@ interface Entry extends Write {
 }
 
 /**
- * A workload through all nodes, also the frozen and the isolated ones, whose responses `HistoryVerifier` verifies (`DESIGN.md`,
- * "The check").
+ * The consistency check's workload: sends writes and reads through all nodes, including frozen and isolated ones.
+ * `HistoryVerifier` verifies the responses (`DESIGN.md`, "The check").
  */
 export class ConsistencyCheckWorkload {
   readonly #world: CheckWorld
   readonly #prefix: string
   readonly #verifier = new HistoryVerifier()
-  /** The writes that have not been read again. `VERIFIABLE_MS_MAX` bounds them to about 50,000. */
+  /**
+   * The writes that have not been read back for verification yet. `VERIFIABLE_MS_MAX` limits their age, and so their
+   * number to about 50,000.
+   */
   readonly #unaudited = new Set<Entry>()
   /** By node: when it was last seen in another state than `running`. */
   readonly #faultyAtMs = new Map<string, number>()
@@ -80,7 +86,7 @@ export class ConsistencyCheckWorkload {
     this.#finishByMs = this.#world.nowMs() + FINISH_MS_MAX
   }
 
-  /** Stops at once. The keys are left to expire. */
+  /** Stops the workload at once, without deleting its keys. They expire by themselves. */
   abort(): void {
     this.#state = 'stopped'
     this.#timer?.cancel()
@@ -107,8 +113,8 @@ export class ConsistencyCheckWorkload {
   }
 
   /**
-   * Retries a write as a client would, to measure an outage. Each attempt has a key of its own, which the common tag
-   * puts into the same partition.
+   * Retries a write as a client would, to measure an outage. Each attempt writes a different key. All these keys have
+   * the hash tag of `tagged`, so they belong to the same partition.
    */
   async #writeUntilAcknowledged(node: string, tagged: string): Promise<void> {
     const sinceMs = this.#world.nowMs()
@@ -167,8 +173,8 @@ export class ConsistencyCheckWorkload {
   }
 
   /**
-   * The next writes to read again. They move to the end of the queue, so that a partition without a quorum does not
-   * hold up the others.
+   * Returns the writes that are due to be read back. They move to the end of the queue, so that a partition without a
+   * quorum does not hold up the writes to other partitions.
    */
   #takeDue(): Entry[] {
     const nowMs = this.#world.nowMs()
@@ -219,7 +225,7 @@ export class ConsistencyCheckWorkload {
 
   /**
    * The nodes that have been fault-free for `SETTLE_MS`, since a recovered node may need seconds to reconnect. If there
-   * are none, the running nodes, or else all nodes.
+   * are no such nodes, returns the running nodes. If none is running, returns all nodes.
    */
   #healthyNodes(): string[] {
     const nodes = this.#world.nodes()

@@ -15,7 +15,10 @@ import type { Layout } from './scenario.js'
  * itself, because the client cannot request a repair through that node.
  */
 export const OWN_FAULT_MS = 5000
-/** How long a fault of the relaying node is delayed, so that the node can deliver the response first. */
+/**
+ * If a node relays a request for a fault of itself, the fault is delayed by at most this long, so that the node can
+ * deliver the response first.
+ */
 export const DELIVERY_MS_MAX = 1000
 /** The consistency check stops when no client has called the lab for this long. */
 export const UNWATCHED_MS_MAX = 30_000
@@ -62,8 +65,8 @@ interface ActiveFault {
   readonly fault: Entry
   timer: Timer | undefined
   /**
-   * Set while the fault is delayed: the id of the call whose response the node must deliver before the fault is
-   * injected.
+   * Set while the fault waits to be injected: the id of the lab call that requested it. The affected node relayed that
+   * call itself, and must first deliver the response to its client.
    */
   awaitedId: number | undefined
 }
@@ -172,7 +175,7 @@ export class FaultLab {
 
   /**
    * Starts a fault, or returns why it is rejected.
-   * @param ownId the id of the call, if the node that gets the fault relayed it
+   * @param ownId the id of the lab call that requests the fault, if the affected node relayed that call itself
    */
   #cause(
     { kind, node, forMs }: Extract<LabCall, { readonly do: 'fault' }>,
@@ -277,8 +280,8 @@ export class FaultLab {
   }
 
   /**
-   * Attributes a write outage to the fault that most recently began or ended before it. An ended fault is considered
-   * only for `SETTLE_MS`, and only if it already has a measured pause.
+   * Attributes a write outage that began at `sinceMs` to the fault that most recently began or ended before it. A fault
+   * that has ended is considered only for another `SETTLE_MS`, and only if an outage was already attributed to it.
    */
   #notePause(sinceMs: number): void {
     const beganMs = sinceMs - this.#startMs

@@ -13,8 +13,8 @@ export interface Fault {
   /** When the fault ends by itself, or null if it lasts until it is repaired. */
   readonly dueAtMs: number | null
   /**
-   * The longest that a write through the other nodes took, with its retries, in ms. Null if the check has measured
-   * none.
+   * The longest time that a write through the other nodes took during this fault, including retries, in ms. Null if the
+   * consistency check has measured none.
    */
   readonly pauseMs: number | null
 }
@@ -33,7 +33,7 @@ export interface CheckCounts {
   readonly acknowledged: number
   readonly rejected: number
   readonly unknown: number
-  /** Completed reads of a write that was acknowledged just before. */
+  /** The number of completed read-after-write checks: reads of a key right after its write was acknowledged. */
   readonly reads: number
   /**
    * Acknowledged writes that a read confirmed some seconds later. `stayedAbsent` counts rejected writes confirmed
@@ -44,7 +44,7 @@ export interface CheckCounts {
   /** Writes that could not be read again before the check ended or their keys expired. */
   readonly unverified: number
   readonly violations: Readonly<Record<ViolationKind, number>>
-  /** The first violations, as sentences. */
+  /** Descriptions of the first consistency violations that were found, one sentence each. */
   readonly examples: readonly string[]
 }
 
@@ -57,16 +57,16 @@ export interface CheckReport extends CheckCounts {
 
 export interface LabReport {
   readonly available: true
-  /** The responding node. */
+  /** The name of the node that sent this report. */
   readonly node: string
   readonly nowMs: number
-  /** How long a kill or a freeze of `node` lasts if no duration is given. */
+  /** How long a kill or a freeze of the responding node (`node`) lasts if the request gives no duration. */
   readonly ownFaultSeconds: number
   /** `note` says why a node has stopped by itself, or what the lab can do with one that was started by hand. */
   readonly nodes: ReadonlyArray<{ readonly name: string; readonly state: LabNodeState; readonly note: string | null }>
-  /** The oldest first. */
+  /** The faults that the lab has caused, oldest first. */
   readonly faults: readonly Fault[]
-  /** The running check or the last one. */
+  /** The report of the running consistency check, or else of the last one. */
   readonly check: CheckReport | null
   /** Why `GET /v1/lab/scenario` would be rejected, or null. */
   readonly scenarioError: string | null

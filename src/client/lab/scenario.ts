@@ -37,8 +37,8 @@ interface Event {
 }
 
 /**
- * The faults as a file for `gokeydb sim --scenario`. Active faults end after the last step. Only if there is no
- * `scenarioError`.
+ * Formats the faults as a YAML file for `gokeydb sim --scenario`. Faults that are still active end after the last step.
+ * May only be called if `scenarioError` returns undefined.
  */
 export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: number): string {
   const { names, partitions, groups, replicas } = layout
@@ -78,7 +78,7 @@ export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: nu
   ].join('\n')
 }
 
-/** The faults' beginnings and ends in order, at their times in the scenario. */
+/** The start and end events of the faults, sorted, with their real times converted to times in the scenario. */
 function buildEvents(faults: readonly Fault[], nowMs: number): Event[] {
   const lastMs = Math.max(...faults.map(({ atMs, endedAtMs }) => endedAtMs ?? atMs))
   const overMs = Math.max(nowMs, lastMs + IDLE_MS_MAX)

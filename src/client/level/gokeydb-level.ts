@@ -8,7 +8,7 @@ import { bufferOf, storedKeyOf } from './keys.js'
 import { readPages, RangeIterator, buildScan } from './range-iterator.js'
 import type { RangeOptions } from './range-iterator.js'
 
-/** Which database of which cluster to use, besides the options of abstract-level. */
+/** The options of `GoKeyDbLevel`: which cluster and database to use, in addition to the options of abstract-level. */
 export interface GoKeyDbLevelOptions<K, V>
   extends AbstractDatabaseOptions<K, V>, Pick<ConnectOptions, 'token' | 'certificate' | 'ca'> {
   /** `http://HOST:PORT` or `https://HOST:PORT` of one or more nodes of one cluster. No others are used. */

@@ -17,7 +17,10 @@ export interface RangeOptions {
 
 type Pair = readonly [Buffer | undefined, Buffer | undefined]
 
-/** The scan of a range. As in LevelDB's adapters, `gte` wins over `gt`, and `lte` over `lt`. */
+/**
+ * Converts abstract-level's range options to a scan request. As in LevelDB's adapters, `gte` wins over `gt`, and `lte`
+ * over `lt`.
+ */
 export function buildScan(
   database: number,
   { gt, gte, lt, lte, reverse, limit, values = false }: RangeOptions
@@ -43,7 +46,7 @@ export function buildScan(
   }
 }
 
-/** The pages of a scan, of which none is empty. */
+/** Yields the results of a scan page by page. Never yields an empty page. */
 export async function* readPages(backend: Backend, scan: ScanRequest): AsyncGenerator<readonly StoredEntry[], void> {
   for await (const page of new BackendHandle(backend).pages(scan, {})) if (page.length > 0) yield page
 }
@@ -53,7 +56,7 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
   readonly #backend: Backend
   readonly #scan: ScanRequest
   readonly #withKeys: boolean
-  /** Undefined after a seek to a key outside the range. */
+  /** The remaining pages of the scan. Undefined after a seek to a key outside the range. */
   #pages: AsyncGenerator<readonly StoredEntry[], void> | undefined
   #page: readonly StoredEntry[] = []
   #index = 0

@@ -19,7 +19,7 @@ import { formatLine } from './ndjson.js'
 type Sink = (bytes: Buffer) => Promise<void>
 
 export interface ExportRequest extends KeySelection {
-  /** The destination of the exported lines: a path or a sink. */
+  /** Where the exported lines are written: the path of a file, or a `Sink`. */
   readonly to: string | Sink
   /** Whether the export skips the keys whose values the cluster has lost. Otherwise it fails. */
   readonly skipLost: boolean

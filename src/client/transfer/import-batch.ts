@@ -10,7 +10,10 @@ import {
 } from '../../../protocols/kv/index.js'
 import type { CollectionType, Element, Part } from '../../../protocols/kv/index.js'
 
-/** The reasons for rejecting a source's record: the code in `--json`, and the words of the summary. */
+/**
+ * The reasons for rejecting a source's record. Each key is the reason's code in the `--json` output, and each value is
+ * its wording in the printed summary.
+ */
 export const REASONS = {
   value_too_large: 'with a value above 1 MiB',
   key_too_large: 'with a key above 1 KiB',
@@ -71,13 +74,16 @@ export interface Selection {
 export const hasPrefix = (key: Uint8Array, prefix: Buffer): boolean =>
   prefix.length === 0 || (key.length >= prefix.length && prefix.compare(key, 0, prefix.length) === 0)
 
-/** The least key above all that have this prefix. Undefined if there is none. */
+/** The smallest key that sorts after all keys with this prefix. Undefined if there is none. */
 export function prefixEnd(prefix: Buffer): Buffer | undefined {
   const last = prefix.findLastIndex((byte) => byte < 0xff)
   return last < 0 ? undefined : Buffer.concat([prefix.subarray(0, last), Buffer.of(prefix.readUInt8(last) + 1)])
 }
 
-/** The entries that a source has read in one step. The limits of the store are checked here, for all sources. */
+/**
+ * The entries that an import has read from its source in one go. This class checks them against the store's size
+ * limits, for all kinds of source.
+ */
 export class ImportBatch {
   readonly entries: Entry[] = []
   readonly rejections: RejectedRecord[] = []
@@ -85,7 +91,10 @@ export class ImportBatch {
   vanishedCount = 0
   /** How much of the source has been read so far, from 0 to 1. Undefined if its size is unknown. */
   share: number | undefined
-  /** The progress within a large collection that is being read, in elements. Otherwise undefined. */
+  /**
+   * While a large collection is being read: its name, how many of its elements have been read, and how many it has.
+   * Otherwise undefined.
+   */
   inside: { readonly name: string; readonly doneCount: number; readonly count: number } | undefined
   readonly #selection: Selection
 
@@ -102,7 +111,10 @@ export class ImportBatch {
     this.entries.push({ database, key, value, expiresAtMs: expiresAtMs && Math.min(expiresAtMs, TIME_MS_MAX) })
   }
 
-  /** Like `add`. @returns false if the collection is not taken. Its later elements must then be left out */
+  /**
+   * Like `add`, for a chunk of a collection's elements.
+   * @returns false if the collection is skipped or rejected. The caller must then leave out its later elements
+   */
   addElements(given: Elements, line?: number): boolean {
     const { key, type, history, isFirst, isLast } = given
     if (!this.admits(given, 0, line)) return false

@@ -6,7 +6,7 @@ import type { Batches } from './sources/source.js'
 export interface ImportRequest {
   /** Undefined for a dry run, which only reads the source. */
   readonly cluster: Cluster | undefined
-  /** Whether keys that the cluster has are overwritten. */
+  /** Whether the import overwrites keys that already exist in the cluster. */
   readonly replace: boolean
   readonly onRejection: (rejection: RejectedRecord) => void
 }

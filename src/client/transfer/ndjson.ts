@@ -17,8 +17,8 @@ import type { JsonObject } from '../http/index.js'
 import type { Elements, Entry } from './import-batch.js'
 
 /**
- * The maximum size of a line. JSON needs at most six bytes to escape one (`\u0000`). The rest is for the names and the
- * numbers.
+ * The maximum size of a line: a key and a value of maximum size in which every byte needs a six-byte JSON escape
+ * (`\u0000`), plus 1 KiB for the field names and numbers.
  */
 export const LINE_BYTES_MAX = 6 * (KEY_SIZE_BYTES_MAX + TREE_RECORD_SIZE_BYTES_MAX) + 1024
 
@@ -40,7 +40,7 @@ const COLLECTION_FIELDS: ReadonlySet<string> = new Set([
   'expiresAt',
   ...HISTORY_FIELDS
 ])
-/** What an element of each type looks like. */
+/** The JSON form of an element of each collection type, as shown in error messages. */
 const SHAPES: Readonly<Record<CollectionType, string>> = {
   hash: '["field", "value"]',
   list: 'a string',
@@ -53,7 +53,10 @@ const NOT_ASCII = /[\x80-\xff]/
 /** Detects characters above Latin-1, of which the base64 decoder of `Buffer.from` would silently use the low byte. */
 const NOT_LATIN1 = /[\u0100-\uffff]/
 
-/** A JSON string. Bytes that are not UTF-8 are written in base64, and followed by the field that says so. */
+/**
+ * Formats bytes as the value of a JSON field. Bytes that are not UTF-8 are written in base64, followed by a second
+ * field, `"<encodingField>":"base64"`.
+ */
 function fieldText(given: Bytes, encodingField: string): string {
   if (typeof given === 'string') return toTerminalSafeJson(given)
   const bytes = Buffer.isBuffer(given) ? given : Buffer.from(given.buffer, given.byteOffset, given.length)
@@ -62,7 +65,7 @@ function fieldText(given: Bytes, encodingField: string): string {
     : `"${bytes.toString('base64')}","${encodingField}":"base64"`
 }
 
-/** The line of `scan --json` and `get --json`. */
+/** Formats a key as one line of JSON, as `scan --json` and `get --json` print it. */
 export function entryLine({ key, revision, value, type, expiresAtMs }: StoredEntry): string {
   const typeField = type === undefined ? '' : `,"type":"${type}"`
   const valueField = value === undefined ? typeField : `,"value":${fieldText(value, 'encoding')}`
@@ -104,7 +107,10 @@ function partFields(value: Uint8Array, { type, number, isLast }: Part): string {
     .join(',')
 }
 
-/** @returns the bytes, or what is wrong */
+/**
+ * Decodes a JSON field of an imported line into bytes, according to its encoding field.
+ * @returns the bytes, or an error message
+ */
 function parseBytes(text: unknown, encoding: unknown, field: string, encodingField: string): Buffer | string {
   if (typeof text !== 'string') return `"${field}" ${text === undefined ? 'is missing' : 'must be a string'}`
   if (encoding == null)
@@ -143,7 +149,7 @@ const isStreamId = (value: unknown): value is string => typeof value === 'string
 
 /** A line with elements of a collection. */
 export interface CollectionLine extends Elements {
-  /** The index of this line among those of its key, from 0. */
+  /** A large collection spans several lines. This is the index of this line among them, from 0. */
   readonly number: number
 }
 
@@ -173,7 +179,10 @@ function parseCollection(json: JsonObject, place: Omit<Entry, 'value'>): Collect
 
 export const NOT_JSON = 'it is not JSON'
 
-/** @returns the entry, or what is wrong with the line. The message quotes no value */
+/**
+ * Parses one line of NDJSON.
+ * @returns the entry, or an error message. The message never quotes a value
+ */
 export function parseEntry(line: string): Entry | CollectionLine | string {
   let json: unknown
   try {

@@ -81,7 +81,10 @@ function withInput(phase: ExpectingPhase, input: ExpectingInput): ExpectingPhase
   return { ...phase, bootstrapPeers }
 }
 
-/** The status that this node announces to its bootstrap peers. It may be sent only when the record is durable. */
+/**
+ * The status that this node announces to the nodes with which it is bootstrapping a cluster. The status may be sent
+ * only once `record` is durable.
+ */
 export function ownStatus(setup: BootstrapSetup, record: BootstrapRecord, phase: ExpectingPhase): OwnStatus {
   const { blocker, isStranded, isCandidate, preferredProposer } = assess(setup, record, phase)
   return {
@@ -110,17 +113,20 @@ export interface BootstrapAssessment {
   /** Why this node can neither propose nor promise, based on local knowledge. Empty if nothing blocks it. */
   readonly blocker: string
   /**
-   * Whether this node may be stuck with its promise, because the proposer that could release it is no longer a
-   * bootstrap peer.
+   * Whether this node has promised to join a proposed cluster and may be stuck with that promise. Only the proposer can
+   * release it from the promise, and the proposer is no longer a bootstrap peer.
    */
   readonly isStranded: boolean
   /**
    * The bootstrap peers that can accept this node's proposal, sorted by peer id. A proposal needs a promise from each.
    */
   readonly partners: readonly BootstrapPeer[]
-  /** Whether this node has all that it needs to propose. */
+  /** Whether this node is ready to propose a cluster: nothing blocks it, and enough peers can accept. */
   readonly isCandidate: boolean
-  /** The candidate that should propose, among this node and its bootstrap peers. */
+  /**
+   * The node that should propose the cluster. It is chosen among this node and its bootstrap peers, from those that are
+   * ready to propose.
+   */
   readonly preferredProposer: PeerId | undefined
 }
 
@@ -149,8 +155,8 @@ export function assess(
     ...(isCandidate ? [{ peer: setup.ownPeer, status: { isStranded } }] : []),
     ...bootstrapPeers.filter(({ status }) => status.isCandidate)
   ].sort(byPeer)
-  // Prefer a stranded candidate (one that has lost its proposer): the cluster that it has promised to join may exist
-  // already.
+  // Prefer a stranded node: one that has promised to join a cluster, but has lost contact with that cluster's proposer.
+  // That cluster may exist already.
   const preferredProposer = (candidates.find(({ status }) => status.isStranded) ?? candidates[0])?.peer
   return { blocker, isStranded, partners, isCandidate, preferredProposer }
 }
@@ -178,7 +184,10 @@ export function hasQuorums(map: ClusterMap, peers: ReadonlySet<PeerId | undefine
   )
 }
 
-/** A new cluster begins with all its members present, so a proposal is withdrawn when one of its members is gone. */
+/**
+ * Whether this node can keep up its proposal. A new cluster begins with all its members present, so a proposal is
+ * withdrawn when one of its members is gone, unless this node is stranded (see `isStranded`).
+ */
 function isStillPossible(
   setup: BootstrapSetup,
   { members }: ClusterMap,
@@ -189,7 +198,10 @@ function isStillPossible(
   return isStranded || members.every(({ peer }) => present.has(peer))
 }
 
-/** Drops the promises whose proposers have said that they will never bootstrap the cluster in that round. */
+/**
+ * Drops this node's promises to join a proposed cluster, if the proposer's status shows that it has withdrawn that
+ * proposal or has made a newer one.
+ */
 function withoutWithdrawn(record: BootstrapRecord, { bootstrapPeers }: ExpectingPhase): BootstrapRecord {
   const { promised, ...rest } = record
   if (promised === undefined) return record
@@ -201,7 +213,10 @@ function withoutWithdrawn(record: BootstrapRecord, { bootstrapPeers }: Expecting
   return promises.length === 0 ? { ...rest, accepted: undefined } : { ...rest, promised: { ...promised, promises } }
 }
 
-/** Records a promise for the proposal of `proposer`, unless this node is bound to another cluster or has a blocker. */
+/**
+ * Records this node's promise to join the cluster that `proposer` has proposed. Makes no promise if this node is bound
+ * to another cluster, or if something blocks its bootstrap.
+ */
 function withPromise(
   setup: BootstrapSetup,
   record: BootstrapRecord,
@@ -245,7 +260,10 @@ function firstMap(setup: BootstrapSetup, round: number, partners: readonly Boots
   return { ...map, replicaCount: setup.replicaCount }
 }
 
-/** Derives a different cluster id for each round of proposals, so that equal ids mean equal first maps. */
+/**
+ * Derives a cluster id from the number (`round`) of this node's proposal. Each proposal gets a different id, so two
+ * proposals with the same id always have the same first cluster map.
+ */
 function clusterIdOfRound(fresh: ClusterId, round: number): ClusterId {
   const tail = (Number.parseInt(fresh.slice(-8), 16) + round) % 2 ** 32
   return toClusterId(fresh.slice(0, -8) + tail.toString(16).padStart(8, '0'))

@@ -83,7 +83,10 @@ export function stepProposing(
   }
 }
 
-/** Rejection codes that name the cluster to which the other node belongs, or which it has accepted. */
+/**
+ * Rejection codes that prove that a rival cluster exists or was proposed. A rejection with such a code names the
+ * cluster that the rejecting node belongs to, or has accepted.
+ */
 const PROVING_CODES: ReadonlySet<string> = new Set(['bootstrap_rejected', 'foreign_cluster'])
 
 /**

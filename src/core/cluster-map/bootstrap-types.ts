@@ -65,11 +65,14 @@ export interface BootstrapSetup {
   readonly replicaCount: number
   /** The cluster version with which this node would bootstrap a cluster. Default: 1. */
   readonly clusterVersion?: number
-  /** A new random id at each start. Used if this node has not proposed or bootstrapped a cluster before. */
+  /**
+   * A random cluster id that is generated at each start. Used if this node has not proposed or bootstrapped a cluster
+   * before.
+   */
   readonly freshClusterId: ClusterId
   /** The settings for a bootstrap with an expected node count. Only for an `expecting` node. */
   readonly expected?: {
-    /** How many nodes must agree, including this one. */
+    /** How many nodes must agree to bootstrap the cluster, including this one. */
     readonly count: number
     /** For each partition, the positions in `members` of its first replicas, the preferred master first. */
     readonly place: (members: readonly BootstrapNode[]) => ReadonlyArray<readonly number[]>
@@ -98,13 +101,13 @@ export interface BootstrapRecord {
   /** How many proposals this node has made as an `expecting` node. Absent if it has made none. */
   readonly round?: number
   /**
-   * Only on an `expecting` node: the first map of cluster `accepted`, and this node's promises (at least one) to the
-   * proposers of that map.
+   * Only on an `expecting` node: the first cluster map of the cluster that this node has accepted (`accepted`), and its
+   * promises to join that cluster, one for each node that proposed the map (at least one).
    */
   readonly promised?: { readonly map: ClusterMap; readonly promises: readonly BootstrapPromise[] }
 }
 
-/** The records on disk at the start. */
+/** The bootstrap state that this node reads from its disk when it starts. */
 export interface StoredBootstrapState {
   readonly record: BootstrapRecord
   /** The bootstrapped cluster whose map this node holds. */
@@ -119,7 +122,10 @@ export interface ExpectingPhase {
    * Why a cluster may exist already, as text for operators. Empty if peer discovery has finished without finding one.
    */
   readonly blocker: string
-  /** The first map that this node proposes in `BootstrapRecord.round`. Undefined once that round is withdrawn. */
+  /**
+   * The first cluster map in this node's current proposal, whose number is `BootstrapRecord.round`. Undefined once that
+   * proposal is withdrawn.
+   */
   readonly proposal: ClusterMap | undefined
 }
 
@@ -132,15 +138,16 @@ export type ExpectingInput =
 export type BootstrapPhase =
   | ExpectingPhase
   /**
-   * This node has promised nothing. The first-listed node waits for others to connect. The other nodes wait for a
-   * proposal or a cluster map.
+   * This node has neither proposed nor accepted a cluster yet. The first node in the configuration file waits for the
+   * others to connect. The other nodes wait for a proposal or a cluster map.
    */
   | { readonly kind: 'waiting' }
   | {
       readonly kind: 'proposing'
       readonly clusterId: ClusterId
       /**
-       * Nodes of the configuration that have sent a handshake to this process. Proposals are sent to them, and retried.
+       * The nodes in the configuration file that have introduced themselves to this process with a handshake. The
+       * proposal is sent to these nodes, and retried.
        */
       readonly introduced: ReadonlyMap<NodeName, PeerId>
       /** Nodes of the configuration that have accepted the proposal. Their acceptance is durable. */
@@ -149,7 +156,7 @@ export type BootstrapPhase =
       readonly zones?: ReadonlyMap<NodeName, GivenZones>
       /** For each peer that has accepted another cluster before, the id of that cluster. */
       readonly promised: ReadonlyMap<PeerId, ClusterId>
-      /** The time when enough nodes had accepted, or undefined if that has not happened yet. */
+      /** The time at which enough nodes had accepted the proposal, or undefined if that has not happened yet. */
       readonly majorityAtMs: number | undefined
       readonly resendAtMs: number
     }
@@ -168,7 +175,9 @@ export interface BootstrapState {
   readonly phase: BootstrapPhase
 }
 
-/** An event. `name` is the name that the peer sent in its handshake. */
+/**
+ * An event for the bootstrap state machine (`stepBootstrap`). `name` is the name that the peer sent in its handshake.
+ */
 export type BootstrapInput =
   | ExpectingInput
   | {
@@ -222,7 +231,10 @@ export type BootstrapEffect =
   | { readonly kind: 'offer-map'; readonly peer: PeerId }
   /** The cluster exists once this map and the cluster's id are durable. Both are written in one batch. */
   | { readonly kind: 'bootstrap'; readonly map: ClusterMap }
-  /** Adopt the map and the id of its cluster, in one batch. */
+  /**
+   * Store this map of an existing cluster, and that cluster's id, in one atomic batch. This node then belongs to the
+   * cluster.
+   */
   | { readonly kind: 'adopt'; readonly map: ClusterMap }
   /** Call `stepBootstrap` with a `tick` at this time. An earlier call does no harm. */
   | { readonly kind: 'wake'; readonly atMs: number }

@@ -40,7 +40,8 @@ export function startBootstrap(setup: BootstrapSetup, stored: StoredBootstrapSta
   if (promise !== undefined && (role === 'named' || isAlone)) return at({ kind: 'promised', clusterId: promise })
   switch (role) {
     case 'expecting':
-      // A promise that was made during an earlier start with a configuration file remains binding.
+      // An earlier start with a configuration file may have accepted a cluster's proposal. That promise remains
+      // binding.
       return at(
         promise === undefined || promise === record.promised?.map.clusterId
           ? INITIAL_EXPECTING_PHASE

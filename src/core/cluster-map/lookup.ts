@@ -65,8 +65,8 @@ export const partitionById = (map: ClusterMap, id: PartitionId): PlacedPartition
   partitionsOf(map.partitions).get(id)
 
 /**
- * Like `partitionById`, but builds no index. An index does not pay off for a map that is only read to compute the next
- * epoch.
+ * Like `partitionById`, but builds no index of the partitions. An index does not pay off for a map that is only read to
+ * compute the next version of the map.
  */
 export function findPartition({ partitions }: ClusterMap, id: PartitionId): PlacedPartition | undefined {
   const position = partitions.findIndex((partition) => partition.id === id)

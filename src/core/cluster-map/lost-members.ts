@@ -126,8 +126,8 @@ export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): re
  */
 export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = assignSuccessors(map, lost)
-  // A recovery without lost members restarts groups stopped by disk damage. It is new only if it raises their recovery
-  // terms.
+  // A recovery without lost members restarts Raft groups that disk damage has stopped. Such a command is a duplicate
+  // unless it has a higher term for each group than that group's last recovery.
   const isNewRecovery = ({ partition, recovery }: Recover['groups'][number]): boolean =>
     recovery.term > (partitionById(map, partition)?.recovery?.term ?? 0)
   if (lost.length > 0 ? successors.size === 0 : groups.length === 0 || !groups.every(isNewRecovery))
@@ -220,7 +220,10 @@ function dividePartitions({ partitions, partitionIdMax }: ClusterMap, groups: Re
   })
 }
 
-/** A plan that merges divided partitions until the cluster has its desired number of partitions again. */
+/**
+ * A plan (a change of the number of partitions) that merges the partitions which a recovery has divided, until the
+ * cluster has its desired number of partitions again.
+ */
 function mergingPlan(map: ClusterMap): ScalePlan {
   const shape = desiredShapeOf(map)
   return {

@@ -32,9 +32,9 @@ export interface BootstrapPlan {
   readonly names: readonly NodeName[]
   /** The peer ids of the nodes that have joined so far, including the bootstrap member, by name. */
   readonly bound: ReadonlyMap<NodeName, PeerId>
-  /** The zones of the nodes in `bound`. Default: none. */
+  /** The zones of the nodes that have joined so far (`bound`), by name. Default: none. */
   readonly zones?: ReadonlyMap<NodeName, GivenZones | undefined>
-  /** A power of two. */
+  /** The number of partitions, a power of two. */
   readonly partitionCount: number
   /**
    * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes
@@ -44,7 +44,7 @@ export interface BootstrapPlan {
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
   /** How many replicas of each partition the cluster maintains automatically. Ignored if `replicaSets` is given. */
   readonly replicaCount: number
-  /** The highest cluster version that all bootstrap members (`bound`) support. Default: 1. */
+  /** The highest cluster version that all the nodes which have joined so far (`bound`) support. Default: 1. */
   readonly clusterVersion?: number
 }
 

@@ -13,7 +13,7 @@ export interface GivenZones {
   readonly preferredZone?: string | undefined
 }
 
-/** Picks the zone fields and omits undefined ones, as in decoded messages. */
+/** Picks a node's zone fields. Undefined fields are omitted, as they are in a decoded message. */
 export const zonesOf = ({ zone, preferredZone }: GivenZones): Pick<MapMember, 'zone' | 'preferredZone'> => ({
   ...(zone === undefined ? {} : { zone }),
   ...(preferredZone === undefined ? {} : { preferredZone })

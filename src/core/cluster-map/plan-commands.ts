@@ -41,7 +41,10 @@ const isSameShape = (a: ClusterShape, b: ClusterShape): boolean =>
   a.groups.length === b.groups.length &&
   a.groups.every((group, position) => isSameList(group, b.groups[position] ?? []))
 
-/** Starts a plan. Changes nothing if the same plan is already running or has been completed. */
+/**
+ * Starts a plan (a change of the number of partitions). Changes nothing if the same plan is already running or has been
+ * completed.
+ */
 export function applyScale(map: ClusterMap, command: MapCommand & { readonly kind: 'scale' }): MapStep {
   const { partitionCount, placement } = command
   const running = runningPlan(map)

@@ -33,11 +33,11 @@ type Requests = readonly SettingRequest[]
 
 /** What the coordinator does about the edits in a node's configuration file. */
 export interface FileDecision {
-  /** The new record of requests, or undefined if there is nothing to record. */
+  /** The cluster map's updated list of requests to change a setting, or undefined if there is nothing to record. */
   readonly requests: Requests | undefined
   /** The command that begins a plan (the steps that take the cluster to the new settings), if any. */
   readonly command: Scale | undefined
-  /** Why the edits have to wait; empty if they do not. */
+  /** Why the configuration file's edits cannot be applied yet. Empty if nothing holds them up. */
   readonly rejection: string
 }
 

@@ -40,7 +40,10 @@ export interface NamedShape {
 /** How many characters are reserved for the checksum at the end of a shortened value. */
 const CHECKSUM_LENGTH_MAX = 24
 
-/** The values in full, without shortening, for display. */
+/**
+ * Formats the partition count and the placement as text for display. Unlike `valuesOf`, never truncates a long
+ * placement.
+ */
 export function fullValuesOf({ partitionCount, replicaCount, groups }: NamedShape): SettingValues {
   const groupTexts = groups.map(([master, ...slaves]) => `${master} [${slaves.join(', ')}]`)
   return {
@@ -141,8 +144,9 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
 }
 
 /**
- * Marks the requests whose plan was cancelled as `cancelled`. The exception is a request from a file edit when the
- * coordinator itself aborted the plan: that request goes back to `waiting`.
+ * Returns the map's requests to change a setting, with those marked `cancelled` whose plan (the steps towards the new
+ * value) was cancelled. The exception is a request from a file edit when the coordinator itself aborted the plan: that
+ * request goes back to `waiting`.
  */
 function withCancellation(map: ClusterMap): readonly SettingRequest[] {
   const { plan, requests = [] } = map

@@ -16,7 +16,7 @@ import { hasSameReplicas, rolesOf } from './group-roles.js'
 /** The number of buckets (parts of the key space) in a partition. */
 export const bucketCountOf = ({ range: { first, last } }: Pick<MapPartition, 'range'>): number => last - first + 1
 
-/** The id of the next new partition. Ids are never reused. */
+/** The id for the next new partition, given the highest id so far. Ids are never reused. */
 export const nextPartitionId = (idMax: PartitionId): PartitionId =>
   (idMax + (idMax + 1 === SYSTEM_PARTITION ? 2 : 1)) as PartitionId
 

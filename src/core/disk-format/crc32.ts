@@ -21,8 +21,9 @@ export function crc32(bytes: Uint8Array, before = 0, start = 0, end = bytes.leng
 const partCrcs = new WeakMap<Uint8Array, number>()
 
 /**
- * `crc32` for bytes that never change. The CRC of a large part is cached, because both its record and its extent in a
- * log segment have a checksum. Without the cache, CRCs were a tenth of the cost of setting a 64 KiB value.
+ * `crc32` for a buffer whose bytes never change. The CRC of a large buffer is cached, because it is needed twice: for
+ * the checksum of its record, and for that of its extent in a log segment. Without the cache, CRCs were a tenth of the
+ * cost of setting a 64 KiB value.
  */
 export function crc32OfPart(part: Uint8Array, before = 0): number {
   if (part.length < CACHED_SIZE_MIN) return crc32(part, before)

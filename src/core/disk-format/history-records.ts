@@ -15,9 +15,12 @@ import {
   encodeWithChecksum
 } from './record-codec.js'
 
-/** A chunk's label, with the number from its key. */
+/**
+ * The label of one chunk of the change history: which buckets and revisions it covers, and the sequence number from its
+ * storage key.
+ */
 export interface HistoryLabel extends StoredHistoryLabel {
-  /** The chunk's number. Newer chunks have higher ones. */
+  /** The sequence number of this chunk of the change history. Newer chunks have higher numbers. */
   readonly sequence: number
 }
 

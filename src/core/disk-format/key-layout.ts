@@ -44,14 +44,18 @@ export const KEY_PREFIX = {
   /** The buckets whose data is in their second storage area (the back side, see `Sides`). Missing if there are none. */
   sides: 0x07,
   /**
-   * The cluster version that a release must know to start on this disk. Missing at cluster version 1.
+   * The cluster version (feature level) that a GoKeyDB release must support to start on this disk. The record is absent
+   * at cluster version 1.
    */
   clusterVersion: 0x08,
   /** The buckets whose changes are kept for watches, and for how long. Missing if there are none. */
   watched: 0x09,
   /** The position up to which the log's segment files are checkpointed into the database (`src/disk/log`). */
   checkpoint: 0x0a,
-  /** For each bucket, when this node last read it, and whether it found a fault (`src/node/scrub`). */
+  /**
+   * For each bucket, when this node last scrubbed it (read it to check for damage), and whether it found a fault
+   * (`src/node/scrub`).
+   */
   scrub: 0x0e,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
   peer: 0x10,
@@ -70,7 +74,10 @@ export const KEY_PREFIX = {
    * valid.
    */
   retired: 0x25,
-  /** `‖ partition(4)`: marks buckets that store an incoming snapshot next to the old data that it will replace. */
+  /**
+   * `‖ partition(4)`: marks buckets that store a draft: an incoming snapshot, kept next to the old data that it will
+   * replace.
+   */
   draft: 0x26,
   /** `‖ partition(4) ‖ first index(8)`: log entries that were appended together. */
   log: 0x30,
@@ -78,7 +85,10 @@ export const KEY_PREFIX = {
    * `‖ partition(4) ‖ peer id`: a session, which ensures that each write from the peer is applied at most once.
    */
   session: 0x41,
-  /** `‖ sequence(8)`: which buckets and revisions a chunk of the history for watches covers. */
+  /**
+   * `‖ sequence(8)`: which buckets and revisions are covered by one chunk of the change history that is kept for
+   * watches.
+   */
   historyLabel: 0x50,
   /**
    * `‖ bucket(2) ‖ record key`: a value with its revision. `src/core/kv/record-keys.ts` says what the record key is.
@@ -87,7 +97,8 @@ export const KEY_PREFIX = {
   /** `‖ bucket(2) ‖ key`: like `data`, but in the bucket's second storage area (its back side, see `Sides`). */
   backData: 0x81,
   /**
-   * `‖ sequence(8)`: the changes in a chunk of the history. Like clients' data, they are not read when the node starts.
+   * `‖ sequence(8)`: the changes in one chunk of the change history that is kept for watches. Like clients' data, they
+   * are not read when the node starts.
    */
   historyChanges: 0x90,
   /** `‖ segment(4) ‖ checkpoint(8)`: lists the keys whose values are stored in that log segment file. */
@@ -114,8 +125,8 @@ const SIDES_KEY = single(KEY_PREFIX.sides)
 const dataPrefix = (isBack: boolean): number => (isBack ? KEY_PREFIX.backData : KEY_PREFIX.data)
 
 /**
- * The first bytes of all data keys on one side of a bucket. `bucket` may be `BUCKET_COUNT`, which gives a key after all
- * data of this side.
+ * The prefix of all data keys in one of a bucket's two storage areas (its front or back side). `bucket` may be
+ * `BUCKET_COUNT`, which gives a key after the data of all buckets on that side.
  */
 const bucketPrefix = (bucket: number, isBack: boolean): Buffer =>
   Buffer.of(dataPrefix(isBack), bucket >>> 8, bucket & 0xff)
@@ -172,7 +183,7 @@ export const historyChangesRange = (): KeyRange => ({
   to: single(KEY_PREFIX.historyChanges + 1)
 })
 
-/** The key under which a client's key is stored on one side of its bucket. */
+/** The storage key for a client's key, in the front or back side of its bucket (the bucket's two storage areas). */
 export function dataKey(bucket: Bucket, key: Uint8Array, isBack = false): Buffer {
   const stored = Buffer.allocUnsafe(DATA_KEY_OVERHEAD_BYTES + key.length)
   stored[0] = dataPrefix(isBack)
@@ -199,7 +210,7 @@ export function dataKeyOn(isBack: boolean, key: Uint8Array): Uint8Array {
 /** The range of the system partition's state, which is a single record. */
 export const systemMapRange = (): KeyRange => ({ from: SYSTEM_MAP_KEY, to: single(KEY_PREFIX.systemMap + 1) })
 
-/** Everything except client data and the changes in the history. */
+/** The range of all storage keys except those of client data and of the changes that are kept for watches. */
 export const metaRange = (): KeyRange => ({ from: single(0), to: single(KEY_PREFIX.data) })
 
 /**

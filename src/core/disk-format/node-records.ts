@@ -21,7 +21,10 @@ export function encodeNodeRecord(record: NodeRecord): Buffer {
 /** @throws {DecodeError} */
 export const decodeNodeRecord = (record: Uint8Array): NodeRecord => decodeRecord(nodeKey(), nodeRecordCodec, record)
 
-/** Written by hand, because every batch has this record. */
+/**
+ * Encodes the record with the number of the newest disk batch. Bypasses the generated codec for speed, because every
+ * batch contains this record.
+ */
 export function encodeBatchNumber(batch: BatchNumber): Buffer {
   return encodeWithChecksum(batchKey(), (writer) => {
     writer.uint(1, batch)
@@ -33,7 +36,7 @@ export function decodeBatchNumber(record: Uint8Array): BatchNumber {
   return toBatchNumber(decodeRecord(batchKey(), numberRecordCodec, record))
 }
 
-/** Encodes the cluster version that a release must know to start on this disk. */
+/** Encodes the cluster version (feature level) that a GoKeyDB release must support to start on this disk. */
 export const encodeClusterVersion = (clusterVersion: number): Buffer =>
   encodeRecord(clusterVersionKey(), numberRecordCodec, clusterVersion)
 
@@ -44,7 +47,8 @@ export const decodeClusterVersion = (record: Uint8Array): number =>
 export function encodeBootstrapRecord(record: BootstrapRecord): Buffer {
   return encodeWithChecksum(bootstrapKey(), (writer) => {
     bootstrapRecordCodec.writeFields(writer, { ...record, map: record.promised?.map, proposers: [], rounds: [] })
-    // On disk, proposers and rounds alternate. The codec would write one list after the other.
+    // Write the promises by hand: on disk, each proposer is followed by its round number. The generated codec would
+    // write all proposers first, and then all rounds.
     for (const { proposer, round } of record.promised?.promises ?? []) {
       writer.string(6, proposer)
       writer.uint(7, round)

@@ -42,11 +42,17 @@ export function decodeWithChecksum<Value>(key: Uint8Array, record: Uint8Array, r
 export const encodeRecord = <Value>(key: Uint8Array, codec: MessageCodec<Value>, value: Value): Buffer =>
   encodeWithChecksum(key, (writer) => codec.writeFields(writer, value))
 
-/** Checks a record's checksum and decodes a message of `disk.proto`. @throws {DecodeError} which names the key */
+/**
+ * Verifies a record's checksum, and decodes its payload as a message of `disk.proto`.
+ * @throws {DecodeError} with the record's key in its message
+ */
 export const decodeRecord = <Value>(key: Uint8Array, codec: MessageCodec<Value>, record: Uint8Array): Value =>
   decodeAndConvert(key, codec, record, (value) => value)
 
-/** Like `decodeRecord`, followed by `convert`. The key is also added to a `DecodeError` of `convert`. */
+/**
+ * Like `decodeRecord`, but passes the decoded message through `convert`. If `convert` throws a `DecodeError`, the
+ * record's key is added to its message.
+ */
 export const decodeAndConvert = <Stored, Value>(
   key: Uint8Array,
   codec: MessageCodec<Stored>,

@@ -64,15 +64,22 @@ export interface ReplicaStateRecord {
    */
   readonly slice: Slice | undefined
   /**
-   * Lets a replica start even if its log is damaged up to `appliedIndex`. `lastIndex` is where the log ended when the
-   * state was stored, and `configuration` the one at `appliedIndex`. Absent in a replica's first state.
+   * A summary of the Raft log, which lets a replica start even if its log is damaged up to `appliedIndex`. `lastIndex`
+   * is where the log ended when the state was stored, and `configuration` is the Raft configuration at `appliedIndex`.
+   * Absent in a replica's first state.
    */
   readonly log?: { readonly lastIndex: LogIndex; readonly configuration: StoredConfiguration } | undefined
-  /** The buckets in which an unfinished recovery has skipped a write. Absent if there are none. */
+  /**
+   * The buckets in which an unfinished recovery has skipped a logged write instead of applying it. Absent if there are
+   * none.
+   */
   readonly skippedBuckets?: readonly Bucket[] | undefined
 }
 
-/** Writes a `StoredReplicaState` by hand, because it is frequent and its fields are not stored in numeric order. */
+/**
+ * Encodes a `StoredReplicaState` without the generated codec, because this record is written often, and its fields are
+ * not stored in the order of their field numbers.
+ */
 export function encodeReplicaState(partition: PartitionId, state: ReplicaStateRecord): Buffer {
   const { slice, log } = state
   return encodeWithChecksum(replicaStateKey(partition), (writer) => {

@@ -4,15 +4,20 @@ import { decodeWithChecksum, encodeWithChecksum } from './record-codec.js'
 
 /** The scrub status of a node's replica of one bucket (`src/node/scrub/ledger.ts`). */
 export interface ScrubMark {
-  /** When the bucket was last scrubbed, as Unix time in ms. 0 if the node has no replica of it. */
+  /**
+   * When the bucket was last scrubbed (read to check for damage), as Unix time in ms. 0 if the node has no replica of
+   * it.
+   */
   readonly timeMs: number
   readonly flags: number
 }
 
-/** One mark for each bucket, and a last one for the records outside the buckets. */
+/**
+ * The number of scrub statuses (`ScrubMark`): one for each bucket, and a last one for the records outside the buckets.
+ */
 export const SCRUB_MARK_COUNT = BUCKET_COUNT + 1
 
-/** Encodes the marks with run-length encoding. */
+/** Encodes the scrub status of all buckets as one record, run-length encoded. */
 export function encodeScrubMarks(marks: readonly ScrubMark[]): Buffer {
   return encodeWithChecksum(scrubKey(), (writer) => {
     let count = 0
@@ -26,7 +31,10 @@ export function encodeScrubMarks(marks: readonly ScrubMark[]): Buffer {
   })
 }
 
-/** @returns `SCRUB_MARK_COUNT` marks @throws {DecodeError} */
+/**
+ * Decodes the record of `encodeScrubMarks` into `SCRUB_MARK_COUNT` scrub statuses.
+ * @throws {DecodeError}
+ */
 export function decodeScrubMarks(record: Uint8Array): ScrubMark[] {
   return decodeWithChecksum(scrubKey(), record, (reader) => {
     const marks: ScrubMark[] = []

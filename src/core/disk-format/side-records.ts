@@ -18,7 +18,10 @@ export interface SideRun extends BucketRange {
   readonly isBack: boolean
 }
 
-/** Divides a range of buckets into runs with the same side. */
+/**
+ * Divides a range of buckets into runs of consecutive buckets whose data is in the same one of their two storage areas
+ * (sides).
+ */
 export function sideRuns({ first, last }: BucketRange, sides: Sides): readonly SideRun[] {
   const runs: SideRun[] = []
   let from = first
@@ -31,8 +34,8 @@ export function sideRuns({ first, last }: BucketRange, sides: Sides): readonly S
 }
 
 /**
- * Encodes which side holds each bucket's data. Written when a snapshot has replaced the data of some buckets, which
- * then switch sides.
+ * Encodes which of its two storage areas (sides) holds each bucket's data. Written when a snapshot has replaced the
+ * data of some buckets, which then switch sides.
  */
 export function encodeSides(sides: Sides): Buffer {
   return encodeWithChecksum(sidesKey(), (writer) => {
@@ -55,8 +58,9 @@ export function decodeSides(record: Uint8Array): Sides {
 }
 
 /**
- * Written when a snapshot begins to replace a partition's data, and again when it has done so. If the process exits
- * before the spare side has been emptied, the node empties that side after the restart.
+ * Encodes the record of a draft: an incoming snapshot that is stored next to the partition's old data, in the buckets'
+ * second storage area (the spare side). Written when the snapshot begins, and again when it has replaced the data. If
+ * the process exits before the spare side has been emptied, the node empties that side after the restart.
  */
 export const encodeDraft = (partition: PartitionId, record: DraftRecord): Buffer =>
   encodeRecord(draftKey(partition), draftRecordCodec, record)

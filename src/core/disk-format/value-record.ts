@@ -23,7 +23,7 @@ const HOLE_BYTES = 8
 export interface RecordHeader extends Omit<StoredValue, 'value'> {
   /** The checksum of the whole record, with the value. */
   readonly checksum: number
-  /** The size of the value. */
+  /** The size of the record's value in bytes. */
   readonly sizeBytes: number
 }
 

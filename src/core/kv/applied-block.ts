@@ -8,7 +8,10 @@ interface ApplyContext {
   readonly bucket: Bucket
   /** The revision of all of the block's changes. */
   readonly revision: Revision
-  /** The partition's logged time, as Unix time in ms. `aheadMs` is how far it is ahead of the estimated true time. */
+  /**
+   * The partition's logged time (its replicated clock, which log entries advance), as Unix time in ms. `aheadMs` is how
+   * far that clock is ahead of the estimated true time.
+   */
   readonly timeMs: number
   readonly aheadMs: number
   /** Whether the bucket had no key, not even an expired or cleared one. */
@@ -28,7 +31,9 @@ export class AppliedBlock {
   readonly #cursor: SavedKeyCursor
   /** The offsets of the changed keys within the block, ascending. */
   readonly #offsets: number[] = []
-  /** Maps each database to the generation in which its keys were written. */
+  /**
+   * For each database, the generation in which the block wrote its keys. Clearing a database starts a new generation.
+   */
   readonly #generations = new Map<number, number>()
 
   constructor(keys: Uint8Array, context: ApplyContext) {
@@ -56,7 +61,7 @@ export class AppliedBlock {
       : storedValue(at.value, revision, expiresAtMs, undefined)
   }
 
-  /** Records that this key is changed. Only while the block is being applied. */
+  /** Records that the block has changed the key at this cursor. May only be called while the block is being applied. */
   add({ start, database }: SavedKeyCursor, generation: number, expiresAtMs = Infinity): void {
     this.#offsets.push(start)
     this.#generations.set(database, generation)

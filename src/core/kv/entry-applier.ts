@@ -44,14 +44,18 @@ const UNBATCHED = Uint8Array.of(0)
  */
 const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
 /**
- * The record of a reused idempotency slot may grow only while all idempotency records take less than this share of
- * their limit. The master reserves the rest for small clients. Reusing a slot without growth is always allowed.
+ * An idempotency slot is an idempotency key that a client reuses for one write after another. A slot's record may grow
+ * only while all idempotency records take less than this share of their byte limit. The master reserves the rest for
+ * small clients. Reusing a slot without growth is always allowed.
  */
 const SLOT_GROWTH_SHARE = 3 / 4
 
 export interface EntryOptions {
   readonly revision: Revision
-  /** How far the logged time is ahead of the estimated true time, in ms (`CommandEntry.aheadMs`). */
+  /**
+   * How far the logged time (the partition's replicated clock) is ahead of the estimated true time, in ms
+   * (`CommandEntry.aheadMs`).
+   */
   readonly aheadMs: number
   readonly listsChanges: boolean
   readonly idempotencyBytesMax: number
@@ -61,8 +65,8 @@ export interface EntryOptions {
 }
 
 /**
- * Executes the commands and removals of one log entry. Whether a command may take effect at all is decided before, by
- * `KvState`.
+ * Executes the commands of one log entry, and removes the expired or cleared records that the entry lists. `KvState`
+ * has already decided whether each command may take effect at all.
  */
 export class EntryApplier {
   /** The partition's newest revision. */
@@ -94,7 +98,10 @@ export class EntryApplier {
     return this.#records.blocks
   }
 
-  /** @param bucket the bucket of the write, which the partition owns */
+  /**
+   * Executes one logged write, and returns its result.
+   * @param bucket the bucket of the write, which the partition must own
+   */
   run(write: LoggedWrite, bucket: Bucket): Exclude<CommandResult, { readonly kind: 'expired' }> {
     switch (write.op) {
       case 'set':
@@ -138,7 +145,7 @@ export class EntryApplier {
 
   /**
    * Applies the logged writes of a program (Redis commands that ran on the master). The master computed them against
-   * exactly this state, and has already released the trees of replaced keys.
+   * exactly this state. They already include the freeing of the B+trees of collections that were replaced.
    */
   #applyEffects({ bucket, database, keys, trees, treeBytes, garbageCount, result, slot }: Effects): StoreResult {
     const { revision } = result
@@ -169,8 +176,8 @@ export class EntryApplier {
   }
 
   /**
-   * Runs a transaction, unless its idempotency key has a result already. The result is stored in the same step as the
-   * changes.
+   * Runs a transaction, unless its idempotency key has a result already. The result is stored atomically with the
+   * transaction's changes.
    */
   #runOnce(transaction: Transaction, bucket: Bucket): StoreResult {
     const record = recordKeyOf(transaction)
@@ -276,8 +283,9 @@ export class EntryApplier {
   }
 
   /**
-   * Records a key's deletion for `WATCH`. The tombstone gets the deleted record's revision, so removing a key that
-   * expired before a `WATCH` is no conflict. For a lost record, which has revision 0, it gets the newest revision.
+   * Records a key's deletion (a tombstone), so that `WATCH` can detect it. The tombstone gets the deleted record's
+   * revision, so removing a key that expired before a `WATCH` is no conflict. If the record is lost and so has revision
+   * 0, the tombstone gets the partition's newest revision.
    */
   #addTombstone({ database, key }: KeyLocation, stored: StoredValue | undefined): void {
     const revision = stored === undefined || stored.revision === 0 ? this.revision : stored.revision
@@ -343,8 +351,9 @@ export class EntryApplier {
   }
 
   /**
-   * Removes a record if it has expired or belongs to an old generation. Each replica rechecks this, because the key may
-   * have been rewritten since the master found it. Each expiry is a change with its own revision.
+   * Removes a record if it has expired, or if its database has been cleared since it was written (an old generation).
+   * Each replica rechecks this, because the key may have been rewritten since the master found it. Each expiry is a
+   * change with its own revision.
    */
   remove({ bucket, record }: Removal): void {
     const text = recordText(bucket, record)

@@ -61,7 +61,10 @@ export class UnloadedValue implements StoredValue {
     this.#read = read
   }
 
-  /** @throws what the reader throws, and {DecodeError} if the record is gone */
+  /**
+   * Loads the value by reading the record again.
+   * @throws what the reader throws, and {DecodeError} if the record is gone
+   */
   get value(): Uint8Array {
     const stored = this.#read()
     if (stored === undefined)
@@ -96,11 +99,14 @@ export class EntryWriteSet {
   readonly #patchableSizeOf: SizeReader
   readonly #counts: PartitionCounters
   readonly #read: ValueReader
-  /** The newest of `writes` for each record. Filled lazily, on a read. */
+  /** For each record, its newest value in `writes`. This index is filled lazily, when a record is read. */
   readonly #written = new Map<string, StoredValue | undefined>()
   #enteredCount = 0
 
-  /** `read` and `patchableSizeOf` see records as they were before the entry. See `WriteBuffer.patchableSizeOf`. */
+  /**
+   * `read` and `patchableSizeOf` must report records as they were before this log entry. See
+   * `WriteBuffer.patchableSizeOf`.
+   */
   constructor(counts: PartitionCounters, read: ValueReader, patchableSizeOf: SizeReader) {
     this.#patchableSizeOf = patchableSizeOf
     this.#counts = counts
@@ -126,9 +132,9 @@ export class EntryWriteSet {
   }
 
   /**
-   * Overwrites a key without reading its old record, if the old value's size is known.
+   * Overwrites a key without reading its old record, which is possible if the old value's size is known.
    * @param sizeOf returns a value's size as it was before this log entry
-   * @returns false, without any change, if the record has to be read
+   * @returns false, without any change, if the old record has to be read
    */
   overwrite(
     { bucket, database, generation, record, text }: KeyLocation,

@@ -4,12 +4,13 @@ import { expiryRecordKey, indexedValueBytes, parseRecordKey } from './record-key
 import type { Amount, StoredValue } from './types.js'
 
 /**
- * Expiring keys are counted per second of expiry. A partition keeps at most this many counters per bucket, across all
- * databases.
+ * The limit on the number of counters. There is one counter for each second in which keys expire, and a partition keeps
+ * at most this many per bucket, across all databases.
  */
 const SECONDS_PER_BUCKET = 64
 /**
- * How far ahead the expiry index is read, in ms. Counts of keys that expire within twice this time are never dropped.
+ * How far into the future the expiry index is read, in ms. The counters of keys that expire within twice this time are
+ * never dropped.
  */
 const AHEAD_MS = 60_000
 
@@ -30,7 +31,7 @@ interface IndexPosition {
   readonly record: Uint8Array
 }
 
-/** A record that has got an expiry (`keyCount` 1), or has lost it (-1). */
+/** A change of the expiry index: a record has entered it (`keyCount` is 1) or left it (`keyCount` is -1). */
 interface Change extends IndexPosition {
   readonly bucket: Bucket
   readonly keyCount: number
@@ -43,7 +44,7 @@ interface Sum {
 }
 
 interface Database {
-  /** Totals by expiry time, rounded up to a Unix time in seconds. */
+  /** The number and bytes of the keys that expire in each second, by Unix time in seconds (rounded up). */
   readonly seconds: Map<number, Sum>
   /** The total of the keys that have already expired: the sum of the entries of `seconds` up to `upToSecond`. */
   readonly past: Sum
@@ -71,18 +72,27 @@ export class ExpiredKeyCounter {
   /** Each bucket's cursor in the expiry index. A bucket without a cursor is fully counted. */
   readonly #cursors = new Map<Bucket, IndexPosition>()
   #secondCount = 0
-  /** The number of one-second counters that remained after the last `#shorten`. */
+  /**
+   * The number of per-second counters that were left after `#shorten` last dropped some. It drops none again until
+   * there are more than twice as many.
+   */
   #keptCount = 0
   /** The time up to which a read of the expiry index was last requested. */
   #wantedMs = 0
-  /** The uncounted changes since the current read of the expiry index began. Undefined while no read is in progress. */
+  /**
+   * The changes of the expiry index that happened during the current read of that index, and that are not counted yet.
+   * Undefined while no read is in progress.
+   */
   #changesDuringRead: Change[] | undefined
 
   constructor(counts: Partition) {
     this.#counts = counts
   }
 
-  /** Discards all counts. To be called when the buckets, or the keys in them, change in another way than by `count`. */
+  /**
+   * Discards all counts. To be called when the partition's buckets change, or when their keys change without a call of
+   * `count`.
+   */
   reset(): void {
     this.#databases.clear()
     this.#cursors.clear()
@@ -93,15 +103,18 @@ export class ExpiredKeyCounter {
   }
 
   /**
-   * Call this when a clear has started a new generation of the database in all of the partition's buckets that had its
-   * keys.
+   * Forgets a database's counts. To be called when the database was cleared in all of the partition's buckets that had
+   * its keys.
    */
   onCleared(database: number): void {
     this.#secondCount -= this.#databases.get(database)?.seconds.size ?? 0
     this.#databases.delete(database)
   }
 
-  /** The keys that had expired by the last whole second of the logged time. */
+  /**
+   * The number and bytes of a database's keys that have expired by the partition's replicated clock, rounded down to a
+   * whole second.
+   */
   amountOf(database: number): Amount {
     const found = this.#databases.get(database)
     if (found === undefined) return NOTHING
@@ -163,7 +176,8 @@ export class ExpiredKeyCounter {
   }
 
   /**
-   * Drops the later half of the one-second counters if there are too many. They are rebuilt from the index when due.
+   * Limits the memory use: if there are too many per-second counters, drops the half with the latest expiry times. They
+   * are rebuilt from the expiry index when their time approaches.
    */
   #shorten(): void {
     const { first, last, timeMs } = this.#counts

@@ -17,11 +17,14 @@ import type { Block, StoredValue, StoreResult, Transaction } from '../../../prot
 import { idempotencyRecordKey } from './record-keys.js'
 import { hasExpired } from './entry-write-set.js'
 
-/** How long a result is kept, in ms of logged time. */
+/** How long a write's result is kept under its idempotency key, in ms on the partition's replicated clock. */
 export const IDEMPOTENCY_MS = 10 * 60_000
 /** If a result has more bytes of values than this, a retry is only told that the transaction was committed. */
 export const KEPT_VALUE_BYTES_MAX = 64 * 1024
-/** Extra lifetime of an idempotency slot's record, so that a busy slot's expiry needs updating only once a minute. */
+/**
+ * Extra lifetime of the record of an idempotency slot (an idempotency key that is reused for successive writes), so
+ * that a busy slot's expiry needs updating only once a minute.
+ */
 const SLOT_EXTRA_MS = 60_000
 /**
  * A result of up to this size is never truncated. Any single operation's result fits, unless it contains a stored
@@ -29,16 +32,16 @@ const SLOT_EXTRA_MS = 60_000
  */
 const SMALL_RESULT_BYTES = 40
 /**
- * A block (bulk write) gets a new idempotency slot only while all idempotency records take less than this share of
- * their limit. The rest is reserved for clients.
+ * A block (bulk write) gets a new idempotency slot (a reusable idempotency key) only while all idempotency records take
+ * less than this share of their byte limit. The rest is reserved for clients.
  */
 const BLOCK_SLOT_SHARE = 1 / 2
 const SEQUENCE_BYTES = 8
 const HEAD_BYTES = SEQUENCE_BYTES + 4
 
 /**
- * A fingerprint distinguishes a retry from a reused idempotency key. It need not resist an attack: only clients with
- * the same permissions share keys (`src/server/access`).
+ * A checksum of a write's content, which tells a retry from a different write with the same idempotency key. It need
+ * not resist an attack: only clients with the same permissions share keys (`src/server/access`).
  */
 const computeFingerprint = (write: RetryableWrite): number =>
   'keys' in write ? crc32(write.keys, write.mode === 'keep' ? 0 : 1) : crc32(encodeTransaction(write))
@@ -63,8 +66,9 @@ export function recordKeyOf(write: RetryableWrite): Buffer | undefined {
 }
 
 /**
- * When a record that is written at `timeMs` expires.
- * @param beforeMs the current expiry of the idempotency slot's record
+ * The expiry time for an idempotency record that is written at `timeMs`.
+ * @param isSlot whether the record is that of an idempotency slot, a key that is reused for one write after another
+ * @param beforeMs the current expiry of that slot's record
  */
 export function recordExpiryMs(timeMs: number, isSlot: boolean, beforeMs = 0): number {
   const neededMs = timeMs + IDEMPOTENCY_MS

@@ -14,17 +14,26 @@ export class KeyBloomFilter {
     this.#words = new Int32Array(Math.ceil(sizeBytes / Int32Array.BYTES_PER_ELEMENT))
   }
 
-  /** Enables the filter for a bucket. The caller has inserted all of its keys, and must add every later write. */
+  /**
+   * Enables the filter for a bucket. The caller must already have inserted all of the bucket's keys, and must call
+   * `add` for every later write to the bucket.
+   */
   cover(bucket: Bucket): void {
     this.#isCovered[bucket] = 1
   }
 
-  /** @param text `recordText` of the record */
+  /**
+   * Adds a written record's key, if the filter is enabled for its bucket.
+   * @param text `recordText` of the record
+   */
   add(bucket: Bucket, text: string): void {
     if (this.#isCovered[bucket] === 1) this.insert(text)
   }
 
-  /** Adds a record even if its bucket is not covered yet. @returns whether that has changed the filter */
+  /**
+   * Adds a record's key, even if the filter is not enabled for its bucket yet (see `cover`).
+   * @returns whether that has changed the filter
+   */
   insert(text: string): boolean {
     const hash = textHash(text)
     const at = hash % this.#words.length

@@ -11,7 +11,10 @@ type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
  */
 const idOf = (bucket: Bucket, database: number): number => (database === 0 ? bucket : BUCKET_COUNT + database)
 
-/** The fields of a `Slice` that `PartitionCounters` loads and maintains. */
+/**
+ * The fields of a `Slice` (a partition's stored bucket range and counters) that `PartitionCounters` loads and
+ * maintains.
+ */
 export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'catalog'>
 
 /**
@@ -19,7 +22,7 @@ export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'ca
  * generations, and the logged time. All of it but `expired` is replicated state.
  */
 export class PartitionCounters {
-  /** The logged time, as Unix time in ms. It never decreases. */
+  /** The logged time: the partition's replicated clock, which log entries advance. Unix time in ms; never decreases. */
   timeMs: number
   /** Commands that began up to this time are rejected, because their sessions may be forgotten. It never decreases. */
   forgottenMs: number
@@ -33,7 +36,10 @@ export class PartitionCounters {
   readonly #databases = new Map<number, Mutable<DatabaseCounts>>()
   readonly #buckets = new Map<Bucket, Mutable<BucketCounts>>()
   readonly #trees = new Map<number, TreeCounts>()
-  /** A sorted cache of the entries of `#databases` and `#buckets`. Reset to undefined when one is added or removed. */
+  /**
+   * The entries of `#databases` and `#buckets`, sorted and cached. Reset to undefined when an entry is added or
+   * removed.
+   */
   #sorted: Pick<Catalog, 'databases' | 'buckets'> | undefined
   /** This field and the next two are totals over all of the partition's buckets. */
   #expiryBytes = 0
@@ -94,7 +100,7 @@ export class PartitionCounters {
     return this.#idempotencyBytes
   }
 
-  /** The keys of old generations that are still on the disk. */
+  /** The number of keys that were cleared (their database has a newer generation), but are still on the disk. */
   get clearedCount(): number {
     return this.#clearedCount
   }
@@ -114,7 +120,7 @@ export class PartitionCounters {
     }
   }
 
-  /** The tree counters of all buckets and databases, in catalog order. */
+  /** The counters of the collections' B+trees for all buckets and databases, sorted by bucket and then by database. */
   get trees(): TreeCounts[] {
     return [...this.#trees.values()].sort((left, right) => left.bucket - right.bucket || left.database - right.database)
   }
@@ -168,7 +174,7 @@ export class PartitionCounters {
       )
     this.#keyCounts[at] = count
     this.#keyCount += keys
-    // A split only estimates the bytes of plain keys in each half, so more bytes may be deleted later than were
+    // Clamp at 0: a split only estimates how many bytes each half gets, so more bytes may be deleted later than were
     // counted.
     this.#sizeBytes = Math.max(0, this.#sizeBytes + bytes)
     if (database !== 0 || (this.#databases.size > 0 && this.#databases.has(bucket)))
@@ -201,7 +207,11 @@ export class PartitionCounters {
     return entry
   }
 
-  /** Counts a change of records that hold no client's key. @throws {DecodeError} if the counts contradict the data */
+  /**
+   * Adds these byte differences to the counters of a bucket's internal records: its expiry index, and its idempotency
+   * records.
+   * @throws {DecodeError} if the counts contradict the data
+   */
   countOthers(bucket: Bucket, expiryBytes: number, idempotencyBytes: number): void {
     let entry = this.#buckets.get(bucket)
     if (entry === undefined) {
@@ -221,9 +231,9 @@ export class PartitionCounters {
   }
 
   /**
-   * Derives the counts of plain keys (generation 0 of database 0): the number in each bucket, and their average size.
-   * They have no counters of their own, so that plain writes need to update none. Their total bytes are exact until the
-   * partition's first split.
+   * Derives the counts of plain keys (those of database 0 in generation 0, that is, before any clear): the number in
+   * each bucket, and their average size. They have no counters of their own, so that plain writes need to update none.
+   * Their total bytes are exact until the partition's first split.
    */
   #plain(): { readonly keyCounts: readonly number[]; readonly bytesPerKey: number } {
     const keyCounts = [...this.#keyCounts]

@@ -77,7 +77,7 @@ export function expiryRecordKey(expiresAtMs: number, record: Uint8Array = NO_KEY
 /** The length of a record's `expiryRecordKey`. */
 export const expiryIndexKeyBytes = (record: Uint8Array): number => EXPIRY_HEAD_BYTES + record.length
 
-/** The value of the expiry index entry for this record: the size of the record's value. */
+/** The value that the expiry index stores for a record: the size of that record's value, as 4 bytes. */
 export function expiryIndexValue({ value }: StoredValue): StoredValue {
   const size = Buffer.allocUnsafe(4)
   size.writeUInt32BE(value.length)
@@ -111,7 +111,7 @@ export const isValueRecord = (record: Uint8Array): boolean => record[0] !== ESCA
 export const isExpiryRecord = (record: Uint8Array): boolean => record[0] === ESCAPE && record[1] === KIND.expiry
 
 /**
- * The parts of the result are views of `record` where possible.
+ * Parses a record key into its kind and fields. Byte fields are views of `record` where possible.
  * @throws {DecodeError} if this version writes no such key
  */
 export function parseRecordKey(record: Uint8Array): ParsedRecordKey {

@@ -103,7 +103,10 @@ function writeRevisions(writer: Writer, outcomes: SessionResultTable): void {
   }
 }
 
-/** Uses memory only in proportion to the payload's size. @throws {DecodeError} if the payload is not a session */
+/**
+ * Decodes the payload of `encodeSession`. Memory use is proportional to the payload's size.
+ * @throws {DecodeError} if the payload is not a session
+ */
 export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
   const { generation, floor, stamp, newestMs, ...columns } = decode(storedSessionCodec, payload)
   const { runs = EMPTY, sequences = EMPTY, revisions = EMPTY, encodedResults = EMPTY } = columns

@@ -9,8 +9,8 @@ import { withoutResults } from './idempotency.js'
  */
 const RESULT_BYTES_MAX = 64 * 1024
 /**
- * Maximum bytes of program outputs that a session keeps, so that its record fits into a snapshot. Masters run no
- * programs that could exceed this, so only a merge of partitions can.
+ * Maximum bytes of Redis program outputs that a session keeps, so that the session's record fits into a snapshot. A
+ * master runs no program whose output could exceed this limit, so only a merge of partitions can exceed it.
  */
 const OUTPUT_BYTES_MAX = 3.5 * 1024 * 1024
 
@@ -24,8 +24,8 @@ export type OutcomeKind = 0 | 1 | 2
 export interface EncodedResult {
   readonly bytes: Uint8Array
   /**
-   * The droppable part of the result: the results of a committed transaction's operations, or a program's output. All
-   * other results take a few bytes.
+   * Which large part the result holds, if any: the results of a committed transaction's operations, or the output of a
+   * Redis program. That part can be dropped to save space. All other results take only a few bytes.
    */
   readonly holds: 'results' | 'output' | undefined
 }
@@ -53,7 +53,10 @@ export class SessionResultTable {
   readonly #sequences: number[] = []
   readonly #revisions: number[] = []
   readonly #kinds: OutcomeKind[] = []
-  /** The encoded results by sequence number. In the arrays, these commands have kind 0 and revision 0. */
+  /**
+   * The results of commands other than a plain set or delete, encoded, by sequence number. In `#kinds` and
+   * `#revisions`, these commands have 0.
+   */
   readonly #encodedResults = new Map<number, EncodedResult>()
   /** The bytes of encoded results, split into transaction results and program outputs. */
   readonly #heldBytes = { results: 0, output: 0 }
@@ -115,7 +118,7 @@ export class SessionResultTable {
     else this.#encodedResults.set(sequence, encodedResult)
   }
 
-  /** Drops the oldest results and outputs until the others fit into their limits. */
+  /** Drops the oldest transaction results and program outputs until the remaining ones fit into their byte limits. */
   trimEncodedResults(): void {
     const held = this.#heldBytes
     for (let position = 0; held.results > RESULT_BYTES_MAX; position++)
@@ -123,7 +126,10 @@ export class SessionResultTable {
     for (let position = 0; held.output > OUTPUT_BYTES_MAX; position++) this.#empty(this.sequenceAt(position), 'output')
   }
 
-  /** Drops a program's stored output, once the node that sent the program has received it. */
+  /**
+   * Drops the stored output (the replies) of the Redis program with this sequence number. To be called once the node
+   * that sent the program has received the output.
+   */
   release(sequence: number): void {
     this.#empty(sequence, 'output')
   }
@@ -136,7 +142,10 @@ export class SessionResultTable {
     this.setEncodedResult(sequence, toEncodedResult(encodeStoreResult(rest), rest))
   }
 
-  /** Whether the program outputs with sequence numbers from `floor` on take more than `bytes` in total. */
+  /**
+   * Whether the stored outputs of Redis programs with sequence numbers of at least `floor` take more than `bytes` in
+   * total.
+   */
   keepsMoreOutputThan(bytes: number, floor: number): boolean {
     let keptBytes = this.#heldBytes.output
     for (let at = 0; keptBytes > bytes && this.sequenceAt(at) < floor; at++) {
@@ -146,7 +155,11 @@ export class SessionResultTable {
     return keptBytes > bytes
   }
 
-  /** @param sequence must not have a result yet */
+  /**
+   * Stores the result of the command with this sequence number. A large transaction result is stored without the
+   * results of its operations.
+   * @param sequence must not have a result yet
+   */
   record(sequence: number, result: KeptResult): void {
     if (result.kind === 'set' || result.kind === 'delete') {
       this.add(sequence, result.kind === 'set' ? 0 : result.deleted ? 1 : 2, result.revision)
@@ -158,7 +171,10 @@ export class SessionResultTable {
     this.setEncodedResult(sequence, toEncodedResult(encodeStoreResult(kept), kept))
   }
 
-  /** @param sequence must not have a result yet */
+  /**
+   * Adds the result of the command with this sequence number, as an `OutcomeKind` and a revision.
+   * @param sequence must not have a result yet
+   */
   add(sequence: number, kind: OutcomeKind, revision: number): void {
     if (this.#isNewest(sequence)) {
       this.#sequences.push(sequence)

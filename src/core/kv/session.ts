@@ -51,7 +51,10 @@ export class Session {
     this.newestMs = init.newestMs ?? 0
   }
 
-  /** The newest generation (process) of the origin whose commands were applied here; never decreases. */
+  /**
+   * The newest generation (count of process starts) of the sending node whose commands were applied here. It never
+   * decreases.
+   */
   get generation(): Generation {
     return this.#generation
   }
@@ -64,7 +67,7 @@ export class Session {
     return this.#floor
   }
 
-  /** The results of all applied commands at or above the floor. */
+  /** The results of all applied commands whose sequence numbers are at least `floor`. */
   get outcomes(): SessionResultTable {
     return this.#outcomes
   }
@@ -117,8 +120,8 @@ export class Session {
   }
 
   /**
-   * Called when the origin has restarted. The new process never retries commands of earlier ones, so their results are
-   * dropped.
+   * Called when the node that sends this session's commands has restarted. The new process never retries commands of
+   * earlier ones, so their results are dropped.
    */
   startGeneration(generation: Generation, floor: number): void {
     assert(generation > this.#generation, `generation ${generation} does not follow ${this.#generation}`)
@@ -142,8 +145,8 @@ export class Session {
   }
 
   /**
-   * Keeps the `count` results with the highest sequence numbers, and raises the floor above the others. Also limits
-   * their bytes.
+   * Keeps the `count` results with the highest sequence numbers, and raises the session's floor (its lowest valid
+   * sequence number) above the dropped ones. Also enforces the byte limits of the kept results.
    */
   keepHighest(count: number): void {
     this.#outcomes.trimEncodedResults()

@@ -1,6 +1,8 @@
 import { textHash } from '../../base/index.js'
 
-/** An entry is size(4) ‖ key length(2) ‖ key. These are the offsets. */
+/**
+ * The byte offsets of the fields in a cache entry. Its layout, with sizes in bytes, is size(4) ‖ key length(2) ‖ key.
+ */
 const [KEY_LENGTH, KEY] = [4, 6]
 const UNKNOWN = -1
 /** A slot of the index is two numbers: the key's hash, and the entry's address. Address 0 marks a free slot. */
@@ -51,7 +53,10 @@ export class SizeCache {
     return size === UNKNOWN ? undefined : size
   }
 
-  /** @param size in bytes. Undefined forgets the key's size */
+  /**
+   * Caches the size of a key's value.
+   * @param size in bytes. Undefined forgets the key's size
+   */
   put(text: string, size: number | undefined): void {
     const hash = textHash(text)
     const address = this.#addressAt(this.#slotOf(hash, text))
@@ -105,7 +110,10 @@ export class SizeCache {
     this.#count++
   }
 
-  /** @returns false if there is no free slot for the entry */
+  /**
+   * Adds the cache entry at `address` to the hash index.
+   * @returns false if the index has no free slot for it
+   */
   #enter(hash: number, address: number): boolean {
     const slot = this.#slotOf(hash, undefined)
     if (slot < 0) return false

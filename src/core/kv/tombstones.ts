@@ -7,7 +7,10 @@ import type { ByteString } from '../../../protocols/kv/index.js'
  * scales with the bucket count, so a node's total hardly depends on the number of partitions.
  */
 const CAPACITY = { perBucket: 32, min: 128 } as const
-/** No client's key is empty, so the empty key stands for all keys of its database. */
+/**
+ * The key under which a change of all keys of a database is recorded. No client's key is empty, so there is no
+ * collision.
+ */
 const ALL_KEYS = ''
 
 const hashOf = (database: number, key: ByteString): number => textHash(key) ^ (Math.imul(database, 0x9e3779b1) >>> 2)
@@ -18,7 +21,10 @@ const hashOf = (database: number, key: ByteString): number => textHash(key) ^ (M
  */
 export class TombstoneCache {
   readonly #buckets: BucketRange
-  /** The revision of each key's latest change, by key hash, in two generations. */
+  /**
+   * The revision of each key's latest change, by key hash. New entries go into `#young`. When that is full, it becomes
+   * `#old`, and the previous `#old` is dropped.
+   */
   #young = new Map<number, number>()
   #old = new Map<number, number>()
   /** Changes up to this revision are not tracked, so any key must be assumed to have changed by then. */
@@ -30,7 +36,10 @@ export class TombstoneCache {
     this.#lowWaterMark = revision
   }
 
-  /** @param key undefined for all keys of the database */
+  /**
+   * Records that a key has changed at `revision`.
+   * @param key undefined if all keys of the database have changed
+   */
   add(database: number, key: Uint8Array | undefined, revision: number): void {
     const hash = hashOf(database, key === undefined ? ALL_KEYS : keyText(key))
     this.#young.set(hash, Math.max(revision, this.#young.get(hash) ?? 0))
@@ -41,7 +50,7 @@ export class TombstoneCache {
     this.#young = new Map()
   }
 
-  /** Marks changes up to this revision as untracked, so that any key is assumed to have changed by then. */
+  /** Stops tracking the changes up to this revision. `revisionOf` then returns at least this revision for every key. */
   forgetUpTo(revision: number): void {
     this.#lowWaterMark = Math.max(this.#lowWaterMark, revision)
   }
@@ -63,8 +72,8 @@ export class TombstoneCache {
 export interface Tombstones {
   readonly deletions: TombstoneCache
   /**
-   * Recent expiry changes that `WATCH` could otherwise miss, because they may restore an earlier expiry
-   * (`mayRestoreExpiry`).
+   * Recent changes of a key's expiry alone. `WATCH` could otherwise miss them, because an expiry may be changed and
+   * then set back to its earlier value (`mayRestoreExpiry`).
    */
   readonly expiries: TombstoneCache
 }

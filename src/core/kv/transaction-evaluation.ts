@@ -22,7 +22,7 @@ export interface EvaluationContext {
   readonly read: ValueReader
   /** The partition's newest revision. If the transaction changes a key, it uses the next one. */
   readonly revision: Revision
-  /** Keys that expire at this time or earlier are absent. Times to live count from it. */
+  /** The time of the evaluation. Keys that expire at this time or earlier count as absent, and TTLs count from it. */
   readonly timeMs: number
   /** The offset that is added to a client's absolute expiry time (`CommandEntry.aheadMs`). */
   readonly aheadMs: number
@@ -40,7 +40,10 @@ class TouchedKey implements KeyEditor {
   readonly place: KeyLocation
   /** The key's record before the transaction, even if it has expired. */
   readonly stored: StoredValue | undefined
-  /** The key's value after the operations so far. It is expired if one of them set an expiry in the past. */
+  /**
+   * The key's value after the transaction's operations so far. It may already have expired, if an operation set an
+   * expiry in the past.
+   */
   now: StoredValue | undefined
   /** `value`: the key got a value, or was deleted. `expiry`: nothing but its expiry was changed. */
   written: 'value' | 'expiry' | undefined
@@ -68,8 +71,8 @@ class TouchedKey implements KeyEditor {
   }
 
   /**
-   * Clamps an expiry in the past to the current time, so that nothing is inserted into the expiry index before the
-   * logged time.
+   * Converts a TTL or deadline to an absolute expiry time. A time in the past is raised to the transaction's time, so
+   * that nothing is inserted into the expiry index before the logged time.
    */
   resolveExpiry(expiry: Expiry | undefined): number | undefined {
     if (expiry === undefined) return undefined
@@ -145,8 +148,9 @@ export class TransactionEvaluation {
     let touched = this.#keys.get(place.text)
     if (touched === undefined) {
       let stored = read(bucket, place.record, place.text)
-      // Beyond a total size, values are reloaded on use instead of kept. A small transaction can name 256 values of 1
-      // MiB, which could exhaust the memory of every replica at once.
+      // Once the transaction has touched too many bytes, further values are not kept in memory, but read again when
+      // used. A small transaction can name 256 values of 1 MiB, which could exhaust the memory of every replica at
+      // once.
       this.#totals.touchedBytes += valueBytesOf(stored)
       if (
         stored !== undefined &&

@@ -101,9 +101,9 @@ export interface SessionLimits {
    */
   readonly activeSessionsMax: number
   /**
-   * The maximum number of sessions, including those without results (only those of members without replicas are
-   * removed). At the limit, commands from nodes without a session are rejected. Otherwise a faulty member could exhaust
-   * the memory by sending commands in the name of nodes that do not exist.
+   * The maximum number of sessions, including those without results. A session is only ever removed if its member has
+   * no replicas. At the limit, commands from nodes without a session are rejected. Otherwise a faulty member could
+   * exhaust the memory by sending commands in the name of nodes that do not exist.
    */
   readonly sessionsMax: number
 }

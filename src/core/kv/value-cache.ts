@@ -6,34 +6,43 @@ import type { StoredValue } from './types.js'
 const CACHED_VALUE_BYTES_MAX = 4096
 /** Values of up to this size are copied in a loop, which is quicker than a call into C++. */
 const LOOPED_BYTES_MAX = 32
-/** Entries are appended to slabs of this size, and dropped a slab at a time. A small cache has smaller ones. */
+/**
+ * The maximum size of a slab: a block of memory to which cache entries are appended, and which is evicted as a whole. A
+ * small cache has smaller slabs.
+ */
 const SLAB_BYTES_MAX = 64 * 1024
 const SLAB_COUNT_MIN = 4
 
 /**
- * An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ type tag(1) ‖ key ‖ value. These are the
- * offsets.
+ * The byte offsets of the fields in a cache entry. Its layout, with sizes in bytes, is key length(2) ‖ value length(2)
+ * ‖ revision(8) ‖ expiry(8) ‖ type tag(1) ‖ key ‖ value.
  */
 const [VALUE_LENGTH, REVISION, EXPIRY, TYPE_TAG, KEY] = [2, 4, 12, 20, 21]
-/** Sentinels: the value length of a missing key, and the expiry of a key without one. */
+/**
+ * Special values in a cache entry. `MISSING` as the value length means that the key does not exist. `NO_EXPIRY` as the
+ * expiry means that the key never expires.
+ */
 const MISSING = 0xffff
 const NO_EXPIRY = -1
-/** Overwrites the type tag of an entry whose key has a newer entry. The old entry is never decoded again. */
+/**
+ * A special type tag that marks a cache entry as replaced by a newer entry for the same key. The old entry is never
+ * decoded again.
+ */
 const REPLACED = 0xff
 
 /**
- * A key's entry is found in one of the `WAYS` slots of its set. A slot is two numbers: the key's hash, and the entry's
- * address.
+ * The associativity of the hash index: a key's hash selects a set of `WAYS` slots, and the key may be in any of them. A
+ * slot is two numbers: the key's hash, and the address of its cache entry.
  */
 const WAYS = 4
 const SET_LENGTH = 2 * WAYS
 const SET_BYTES = SET_LENGTH * Float64Array.BYTES_PER_ELEMENT
-/** The index takes at most this share of the memory. */
+/** The hash index takes at most this fraction of the cache's memory. */
 const INDEX_SHARE = 1 / 3
 const RENEWAL_COUNT_MAX = 1024
 /**
- * The oldest slab is compacted early while overwritten entries exceed this share of the cache. A lower share saves
- * memory, but copies more.
+ * The oldest slab (block of cache entries) is compacted early while overwritten entries exceed this share of the cache.
+ * A lower share saves memory, but copies more.
  */
 const REPLACED_SHARE_MAX = 2 / 3
 
@@ -81,8 +90,8 @@ export class ValueCache {
   /** The number of keys added to the hash index since it last grew. */
   #addedCount = 0
   /**
-   * How many entries may be re-appended after a hit. Each `put` into a full cache allows one, so reads alone never
-   * evict anything.
+   * How many cache entries may still be renewed, that is, appended again after a hit so that they are evicted later.
+   * Each `put` into a full cache allows one renewal, so reads alone never evict anything.
    */
   #renewalCount = 0
   /** Total bytes, in all slabs, of entries whose keys have a newer entry. */
@@ -165,7 +174,7 @@ export class ValueCache {
     this.#replacedBytes += bytes
   }
 
-  /** Drops the oldest slab, and re-appends its live entries (those still in the index). */
+  /** Drops the oldest slab (block of cache entries), and re-appends its live entries (those still in the index). */
   #emptyOldest(): void {
     const slab = this.#slabs[0]!
     const address = this.#start
@@ -188,7 +197,7 @@ export class ValueCache {
     return (hash & (this.#index.length / SET_LENGTH - 1)) * SET_LENGTH
   }
 
-  /** Where the hash is in the index, or -1. */
+  /** The position of the index slot that holds this hash, or -1 if there is none. */
   #slotOf(hash: number): number {
     const index = this.#index
     for (let slot = this.#setOf(hash), end = slot + SET_LENGTH; slot < end; slot += 2)
@@ -212,7 +221,7 @@ export class ValueCache {
     return this.#newSlot(hash)
   }
 
-  /** Doubles the index, unless most of its entries have been dropped. */
+  /** Doubles the size of the hash index, unless most of its slots point to entries that have been evicted. */
   #resize(setCount: number): void {
     const old = this.#index
     let liveCount = 0
@@ -229,7 +238,10 @@ export class ValueCache {
     this.#trim()
   }
 
-  /** @returns the entry's address */
+  /**
+   * Appends a cache entry for the key `text` to the newest slab (block of memory).
+   * @returns the entry's address
+   */
   #append(text: string, stored: StoredValue | undefined): number {
     const entryBytes = KEY + text.length + (stored?.value.length ?? 0)
     if (this.#end + entryBytes > this.#start + this.#slabs.length * this.#slabBytes) this.#addSlab()

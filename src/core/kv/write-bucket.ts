@@ -5,7 +5,10 @@ import type { LoggedWrite, Transaction } from '../../../protocols/kv/index.js'
 /** Returns a key's bucket, one of 1,024 parts of the key space (`bucketOf` of src/core/placement). */
 export type BucketOf = (key: Uint8Array, database?: number) => Bucket
 
-/** The bucket of a transaction's keys, or undefined if they have several or there are none. */
+/**
+ * The bucket that holds all of a transaction's keys. Undefined if the keys lie in several buckets, or if there are no
+ * keys.
+ */
 export function transactionBucket(
   { database, checks, operations }: Transaction,
   bucketOf: BucketOf

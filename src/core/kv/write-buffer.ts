@@ -33,7 +33,10 @@ export interface WriteBufferObserver {
   onWrite(write: KvWrite): void
   /** Reports a block (bulk write). Equivalent to calling `onWrite` for each of its writes. */
   onBlockWrite(block: AppliedBlock): void
-  /** Invalidates the cache, because the state has changed other than by writes. */
+  /**
+   * Invalidates the observer's cache. Called when the state has changed without a reported write, for example by a
+   * snapshot.
+   */
   forget(): void
 }
 
@@ -45,9 +48,15 @@ export interface WriteBufferObserver {
  */
 export class WriteBuffer {
   readonly #writes = new Map<string, UnflushedWrite>()
-  /** The writes of each storage batch, oldest batch first. A key that was written again later occurs several times. */
+  /**
+   * The writes that were handed to the disk, grouped by storage batch, oldest batch first. A key that was written again
+   * later occurs in several batches.
+   */
   readonly #batches: StoredWrites[] = []
-  /** Flushed writes that are being moved to the value cache. `#releasedCount` of them have been moved. */
+  /**
+   * The flushed writes that are being moved from this buffer to the value cache. `#releasedCount` of them have been
+   * moved.
+   */
   #releasing: StoredWrites | undefined
   #releasedCount = 0
   /**
@@ -55,7 +64,7 @@ export class WriteBuffer {
    * that version is at least as new.
    */
   readonly #blocks = new Map<Bucket, AppliedBlock[]>()
-  /** The blocks that are in a storage batch, oldest batch first. */
+  /** The blocks (bulk writes) that were handed to the disk, grouped by storage batch, oldest batch first. */
   readonly #storedBlocks: Array<{ readonly batch: BatchNumber; readonly blocks: readonly AppliedBlock[] }> = []
   readonly #filterBytes: number
   #filter: KeyBloomFilter | undefined
@@ -75,7 +84,10 @@ export class WriteBuffer {
     this.#filterBytes = FILTER_SHARE * cacheBytesMax
   }
 
-  /** Bytes of the keys and values that are not in the database yet, or still wait for `releaseMore`. */
+  /**
+   * Bytes of the keys and values in this buffer: those that are not in the database yet, and flushed ones that
+   * `releaseMore` has not moved to the cache yet.
+   */
   get sizeBytes(): number {
     return this.#sizeBytes
   }
@@ -199,8 +211,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Returns undefined if the database has to be read. An entry whose `value` is undefined means that there is no such
-   * key.
+   * Looks up a record in the buffered writes and in the cache. Returns undefined if the database has to be read. A
+   * result whose `value` is undefined means that there is no such key.
    */
   get(bucket: Bucket, key: Uint8Array, text = keyText(key)): CachedValue | undefined {
     return this.#writes.get(text) ?? this.#inBlocks(bucket, key) ?? this.#cache.get(text)
@@ -310,7 +322,10 @@ export class WriteBuffer {
     }
   }
 
-  /** Moves up to `countMax` already flushed writes from the buffer to the value cache. Call it in every turn. */
+  /**
+   * Moves up to `countMax` already flushed writes from the buffer to the value cache. To be called at the end of every
+   * turn of the node's main loop (`src/node/driver.ts`).
+   */
   releaseMore(countMax = RELEASE_STEP_COUNT): void {
     if (this.#releasing === undefined) return
     const { writes } = this.#releasing

@@ -47,7 +47,10 @@ export class BroadcastQueue {
     this.#bySubject.delete(subject)
   }
 
-  /** Up to `count` updates for one message. They count as sent, and are dropped once they were sent `limit` times. */
+  /**
+   * Returns up to `count` updates to piggyback on one message, and counts them as sent. An update leaves the queue once
+   * it was sent `limit` times.
+   */
   take(count: number, limit: number): MemberRecord[] {
     const taken: Update[] = []
     for (const tier of this.#tiers) {

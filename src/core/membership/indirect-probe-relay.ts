@@ -41,7 +41,10 @@ export class IndirectProbeRelay {
     })
   }
 
-  /** Forwards the target's ack, even after a nack, since it may still arrive in time. */
+  /**
+   * Relays the ack of a pinged target to the member that requested the indirect probe. The ack is relayed even after a
+   * nack was sent, since it may still arrive in time.
+   */
   ack(from: PeerId, sequence: number): void {
     const relay = this.#relays.get(sequence)
     if (relay === undefined || relay.target !== from) return

@@ -40,7 +40,10 @@ export interface LocalViewParts {
   readonly signatures: Signatures
 }
 
-/** This node's view of all members: how statements change it, and which updates to spread. */
+/**
+ * This node's view of all members. Applies received statements (member records) to the member list, and queues the
+ * updates that this node has to gossip.
+ */
 export class LocalView {
   readonly own: OwnMemberRecord
   readonly list: MemberList

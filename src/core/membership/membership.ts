@@ -133,8 +133,8 @@ export class Membership {
   #handleListenerMessage(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'digest' && message.reply) this.#sender.respondToDigest(from, message, false)
     if (message.kind === 'digest' || message.kind === 'sync') return
-    // From a listener (a non-member that observes the cluster), accept only an update about this node. Unless this node
-    // refutes it, the listener would keep considering it dead.
+    // From a listener (a non-member that observes the cluster), accept only an update about this node. That update may
+    // say that this node is dead, and the listener would keep believing so unless this node refutes it.
     const accusation = message.updates.find(({ peer }) => peer === this.#own.record.peer)
     if (accusation !== undefined) this.#view.receive([accusation], from, 'gossip', nowMs)
     if (message.kind === 'ping') this.#sender.ack(from, message.sequence)
@@ -250,7 +250,9 @@ export class Membership {
     for (const peer of this.#view.list.watched.pick(count, () => true)) this.#sender.gossip(peer)
   }
 
-  /** The effects of all inputs since the last call. */
+  /**
+   * Returns the messages to send and the other work for the caller that all inputs since the last call have produced.
+   */
   takeEffects(): MembershipEffects {
     return this.#effects.take()
   }

@@ -84,7 +84,7 @@ export class MessageSender {
       })
   }
 
-  /** Sends some of this node's records, if there are any. */
+  /** Sends `to` these member records in a `sync` message, unless there are none. */
   sync(to: PeerId, records: readonly MemberRecord[]): void {
     if (records.length > 0) this.#effects.send(to, { kind: 'sync', records })
   }

@@ -5,7 +5,7 @@ import { INCARNATION_LEAP_MAX, announceable, isPlausible } from './limits.js'
 import { compareStatements, isSameAnnouncement, isSameContent } from './precedence.js'
 import { signRecord } from './signatures.js'
 
-/** The data about this node when its process starts. */
+/** This node's identity and addresses at the start of its process. */
 export interface MembershipSelf {
   readonly peer: PeerId
   readonly name: NodeName
@@ -112,7 +112,10 @@ export class OwnMemberRecord {
     this.#record = signRecord({ ...this.#record, generation, incarnation: toIncarnation(0) }, this.#signatures)
   }
 
-  /** Announces that this node is leaving. The announcement applies only to the current generation. */
+  /**
+   * Announces that this node is leaving. The announcement applies only to the current process (generation), so the node
+   * can join again after a restart.
+   */
   leave(): void {
     this.#record = signRecord({ ...this.#record, health: 'left' }, this.#signatures)
   }

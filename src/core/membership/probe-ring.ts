@@ -25,7 +25,7 @@ export class ProbeRing {
     this.#random = random
   }
 
-  /** All members on the ring, in the order of this pass. */
+  /** All members on the ring, in the current probing order. */
   get peers(): readonly PeerId[] {
     return this.#peers
   }
@@ -70,8 +70,8 @@ export class ProbeRing {
   }
 
   /**
-   * Draws peers at random until there are `count`. Returns undefined if that takes too many draws, because few are
-   * eligible.
+   * Picks `count` distinct peers that pass `accept`, by random draws. Returns undefined if that takes too many draws,
+   * which happens if few peers pass.
    */
   #pickFew(count: number, accept: (peer: PeerId) => boolean): PeerId[] | undefined {
     const picked: PeerId[] = []

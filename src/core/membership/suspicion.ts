@@ -11,7 +11,10 @@ export interface SuspicionLimits {
   readonly confirmations: number
 }
 
-/** The limits of a suspicion that starts now among `memberCount` members, this node included. */
+/**
+ * The shortest and longest duration of a suspicion that starts now, and the confirmations needed for the shortest.
+ * `memberCount` includes this node.
+ */
 export function suspicionLimits(options: MembershipOptions, memberCount: number): SuspicionLimits {
   const minMs = suspicionMsMin(options, memberCount)
   return {

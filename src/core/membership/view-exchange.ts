@@ -35,7 +35,7 @@ export class ViewExchange {
   readonly #sender: MessageSender
   readonly #options: MembershipOptions
   readonly #random: Prng
-  /** Peers whose first exchange of views is pending. */
+  /** The peers with which this node has yet to complete its first exchange of views (member lists). */
   readonly #pending = new Map<PeerId, PendingExchange>()
   /** Unacknowledged reconnect pings by sequence number, oldest first. */
   readonly #reconnectPings = new Map<number, PeerId>()
@@ -53,7 +53,7 @@ export class ViewExchange {
     this.#nextSyncMs = parts.nowMs + parts.random.between(1, parts.options.syncIntervalMs)
   }
 
-  /** The number of peers whose first exchange of views is pending. */
+  /** The number of peers with which this node has yet to complete its first exchange of views (member lists). */
   get pendingCount(): number {
     return this.#pending.size
   }

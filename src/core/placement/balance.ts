@@ -104,7 +104,7 @@ interface SetOptions {
   /** For each member, its zone. */
   readonly zones: ReadonlyArray<string | undefined>
   readonly replicasPerSet: number
-  /** The members that should be masters. */
+  /** The members that should be preferred masters: those in the preferred zone, or all if that zone has none. */
   readonly leaders: readonly number[]
 }
 

@@ -21,8 +21,8 @@ export function bucketOf(key: Uint8Array, database = 0): Bucket {
 }
 
 /**
- * The bucket of a key's tag, or undefined if it has none. All keys of database 0 that begin with `key` have the same
- * tag.
+ * The bucket of a key's hash tag (`{tag}`), or undefined if the key has no tag. If it has one, all keys of database 0
+ * that begin with `key` lie in this bucket.
  */
 export function tagBucket(key: Uint8Array): Bucket | undefined {
   const start = tagStart(key)

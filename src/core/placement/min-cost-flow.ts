@@ -76,7 +76,7 @@ class AssignmentSolver {
   readonly #firstMember: number
   /** For each member, the partitions assigned to it so far. */
   readonly #held: Array<Set<number>>
-  /** For each member, its pool. */
+  /** For each member, the pool that it belongs to, which says how many partitions the member may get. */
   readonly #pools: readonly Pool[]
   /** For the current search: the lowest known cost of reaching each node, and the previous node on that path. */
   readonly #costs: Int32Array
@@ -145,7 +145,7 @@ class AssignmentSolver {
 
   /**
    * Gives each partition its missing members, always picking the allowed member with the most capacity. If all allowed
-   * members are full, the cheapest chain of exchanges makes room.
+   * members are full, other partitions are reassigned to make room, along the cheapest augmenting path.
    * @returns `AssignmentResult.overloaded`
    */
   complete(): Set<number> {
@@ -158,7 +158,10 @@ class AssignmentSolver {
     return new Set([...this.#held.keys()].filter((member) => dead[this.#firstMember + member] === 1))
   }
 
-  /** Yields the partitions that lack their first member, then those that lack their second, and so on. */
+  /**
+   * Yields the partitions that need members, in rounds: first those that have no member, then those that have fewer
+   * than two, and so on.
+   */
   *#rounds(): Generator<number> {
     for (let count = 1; count <= this.#input.perPartition; count++) {
       for (const partition of this.#input.order) if (at(this.given, partition).length < count) yield partition
@@ -171,7 +174,10 @@ class AssignmentSolver {
     return size < share || (size === share && extraCount < extraMax)
   }
 
-  /** Whether a partition that has `given` may get a member, if it gives up `without`. */
+  /**
+   * Whether `member` may be added to a partition that has the members `given`, assuming that the member `without` is
+   * removed. The member must be new to the partition, and the zones must allow it.
+   */
   #mayGet(given: readonly number[], member: number, without?: number): boolean {
     return !given.includes(member) && this.#spread?.allows(given, member, without) !== false
   }

@@ -84,7 +84,7 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
   return moves
 }
 
-/** The limits, with the moves in progress already counted. */
+/** Creates a `MoveBudget` with the input's limits, in which the moves in progress are already counted. */
 function createBudget<Member>(input: MovesInput<Member>): MoveBudget<Member> {
   const { partitions, busy, stalled, arriving, sizesBytes } = input
   const budget = new MoveBudget<Member>(input)

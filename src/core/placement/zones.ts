@@ -40,21 +40,24 @@ export function spreadOver<Member>(
  * numbered from 0.
  */
 export interface Pools {
-  /** For each member, its pool. */
+  /** For each member, the number of the pool that it belongs to. */
   readonly poolOf: readonly number[]
   /** For each pool, the number of replicas on all its members together. */
   readonly totals: readonly number[]
 }
 
 /**
- * The constraints of an even spread over zones on replica sets, and the resulting shares of the members (`DESIGN.md`,
- * "Zones"). Members are numbered from 0.
+ * The rule that each replica set is spread evenly over the zones. Says which members may be added to a set, and what
+ * share of the replicas each member gets under this rule (`DESIGN.md`, "Zones"). Members are numbered from 0.
  */
 export class ZoneSpreadConstraint {
-  /** Whether zones rule out any replica set. False if there is only one zone, or no two members share one. */
+  /**
+   * Whether the zones exclude at least one possible replica set. False if there is only one zone, or if no two members
+   * share a zone.
+   */
   readonly restricts: boolean
   readonly #replicasPerSet: number
-  /** For each member, the number of its zone; and for each zone, the number of its members. */
+  /** For each member, the index of its zone. `#sizes` has the number of members in each zone. */
   readonly #zones: readonly number[]
   readonly #sizes: readonly number[]
   /**
@@ -84,7 +87,10 @@ export class ZoneSpreadConstraint {
     this.#fullestCount = replicasPerSet - room(level - 1)
   }
 
-  /** Whether an incomplete set can still be spread evenly if it gets `member`, and gives up `without`. */
+  /**
+   * Whether an incomplete replica set can still be spread evenly over the zones if `member` is added to it, and the
+   * member `without` is removed.
+   */
   allows(set: readonly number[], member: number, without?: number): boolean {
     const count = this.#countBeside(set, member, without)
     if (count !== this.#level - 1 || count === 0) return count < this.#level
@@ -99,9 +105,9 @@ export class ZoneSpreadConstraint {
   }
 
   /**
-   * Divides the members into pools, so that their replica counts are as equal as spreading over zones allows. A zone
-   * that must hold more than its members' equal shares, or cannot hold as much, is a pool of its own. All other zones
-   * form pool 0.
+   * Divides the members into pools (groups whose members get equal numbers of replicas), so that their replica counts
+   * are as equal as spreading over zones allows. A zone that must hold more than its members' equal shares, or cannot
+   * hold as much, is a pool of its own. All other zones form pool 0.
    */
   pools(partitionCount: number): Pools {
     const total = partitionCount * this.#replicasPerSet

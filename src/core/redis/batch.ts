@@ -16,15 +16,15 @@ export interface BatchConditions {
   readonly revision: number
   /** The batch stops running calls once the estimated size of its changes and replies reaches this. */
   readonly bytesMax: number
-  /** Whether only calls that remove data and add none are accepted. Others fail as `disk-full`. */
+  /** Whether the batch accepts only calls that remove data and add none. Any other call fails as `disk-full`. */
   readonly mustShrink: boolean
   /** Whether an exception of the keyspace's source or clock affects only the call that has caused it. */
   readonly isCallError: (error: unknown) => boolean
 }
 
 /**
- * Runs each call as a program of its own, and merges their changes. A call that does not complete is undone and
- * skipped.
+ * Runs a batch: Redis calls of several clients that were combined into one program. Runs each call as a program of its
+ * own, and merges their changes. A call that does not complete is undone and skipped.
  * @returns `disk-full` if nothing may be logged for lack of space
  */
 export function runBatch(

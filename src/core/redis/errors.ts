@@ -1,6 +1,7 @@
 /**
- * The ways in which a command ends without a reply. Messages are byte strings, and begin with their code. `ERR` is only
- * for what Redis rejects too, because phpredis raises no exception for it (`docs/reference/redis.md`, "Errors").
+ * The exceptions with which a Redis command fails or is interrupted. Their messages are byte strings, and begin with an
+ * error code. The code `ERR` is used only for what Redis rejects too, because the phpredis client raises no exception
+ * for it (`docs/reference/redis.md`, "Errors").
  */
 import type { ProgramStop } from '../../../protocols/kv/index.js'
 
@@ -12,7 +13,10 @@ export class CommandError extends Error {
 /** The kind of limit that was exceeded. `time` and `memory` apply only to scripts. */
 export type Limit = 'size' | 'work' | 'time' | 'memory'
 
-/** Thrown when a limit is exceeded. The whole step fails and changes nothing. A script cannot catch it. */
+/**
+ * Thrown when a limit is exceeded. The whole step (one command or `MULTI`) fails and changes nothing. A script cannot
+ * catch it.
+ */
 export class LimitError extends Error {
   override readonly name = 'LimitError'
   readonly what: string
@@ -26,8 +30,9 @@ export class LimitError extends Error {
 }
 
 /**
- * A transaction or script has failed at a command that Redis would have executed. The whole step is undone, because
- * half of it could lose data: a pop whose element is never stored.
+ * Thrown when a command in a transaction or script fails with an error that Redis does not have. The whole transaction
+ * or script is undone, because running only half of it could lose data: for example, an element could be popped and
+ * never stored.
  */
 export class RollbackError extends Error {
   override readonly name = 'RollbackError'
@@ -39,11 +44,15 @@ export class RollbackError extends Error {
 }
 
 /**
- * Whether a command's error must undo its whole transaction or script. That applies to errors that Redis does not have.
+ * Whether a command's error must undo its whole transaction or script. That is the case for the errors that exist only
+ * in GoKeyDB, where Redis would have executed the command.
  */
 export const needsRollback = (text: string): boolean => /^(?:LIMIT|UNSUPPORTED|CROSSSLOT) /.test(text)
 
-/** Thrown to undo the current step and end the program before that step. A script cannot catch it. */
+/**
+ * Thrown to undo the current step (one command or `MULTI`) and to end the program (a sequence of steps) before it. A
+ * script cannot catch it.
+ */
 export class StepInterruption extends Error {
   override readonly name = 'Interruption'
   readonly stop: ProgramStop

@@ -1,4 +1,7 @@
-/** Runs Redis commands, transactions and scripts on the keys of one bucket, and says what they have changed. */
+/**
+ * Runs Redis commands, transactions and scripts on the keys of one bucket, and returns their replies and changes. A
+ * program is a sequence of steps, and a step is one command or one `MULTI`.
+ */
 export { runBatch } from './batch.js'
 export { ProgramCounters, type Blocking, type Command, type Host, type Journal } from './commands/command.js'
 export { fitsArity } from './commands/command.js'

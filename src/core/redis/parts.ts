@@ -32,7 +32,10 @@ import { SortedSet } from './types/sorted-set.js'
 import { Stream } from './types/stream.js'
 import { COST, WorkMeter } from './work-meter.js'
 
-/** A collection that gets no further part for this many ms is discarded. */
+/**
+ * A large collection is restored or imported in several parts. If no further part arrives for this many ms, the
+ * unfinished collection is discarded.
+ */
 const UNFINISHED_MS = 10 * 60_000
 
 /** How one collection type's elements are validated, read and added when it is copied in parts. */
@@ -140,9 +143,10 @@ export function readPart(
 }
 
 /**
- * Writes a block of collections, as one step.
- * @param unfinishedName the key under which a collection grows until its last part has come
- * @returns the counts of the collections that it has completed, or why it has changed nothing
+ * Writes the collections in a block (a bulk write of a restore or an import), as one step. A large collection arrives
+ * in several parts, and is built under a temporary key until its last part has come.
+ * @param unfinishedName returns that temporary key for a collection's key
+ * @returns the counts of the completed collections, or the reason why the block was rejected and nothing has changed
  * @throws what the keyspace's source or clock throws
  */
 export function writeParts(
@@ -209,7 +213,10 @@ function writePart(
   return 'written'
 }
 
-/** Decodes a part's elements. A collection's first part and the parts of a stream must not be empty. */
+/**
+ * Decodes the elements in one part of a restored or imported collection. A collection's first part and the parts of a
+ * stream must not be empty.
+ */
 function elementsOf({ value, part: { type, number } }: Required<SavedKey>): Element[] {
   let elements: Element[]
   try {

@@ -41,7 +41,10 @@ export const isError = (reply: unknown): reply is ErrorReply =>
 /** Replaces line breaks by spaces, because they would end a one-line reply early. */
 const oneLine = (text: ByteString): ByteString => text.replace(/[\r\n]/g, ' ')
 
-/** @throws {LimitError} if an array exceeds the size limit of a step's reply */
+/**
+ * Encodes a reply in RESP2 or RESP3.
+ * @throws {LimitError} if an array exceeds the size limit of a step's reply
+ */
 export function encodeReply(reply: Reply, protocol: Protocol): ByteString {
   if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`
   if (typeof reply === 'number' || typeof reply === 'bigint') return `:${reply}\r\n`

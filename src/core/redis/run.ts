@@ -32,18 +32,18 @@ import type { Keyspace, StepCost } from './storage/keyspace.js'
 import { COST } from './work-meter.js'
 
 /**
- * A program begins no further step once it has written and replied this many bytes, or done this much work. A record
- * counts once, however many steps write it.
+ * A program (a sequence of steps, each one command or `MULTI`) begins no further step once its writes and replies take
+ * this many bytes, or once it has spent this many work units. A record counts once, however many steps write it.
  */
 export const PROGRAM_BUDGET = { bytes: 256 * 1024, work: 30_000 } as const
 /**
- * Maximum bytes of a read step's reply in a logged program. If the reply is longer, the program ends before that step,
- * unless it is the first.
+ * Maximum bytes of the reply to a read-only step (one command or `MULTI`) in a program that goes into the Raft log. If
+ * the reply is longer, the program ends before that step, unless the step is its first.
  */
 export const LOGGED_READ_BYTES_MAX = 16 * 1024
 /**
- * While disk space is `short`, a step that removes something may still grow the data by this many bytes. That lets
- * queues drain: a worker that takes a job also writes its lock, and later its result.
+ * While disk space is `short`, a step (one command or `MULTI`) that removes something may still grow the data by this
+ * many bytes. That lets job queues drain: a worker that takes a job also writes its lock, and later its result.
  */
 const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 
@@ -52,15 +52,19 @@ const DEFECT =
 
 /** The circumstances that restrict what a program may do, such as the free disk space. */
 export interface Conditions {
-  /** Whether the program's effects go into the Raft log. If not, it may have only commands that read. */
+  /** Whether the program's changes go into the Raft log. If not, the program may contain only read commands. */
   readonly isLogged: boolean
   readonly freeSpace: FreeSpace
   /**
-   * If set, a blocking command must stop instead of popping an element, because the master is not currently offering it
-   * one. The command's client may have disconnected before the element was pushed.
+   * If set, a blocking command such as `BLPOP` must stop instead of popping an element. It may pop only while the
+   * master has an open offer for it (a notice that an element is ready), and there is none now. This prevents a pop for
+   * a client that disconnected before the element was pushed.
    */
   readonly needsOffer?: boolean
-  /** Whether a blocked command waits to pop from this key. See `Keyspace.removesFromWritten`. */
+  /**
+   * Whether a blocked command, such as `BLPOP`, waits to pop from this key. `isOwn` is true if the current program has
+   * written the key, and false if an earlier one has. See `Keyspace.removesFromWritten`.
+   */
   readonly isAwaited?: ((key: ByteString, isOwn: boolean) => boolean) | undefined
 }
 
@@ -83,8 +87,9 @@ export function keysOfCommand([name = '', ...args]: Words): Words {
 }
 
 /**
- * Runs a program's steps, or the first ones. Its changes stay in `keys`, on which `beginProgram` has been called.
- * @returns `disk-full` if the first step needs space that is not there
+ * Runs a program: a sequence of steps, each one command or `MULTI`. It may stop before the last step. The changes stay
+ * in `keys`, on which `beginProgram` must have been called.
+ * @returns `disk-full` if the first step needs more disk space than is free
  * @throws what the keyspace's source or clock throws. The caller then has to undo the program
  */
 export function runProgram(
@@ -139,7 +144,8 @@ export function runProgram(
       const cost = keys.stepCost
       const { writtenBytes } = cost
       if (conditions.needsOffer === true && writtenBytes > 0) throw new StepInterruption({ kind: 'offer' })
-      // As in Redis, a push serves the blocked commands before a later command can remove the element.
+      // As in Redis, blocked commands get a pushed element before a later command can remove it. So stop before a step
+      // that would remove such an element.
       if (conditions.isAwaited !== undefined && keys.removesFromWritten(conditions.isAwaited))
         throw new StepInterruption({ kind: 'full' })
       if (!fits(cost, conditions.freeSpace)) {
@@ -178,15 +184,18 @@ function failureText(error: unknown, step: ProgramStep, host: Host): ByteString 
 }
 
 /**
- * Whether the free disk space allows a step. A step that only removes always fits, although a tree may need a few bytes
- * more afterwards.
+ * Whether there is enough free disk space for a step (one command or `MULTI`). A step that only removes data is always
+ * allowed, although a B+tree may need a few bytes more afterwards.
  */
 const fits = ({ grownBytes, hasAdded, hasRemoved }: StepCost, freeSpace: FreeSpace): boolean =>
   freeSpace === 'ample' ||
   !hasAdded ||
   grownBytes <= (hasRemoved && freeSpace === 'short' ? DRAINING_GROWTH_BYTES_MAX : 0)
 
-/** The bytes of a step's reply and messages. @throws {LimitError} if they, or its changes, are too large */
+/**
+ * Returns the size in bytes of a step's reply and of the messages that it has published.
+ * @throws {LimitError} if this output is too large, alone or together with the step's changes
+ */
 function checkedOutputBytes(
   reply: ByteString,
   { keys, messages }: Context,

@@ -1,4 +1,4 @@
-/** What programs need of an interpreter. `src/lua` implements it. */
+/** The interface between the Redis commands and a script interpreter. `src/lua` implements it. */
 import type { ByteString, Words } from '../../../protocols/kv/index.js'
 import type { Protocol, Reply } from './reply.js'
 import type { WorkMeter } from './work-meter.js'

@@ -1,8 +1,9 @@
 import { LimitError } from './errors.js'
 
 /**
- * A step may do this much work. A program runs without yielding, so this is far below the election timeout. Work is
- * counted, not timed, so that a command does not fail because its machine is busy. A unit takes about 1 µs.
+ * The maximum work units of one step (a command or `MULTI`). A unit takes about 1 µs. Steps run without yielding to the
+ * event loop, so the limit is far below the election timeout. Work is counted, not timed, so that a command does not
+ * fail because its machine is busy.
  */
 export const STEP_WORK_MAX = 300_000
 
@@ -14,7 +15,7 @@ export class WorkMeter {
   spent = 0
   #limit = Infinity
 
-  /** The work units that remain for the current step. */
+  /** The work units that the current step (one command or `MULTI`) may still spend. */
   get left(): number {
     return this.#limit - this.spent
   }
@@ -24,8 +25,8 @@ export class WorkMeter {
   }
 
   endStep(): void {
-    // Cap the count at the limit, because work beyond it was charged but never done. Otherwise the node would throttle
-    // later programs to make up for work that never ran.
+    // Cap the spent work at the limit, because work beyond it was charged but never done. Otherwise the node would
+    // throttle later programs to make up for work that never ran.
     this.spent = Math.min(this.spent, this.#limit)
     this.#limit = Infinity
   }

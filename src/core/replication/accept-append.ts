@@ -6,7 +6,7 @@ import type { ReplicaState } from './replica-state.js'
 
 export type AppendMessage = Extract<ReplicationMessage, { kind: 'append' }>
 
-/** The outcome of an append. */
+/** What a follower did with an append (AppendEntries) message from its leader. */
 export type AppendOutcome =
   /** The log agrees with the leader's up to `index`. */
   | { readonly kind: 'accepted'; readonly index: LogIndex }

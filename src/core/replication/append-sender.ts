@@ -63,8 +63,8 @@ export class AppendSender {
   send(progress: Progress, mustSend: boolean): boolean {
     const { log, commitIndex, nowMs, partition, options, windows } = this.#state
     const window = windows.of(progress.member, options.inflightBytesMax, nowMs)
-    // Whether the follower's node replies in other groups, but not in this one. If so, the bytes sent to it no longer
-    // count as in flight, and sending more would be useless.
+    // Whether the follower's node replies in other Raft groups, but not in this one. If so, the bytes sent to the
+    // follower no longer count as in flight, and sending more would be useless.
     const isIgnored = window.heardMs - progress.repliedMs > options.electionTimeoutMsMin
     window.report(partition, isIgnored ? 0 : progress.inflight.bytes, nowMs)
     this.retryAtMs = Infinity
@@ -107,8 +107,9 @@ export class AppendSender {
   }
 
   /**
-   * Sends entries that are only on the disk. Reading blocks the node, so a call ends after about `appendEntriesMax`
-   * entries. Entries that cannot be read are compacted, and the follower gets a snapshot.
+   * Sends log entries that were released from memory, by reading them from the disk. Reading blocks the node, so a call
+   * ends after about `appendEntriesMax` entries. Entries that cannot be read are compacted, and the follower gets a
+   * snapshot.
    * @returns whether anything was sent
    */
   #sendReleased(progress: Progress, window: SendWindow, isIgnored: boolean): boolean {

@@ -15,11 +15,14 @@ export interface GroupBoot {
   /** The log after `logStart`, without gaps. */
   readonly entries: readonly LogEntry[]
   /**
-   * The `entries` up to this index will not be applied again, and lack their payloads unless they are configurations.
-   * Undefined if all are complete.
+   * The `entries` up to this index are released from memory: they will not be applied again, and lack their payloads
+   * unless they are configurations. Undefined if all entries have their payloads.
    */
   readonly releasedIndex?: LogIndex | undefined
-  /** Reads entries that are not in memory. Needed with `releasedIndex`, and for `ReplicationGroup.release`. */
+  /**
+   * Reads log entries from the disk that are no longer in memory. Required if `releasedIndex` is set, or if
+   * `ReplicationGroup.release` is called.
+   */
   readonly reader?: LogReader | undefined
   /** The last log position that was applied to the state on disk. It is meaningless while `installing`. */
   readonly appliedIndex: LogIndex

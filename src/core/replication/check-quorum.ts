@@ -10,7 +10,7 @@ import type { GroupTuning } from './options.js'
  */
 export class CheckQuorum {
   readonly #options: GroupTuning
-  /** The last contact with a quorum, as of the previous heartbeat. */
+  /** The time of the leader's last contact with a quorum, as it was known at the previous heartbeat. */
   #seenContactMs: number
   /** The time until which the leader stays in office. */
   #endsAtMs: number

@@ -35,8 +35,8 @@ export class DurabilityTracker {
   #truncateFrom: LogIndex | undefined
   #logStartChanged = false
   /**
-   * What has changed in the hard state since the last persist. With `vote`, the term or vote has changed, and the
-   * commit index may have.
+   * What has changed in the hard state since it was last handed to the disk. `commit`: only the commit index. `vote`:
+   * the term or the vote, and possibly the commit index too.
    */
   #unsavedChange: 'nothing' | 'commit' | 'vote' = 'nothing'
   /** The token (sequence number) of the persist that contained the newest term and vote. */

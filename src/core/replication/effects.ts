@@ -32,7 +32,10 @@ export interface PersistEffect {
    * right after `logStart`.
    */
   readonly entries: readonly LogEntry[]
-  /** The new start of the log, or undefined if it has not moved. Stored entries up to this position may be deleted. */
+  /**
+   * The new start of the log after a compaction, or undefined if the start has not moved. Stored entries up to this
+   * position may be deleted.
+   */
   readonly logStart: LogStart | undefined
 }
 
@@ -83,7 +86,7 @@ export interface GroupEffects {
 
 const emptyList: readonly never[] = Object.freeze([])
 
-/** The effects of an idle group. */
+/** The result of `takeEffects` when there is nothing to store, send or apply. */
 export const noEffects: GroupEffects = Object.freeze({
   persist: undefined,
   sendNow: emptyList,

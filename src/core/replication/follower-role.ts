@@ -43,7 +43,9 @@ export class FollowerRole {
   #mustReply = false
   /** The highest read index that the leader has returned for a read. The log is committed at least up to this index. */
   #confirmedIndex = toLogIndex(0)
-  /** The index and the round in the last reply to the leader. */
+  /**
+   * The log index and (next field) the heartbeat round number that this replica sent in its last reply to the leader.
+   */
   #repliedIndex = toLogIndex(0)
   #repliedRound = 0
 
@@ -120,7 +122,8 @@ export class FollowerRole {
   }
 
   /**
-   * Ends quiescence, because node heartbeats no longer show that the leader is still in office.
+   * Ends quiescence (the idle state without heartbeats of the group), because the node-to-node heartbeats no longer
+   * show that the leader is still in office.
    * @param heardMs the time at which the leader's node was last heard
    * @param contactMs the send time of this node's newest heartbeat that was echoed by the leader's node
    */
@@ -143,7 +146,10 @@ export class FollowerRole {
     this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)
   }
 
-  /** Leaves this election to other candidates. This replica campaigns `ms` later if there is still no leader. */
+  /**
+   * Postpones this replica's campaign in favour of other candidates. It campaigns `ms` from now if there is still no
+   * leader.
+   */
   defer(ms: number): void {
     this.#electionMs = this.#state.nowMs + ms
   }
@@ -153,7 +159,10 @@ export class FollowerRole {
     if (electionMs < this.#electionMs) this.#electionMs = electionMs
   }
 
-  /** Resends read requests that may be lost. */
+  /**
+   * Resends this follower's unanswered requests for a read index, if their resend time has come. They may have been
+   * lost.
+   */
   resendIfDue(): void {
     if (this.#leader !== undefined && this.#state.nowMs >= this.reads.resendMs) this.reads.resend(this.#leader)
   }
@@ -203,16 +212,16 @@ export class FollowerRole {
       message.quorumAgeMs,
       this.#state.appliedIndex
     )
-    // An append without a quiescence offer wakes this replica. An append from an old round does not, because it may be
-    // older than the offer.
+    // An append that does not offer quiescence (an idle state without heartbeats) wakes this replica. An append from an
+    // old heartbeat round does not, because it may have been sent before the offer.
     if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
     if (outcome.kind === 'rejected') {
       this.#rejection = outcome
       return
     }
-    // A follower that lacks entries must not quiesce. An offer from an outdated round is ignored too, because the
-    // leader may have appended entries since.
+    // A follower that lacks entries must not accept an offer of quiescence (going idle). An offer from an outdated
+    // heartbeat round is ignored too, because the leader may have appended entries since.
     if (message.commitIndex <= outcome.index && message.round === this.#round)
       this.#offeredSession = message.quiesceSession
     this.#recordMatch(outcome.index)
@@ -268,9 +277,9 @@ export class FollowerRole {
   }
 
   /**
-   * Replies to the appends that were received since the last call. A new round is acknowledged at once, because reads
-   * and check-quorum need the reply and should not wait for a disk. That reply confirms only the entries that are
-   * already durable; the rest are confirmed once they are.
+   * Replies to the appends that were received since the last call. An append with a new heartbeat round number is
+   * acknowledged at once, because reads and check-quorum need the reply and should not wait for a disk. That reply
+   * confirms only the entries that are already durable; the rest are confirmed once they are.
    */
   collect(): void {
     if (this.#leader === undefined) return
@@ -336,8 +345,9 @@ export class FollowerRole {
   }
 
   /**
-   * Becomes quiescent if the leader has offered it, the log ends at `index`, and all of the log is durable and
-   * committed. Returns the session id to send in the reply, or 0 if this replica stays awake.
+   * Becomes quiescent (idle, without heartbeats of the group) if the leader has offered it, the log ends at `index`,
+   * and all of the log is durable and committed. Returns the session id from the leader's offer, to be sent in the
+   * reply, or 0 if this replica stays awake.
    */
   #quiesce(index: LogIndex): number {
     const { log, commitIndex, installing, liveness, partition, term, nowMs } = this.#state

@@ -18,17 +18,17 @@ export class FreshnessTracker {
   /** The Raft term to which `#repliedRound` and `#timed` refer. */
   #term = 0
   /**
-   * The newest round that this replica has acknowledged in this term. The number is kept while this replica requests
-   * pre-votes, since it may follow the same leader again if the pre-vote fails.
+   * The newest heartbeat round of the leader that this replica has acknowledged in this term. The number is kept while
+   * this replica requests pre-votes, since it may follow the same leader again if the pre-vote fails.
    */
   #repliedRound = 0
   /**
-   * A round that this replica has acknowledged, and when. Kept until an append shows that the leader got the reply.
-   * Only one is tracked at a time.
+   * A heartbeat round of the leader that this replica has acknowledged, and the time of that reply. Kept until an
+   * append shows that the leader got the reply. Only one round is tracked at a time.
    */
   #timed: { readonly round: number; readonly atMs: number } | undefined
 
-  /** To be called when this replica acknowledges a round of the leader of `term`. */
+  /** To be called when this replica acknowledges heartbeat round number `round` of the leader of `term`. */
   recordReply(term: Term, round: number, nowMs: number): void {
     this.#enter(term)
     if (round <= this.#repliedRound) return
@@ -45,13 +45,14 @@ export class FreshnessTracker {
     this.#enter(term)
     if (this.#timed !== undefined && round >= this.#timed.round) {
       this.#settle(appliedIndex)
-      // If `#next` still waits for an earlier index, it is kept, because that index will be reached first. This way,
-      // the reported time advances even on a replica that never quite catches up.
+      // If `#next` is already waiting for an earlier commit index to be applied, keep it: that index will be reached
+      // first. This way, `asOfMs` advances even on a replica that never quite catches up.
       this.#next ??= { index, asOfMs: this.#timed.atMs - quorumAgeMs }
       this.#timed = undefined
     }
-    // This replica may have acknowledged this round before a restart. If it acknowledges the round again, the time of
-    // the second reply must not count, because the leader may have received only the first.
+    // Count the round that the append names as already acknowledged: this replica may have replied to it before a
+    // restart. If it replies to that round again, the time of the second reply must not count, because the leader may
+    // have received only the first.
     if (round > this.#repliedRound) this.#repliedRound = round
   }
 

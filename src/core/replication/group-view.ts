@@ -121,7 +121,7 @@ export class GroupView {
     return this.#state.log.termAt(index)
   }
 
-  /** Whether this replica has no state until a snapshot is installed. */
+  /** Whether this replica has no applied state, and is waiting for a snapshot or installing one. */
   get isInstalling(): boolean {
     return this.#state.installing
   }
@@ -256,7 +256,10 @@ export class GroupView {
     return role.role === 'leader' && role.hasFreeSpace
   }
 
-  /** Whether this replica leads, and both it and a quorum have at least the space that is reserved for deletions. */
+  /**
+   * Whether this replica leads, and both it and a quorum still have their disk reserve: the free space that is set
+   * aside for deletions.
+   */
   get hasReserve(): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.hasReserve

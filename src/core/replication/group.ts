@@ -102,8 +102,8 @@ export class ReplicationGroup extends GroupView {
    * once it is committed.
    */
   changeConfiguration(change: ConfigurationChange, nowMs: number): ConfigurationProposal {
-    // Update the time first. The stored time of a quiescent (idle) group may be stale, which would make a new member
-    // seem long silent.
+    // Update the group's clock first. In a quiescent (idle) group it may be stale, which would make a new member look
+    // as if it had been silent for a long time.
     this.#touch(nowMs)
     const role = this.#roles.current
     const { configurations, commitIndex } = this.#state
@@ -411,9 +411,10 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * The effects of all inputs since the last call.
-   * @param committedCountMax further committed entries are left for later calls (`hasUnapplied`), unless
-   * `learnCommitted` requires them. Meanwhile this replica tells its leader that it should not take over
+   * Returns what the caller has to store, send and apply as a result of all inputs since the last call.
+   * @param committedCountMax the maximum number of committed entries to return. The rest are left for later calls
+   * (`hasUnapplied`), unless `learnCommitted` requires them. While any are left, this replica tells its leader not to
+   * transfer leadership to it
    */
   takeEffects(committedCountMax = Infinity): GroupEffects {
     if (!this.#hasEffects && !this.hasUnapplied) return noEffects
@@ -425,7 +426,8 @@ export class ReplicationGroup extends GroupView {
     const effects = state.takeEffects(Math.max(this.#learnedIndex, state.appliedIndex + committedCountMax))
     const hadBacklog = state.hasBacklog
     state.hasBacklog = this.hasUnapplied
-    // Wake the group, or a quiescent leader would not learn that this replica can lead again.
+    // This replica has applied its backlog, and so can lead again. Wake the group, or a quiescent (idle) leader would
+    // not learn that.
     if (hadBacklog && !state.hasBacklog && role.role === 'follower') role.wake()
     return effects
   }

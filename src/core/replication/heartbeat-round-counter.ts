@@ -40,7 +40,10 @@ export class HeartbeatRoundCounter {
     return round
   }
 
-  /** Whether it is known exactly when `round` began. */
+  /**
+   * Whether the start time of heartbeat round `round` is known exactly: the round was begun with `beginTimed`, and its
+   * time is still remembered.
+   */
   isTimed(round: number): boolean {
     return this.#checkpointOf(round)?.round === round
   }

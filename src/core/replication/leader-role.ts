@@ -177,12 +177,18 @@ export class LeaderRole {
     const progress = this.#progress.get(member)
     return progress?.hasLostLog === true ? -Infinity : (progress?.promisedUntilMs ?? Infinity)
   }
-  /** A follower that has lost its log may also have forgotten a newer term, so its echo confirms no read. */
+  /**
+   * The newest round of appends that a member has echoed, as used to confirm reads. It is 0 for a follower that has
+   * lost its log: that follower may also have forgotten a newer term, so its echo confirms nothing.
+   */
   readonly #roundOf = (member: MemberId): number => {
     const progress = this.#progress.get(member)
     return progress?.hasLostLog === true ? 0 : (progress?.echoedRound ?? this.#rounds.newest)
   }
-  /** This replica's own log counts only as far as it is durable (thesis section 10.2.1). */
+  /**
+   * A member's match index. For this leader itself, that is the end of the durable part of its log (thesis section
+   * 10.2.1).
+   */
   readonly #matchOf = (member: MemberId): number =>
     this.#progress.get(member)?.matchIndex ?? this.#state.durability.durableIndex
 
@@ -234,7 +240,10 @@ export class LeaderRole {
     return true
   }
 
-  /** Whether no probe, snapshot, learner or leadership transfer depends on the next heartbeat. */
+  /**
+   * Whether replication is in its steady state, in which nothing waits for the next heartbeat: no follower is being
+   * probed or sent a snapshot, there is no learner, and no leadership transfer is pending.
+   */
   get #isSteady(): boolean {
     if (!this.isReady || this.leadershipTransfer.isPending || this.#state.learners.length > 0) return false
     for (const { mode } of this.#progress.values()) if (mode !== 'replicate') return false
@@ -402,7 +411,8 @@ export class LeaderRole {
     this.#readLiveness() // do this first: it only updates quiescent followers, and this reply may wake the follower
     progress.repliedMs = nowMs
     progress.hasReplied = true
-    // A reply to an older round may have been sent before the log was lost.
+    // Only a current reply shows that the follower's log is intact. A reply to an older round of appends may have been
+    // sent before the log was lost.
     if (reply.round >= progress.echoedRound) progress.hasLostLog = false
     progress.recordStatus(reply)
     if (reply.round > progress.echoedRound) {
@@ -411,8 +421,8 @@ export class LeaderRole {
       progress.requestedMs = Infinity
       const beganMs = this.#rounds.beganMs(reply.round)
       progress.contactMs = Math.max(progress.contactMs, beganMs)
-      // The follower's promise to elect no other leader runs from when it received the round. The round began before
-      // that, so `beganMs` is safe.
+      // The follower's promise to elect no other leader runs from when it received the append. Counting from `beganMs`,
+      // when that round of appends began, is safe because that was earlier.
       progress.promisedUntilMs = Math.max(progress.promisedUntilMs, beganMs + leaseMsOf(reply.promiseMs, options))
       if (this.#rounds.isTimed(reply.round))
         this.#state.windows
@@ -596,8 +606,8 @@ export class LeaderRole {
     }
     this.#checkQuorum.suspend()
     this.#mustSendToAwake = [...this.#progress.values()].some(({ isQuiescent }) => !isQuiescent)
-    // A new round is needed, because a follower acknowledges each round only once, and its last reply may have been
-    // lost.
+    // Begin a new heartbeat round for the followers that are still awake. A follower acknowledges each round only once,
+    // and its last reply may have been lost.
     if (this.#mustSendToAwake) this.#rounds.beginTimed(nowMs)
     this.#nextHeartbeatMs = this.#mustSendToAwake
       ? this.#nextBeat() + UNREACHABLE_BEATS * this.#state.options.heartbeatMs
@@ -605,19 +615,20 @@ export class LeaderRole {
     return true
   }
 
-  /** Sends what is due, and confirms reads. */
+  /** Adds the appends and heartbeats that are due to the replica's effects, and confirms waiting reads. */
   collect(): void {
     const { effects, log, nowMs, options } = this.#state
     this.#confirmReads()
     const needsReadRound = this.reads.needsRound
     if (needsReadRound) {
-      // If followers acknowledge this round, the lease is counted from the start of the round. So with leases enabled,
-      // the start time is stored.
+      // Begin a round of appends that confirms leadership for the waiting reads. If leases are enabled, store its start
+      // time, because the lease that its acknowledgements grant is counted from that time.
       this.reads.onRoundBegan(options.clockDriftPercentMax > 0 ? this.#rounds.beginTimed(nowMs) : this.#rounds.begin())
       this.scheduleHeartbeat()
     }
     let isNoticePending = false
-    // Heartbeats also tell followers how fresh the commit index is.
+    // A heartbeat also carries the leader's last contact with a quorum, which tells followers how fresh its commit
+    // index is.
     this.#sender.quorumContactMs = this.#mustSend && this.isReady ? this.quorumContactMs : undefined
     this.#sender.skipsFull = this.#followersSpace.canSkipFull
     this.#deferredEntriesMs = Infinity

@@ -13,8 +13,8 @@ export interface LogPosition {
 /** Approximate bytes of memory that an entry takes besides its payload: an object and its slot in an array. */
 const ENTRY_OVERHEAD_BYTES = 64
 /**
- * Releasing leaves empty slots at the head of the array. The array is copied without them once there are at least this
- * many, and they make up at least half of the array.
+ * Releasing entries from memory leaves empty slots at the head of the log's array. The array is copied without these
+ * slots once there are at least this many, and they make up at least half of the array.
  */
 const HEAD_SLOTS_MIN = 64
 

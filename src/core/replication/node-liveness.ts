@@ -43,7 +43,8 @@ const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
  */
 const LATE_BEAT = 0.9
 /**
- * At most this many intervals pass between two heartbeats. The rest of the election timeout is left for network delays.
+ * The longest gap between two node-to-node heartbeats, in heartbeat intervals. The rest of the election timeout is left
+ * for network delays.
  */
 const GAP_MAX = 1.5
 
@@ -69,8 +70,8 @@ class HeartbeatLink {
   readonly rounds: HeartbeatRoundCounter
   heardRound = 0
   /**
-   * Whether the peer is waiting for an echo. It has woken groups, and keeps listing them until this node echoes one of
-   * the heartbeats that list them.
+   * Whether the peer is waiting for this node to echo (acknowledge) a heartbeat. The peer has woken quiescent groups,
+   * and lists them in each heartbeat until this node has echoed one of these heartbeats.
    */
   mustEcho = false
   heardMs: number
@@ -94,7 +95,10 @@ class HeartbeatLink {
     return this.session < this.peerSession
   }
 
-  /** Whether the peer depends on heartbeats of this node. */
+  /**
+   * Whether heartbeats must still be sent to the peer: the two nodes share a quiescent group, or one of them has woken
+   * a group and the other has not acknowledged that yet.
+   */
   get isNeeded(): boolean {
     return this.quiescent.size > 0 || this.woken.size > 0 || this.mustEcho
   }

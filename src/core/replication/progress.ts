@@ -52,7 +52,10 @@ export class Progress {
   isProbeSent = false
   /** The highest commit index that the follower can have learned from the appends sent so far. */
   commitSent = 0
-  /** The newest round that the follower echoed. */
+  /**
+   * The newest round number that the follower has echoed in a reply. The leader stamps its appends with this growing
+   * number (`HeartbeatRoundCounter`).
+   */
   echoedRound = 0
   /**
    * The time at which this leader sent the newest round or node heartbeat that the follower has echoed. The follower
@@ -60,14 +63,17 @@ export class Progress {
    * the idle groups that they share.)
    */
   contactMs: number
-  /** The time at which the first reply to `echoedRound` came. */
+  /** The time at which the first reply to the newest echoed round of appends (`echoedRound`) arrived. */
   echoedMs: number
   /**
    * The time of the follower's newest reply or, before the first reply, the time at which this leader began to wait for
    * one.
    */
   repliedMs: number
-  /** The time at which the first heartbeat after `echoedMs` was sent, or Infinity if none was sent yet. */
+  /**
+   * The time at which the leader sent the first heartbeat after the follower's last echo (`echoedMs`), or Infinity if
+   * it has sent none since.
+   */
   requestedMs = Infinity
   /** How much longer the follower may be silent, in ms, because its heartbeats are throttled. */
   throttledMs = 0
@@ -144,8 +150,9 @@ export class Progress {
   }
 
   /**
-   * Records what a reply says about the follower itself, unless a later round was acknowledged already. Replies can
-   * overtake each other, and in a quiescent group no further one would correct an outdated report.
+   * Records the follower's status from a reply, such as its free space. Ignores the reply if the follower has already
+   * acknowledged a later heartbeat round. Replies can overtake each other, and in a quiescent group no further reply
+   * would correct an outdated status.
    */
   recordStatus({
     round,
@@ -177,7 +184,7 @@ export class Progress {
     return !this.isLate(ms)
   }
 
-  /** Whether a reply that takes `ms` is much later than a plain round trip. */
+  /** Whether a reply time of `ms` is much longer than the follower's round-trip time without queued appends. */
   isLate(ms: number): boolean {
     return ms - (this.#roundTripMs === Infinity ? 0 : this.#roundTripMs) >= this.#silentAfterMs / 2
   }

@@ -14,12 +14,15 @@ const FOLLOWER_REQUESTS_MAX = 4096
  * (on a fast network), or `GATHER_MS` after the current one began (on a slow network, where rounds therefore overlap).
  */
 const GATHER_MS = 2
-/** Maximum number of batches that wait for their rounds. Further reads are added to the newest batch. */
+/**
+ * Maximum number of batches of reads that wait for a quorum to confirm the leadership. Further reads are added to the
+ * newest batch.
+ */
 const BATCHES_MAX = 256
 
 /** Reads that are confirmed together, by one round of appends that a quorum acknowledges. */
 interface Batch {
-  /** The round that confirms these reads, or Infinity if it has not begun yet. */
+  /** The number of the round of appends that confirms these reads, or Infinity if that round has not begun yet. */
   round: number
   /**
    * The leader's commit index when the newest of these reads arrived. Undefined if no entry of this term had been
@@ -41,14 +44,17 @@ export class ReadIndexQueue {
   #batches: Batch[] = []
   #requestCount = 0
   #beganMs = -Infinity
-  /** Whether the collected reads have waited for `GATHER_MS`. */
+  /** Whether the reads collected for the next round of leadership confirmation have waited for `GATHER_MS`. */
   #isDue = false
 
   constructor(state: ReplicaState) {
     this.#state = state
   }
 
-  /** Whether a new round must begin, because there are reads that came after the last round had begun. */
+  /**
+   * Whether a new round of appends must begin to confirm the leadership, because some reads arrived after the last
+   * round had begun.
+   */
   get needsRound(): boolean {
     return (
       this.#newest?.round === Infinity &&
@@ -57,8 +63,8 @@ export class ReadIndexQueue {
   }
 
   /**
-   * When `tick` must be called, so that the collected reads get their round. Infinity if there are no such reads, or
-   * their round is already due.
+   * When `tick` must be called, so that the collected reads get their round of leadership confirmation. Infinity if
+   * there are no such reads, or their round is already due.
    */
   get nextDeadlineMs(): number {
     return this.#newest?.round === Infinity && !this.#isDue ? this.#beganMs + GATHER_MS : Infinity

@@ -9,7 +9,10 @@ export interface StoredRun {
   readonly entries: readonly LogEntry[] | undefined
 }
 
-/** Returns the durable entry `from`, and those that follow it in the same record. Never throws because of the disk. */
+/**
+ * Reads the durable log entry at index `from` from disk, together with the following entries of the same disk record. A
+ * disk error is reported in the result, not thrown.
+ */
 export type LogReader = (from: LogIndex) => StoredRun
 
 /**

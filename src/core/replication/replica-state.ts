@@ -197,7 +197,7 @@ export class ReplicaState {
     return { kind: 'removal-notice', partition, term: this.#term, index: this.#commitIndex, ...agreed }
   }
 
-  /** Handles a removal notice for this replica. */
+  /** Records a removal notice: as of the committed log index `index`, this replica is not a member of the group. */
   learnRemoval(index: LogIndex): void {
     if (this.#removalIndex === undefined || index > this.#removalIndex) this.#removalIndex = index
   }
@@ -210,7 +210,7 @@ export class ReplicaState {
     return this.isStopping || this.fitness !== 'fit' || this.hasBacklog
   }
 
-  /** Whether this replica may vote and campaign, because its log reaches the vote floor. */
+  /** Whether this replica may vote and campaign: its log must have reached the index `voteFloor`. */
   get mayVote(): boolean {
     return this.log.lastIndex >= this.voteFloor
   }
@@ -331,7 +331,8 @@ export class ReplicaState {
   }
 
   /**
-   * Replaces the log by an empty one that starts at a later position. The applied state must contain the whole old log.
+   * Replaces the log by an empty one that starts at the later position `start`. All entries of the old log must have
+   * been applied.
    */
   rebase(start: LogPosition, configuration: LoggedConfiguration): void {
     assert(

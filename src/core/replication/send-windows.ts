@@ -13,7 +13,10 @@ const BYTES_MIN = 256 * 1024
 const RETRY_MS = 10
 const RETRYING_COUNT = 8
 const RETRY_LATER_MS = 100
-/** A group that has not retried for this many ms loses its place in the queue. */
+/**
+ * A Raft group that waits for space in the send window loses its place in the queue if it has not retried for this many
+ * ms.
+ */
 const WAITER_TIMEOUT_MS = 300
 /**
  * If a group has not called `report` for this many ms, its bytes no longer count as in flight. That happens when this
@@ -28,8 +31,8 @@ const OUTDATED_MS = 1000
  */
 const BACKED_UP_MS = 5000
 /**
- * On a slow link, this share of `BYTES_MIN` is enough to delay heartbeats. If fewer bytes are in flight, all of them
- * are already on the wire, where nothing can overtake them.
+ * On a slow link, this share of `BYTES_MIN` in flight is enough to delay heartbeats. With fewer bytes in flight, the
+ * urgent stream would not help: they are all on the wire already, where nothing can overtake them.
  */
 const SLOW_SHARE = 1 / 4
 /**
@@ -94,8 +97,8 @@ export class SendWindow {
   }
 
   /**
-   * To be called when the reply to a heartbeat is overdue. If the entries in flight can be the cause, the next
-   * heartbeats overtake them.
+   * To be called when the reply to a heartbeat is overdue. If the entries in flight can be the cause, the window
+   * shrinks, and the next heartbeats are also sent on the urgent stream, where they overtake the entries.
    */
   onHeartbeatOverdue(sentMs: number, nowMs: number): void {
     if (this.mayDelay) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
@@ -104,7 +107,7 @@ export class SendWindow {
     this.#overtakingUntilMs = nowMs + OVERTAKING_MS
   }
 
-  /** Whether each heartbeat is also sent on the urgent stream. */
+  /** Whether each heartbeat is also sent on the urgent stream, where it overtakes the entries in flight. */
   isOvertaking(nowMs: number): boolean {
     return nowMs < this.#overtakingUntilMs
   }
@@ -155,7 +158,8 @@ export class SendWindow {
     this.heardMs = nowMs
     if (!isSoon) this.#lower(sentMs, nowMs)
     else if (sentMs >= Math.max(this.#raisedMs, this.#loweredMs, this.#overtakingUntilMs)) {
-      // Heartbeats on the urgent stream are excluded above: they bypass the entries, so say nothing about the limit.
+      // Only heartbeats that were sent on the regular stream alone get here. A heartbeat on the urgent stream bypasses
+      // the entries, so its prompt reply does not show that the limit is low enough.
       if (this.#wasFull) {
         this.#raisedMs = nowMs
         this.#bytesAllowed = Math.min(2 * this.#bytesAllowed, this.#bytesMax)

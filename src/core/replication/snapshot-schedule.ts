@@ -15,8 +15,8 @@ export class SnapshotSchedule {
   #isInProgress = false
   #notBeforeMs = -Infinity
   /**
-   * Whether `retry` was called during the attempt in progress. That attempt may still fail for the old cause, and must
-   * then be retried soon.
+   * Whether `retry` was called while a snapshot was being sent, because the cause of earlier failures may be gone. The
+   * attempt in progress may still fail for that cause, and must then be repeated soon.
    */
   #isOutdated = false
   #needsLogUntilMs = -Infinity
@@ -75,9 +75,10 @@ export class SnapshotSchedule {
   }
 
   /**
+   * Records the end of a snapshot transfer, and sets the earliest time of the next attempt.
    * @param outcome `read`: the follower has read the stream to its end. `no-space`: the snapshot failed because the
    * follower's disk is full
-   * @param newestRound the leader's newest round
+   * @param newestRound the number of the leader's newest round of appends (`HeartbeatRoundCounter`)
    */
   end(outcome: 'read' | 'failed' | 'no-space', newestRound: number, nowMs: number): void {
     const isRead = outcome === 'read'

@@ -77,7 +77,8 @@ export class BallastFile {
   }
 
   /**
-   * Makes room for opening the database. Keeps `KEPT_BYTES` of the file, or less if the space is needed.
+   * Shrinks the ballast file to make room for opening the database. Keeps `KEPT_BYTES` of the file, or less if the
+   * space is needed.
    * @param availableBytes the free space now
    * @param neededBytes the space that LevelDB needs to open the database
    */

@@ -9,7 +9,10 @@ import { hasCode } from './disk-errors.js'
 
 /** The file that a thread keeps open to claim the directory. It is empty, and is never deleted. */
 const CLAIM_FILE = 'node.claim'
-/** A claimant polls this many times, this many ms apart, for competing claims to be withdrawn. */
+/**
+ * A thread that claims the directory polls at most `POLL_COUNT_MAX` times, `LOOK_EVERY_MS` ms apart, while it waits for
+ * other threads to withdraw their competing claims.
+ */
 const POLL_COUNT_MAX = 50
 const LOOK_EVERY_MS = 20
 /**
@@ -73,7 +76,7 @@ function listDescriptors(own: number): number[] {
   return Array.from({ length: own + TRIED_DESCRIPTORS }, (_, descriptor) => descriptor)
 }
 
-/** Undefined if the descriptor is closed, or is of a kind that `fstat` does not take. */
+/** Calls `fstat` on a descriptor. Undefined if the descriptor is closed, or is of a kind that `fstat` rejects. */
 function statDescriptor(descriptor: number): BigIntStats | undefined {
   try {
     return fstatSync(descriptor, { bigint: true })

@@ -36,7 +36,9 @@ export type Examination =
       readonly log: LogExamination | undefined
       /** Other users can read the node's private key. */
       readonly isKeyExposed: boolean
-      /** Which of the directory (`.`) and its entries give other users any permission. */
+      /**
+       * The names of the data directory's entries that give other users any permission. `.` is the directory itself.
+       */
       readonly exposed: readonly string[]
       readonly availableBytes: number
       readonly capacityBytes: number

@@ -19,7 +19,7 @@ export class FileDescriptorCache {
   /** The open files by path, the least recently used first. Being in this map counts as one user in `userCount`. */
   readonly #kept = new Map<string, OpenFile & { userCount: number }>()
 
-  /** @param flags those of open(2) */
+  /** @param flags the flags with which files are opened, as for open(2) */
   constructor(flags: number, countMax = IDLE_COUNT_MAX) {
     this.#flags = flags
     this.#countMax = countMax

@@ -35,7 +35,10 @@ export async function measureSpace(path: string): Promise<FileSystemSpace> {
  * many times the reserve.
  */
 const BALLAST_BELOW = 4
-/** The ballast is deleted once free space exceeds this many times the reserve. */
+/**
+ * The ballast (a filler file that reserves space) is deleted once free space exceeds this many times the size of the
+ * reserve.
+ */
 const NO_BALLAST_ABOVE = 6
 
 /**
@@ -74,13 +77,15 @@ export class FreeSpaceMeter {
   readonly #reserve: Reserve
   readonly #timer: NodeJS.Timeout
   #space: FileSystemSpace
-  /** The size of the reserve when `#space` was measured. */
+  /**
+   * The size of the reserve (space kept free for compactions and restarts) at the last measurement of the free space.
+   */
   #reserveBytes: number
-  /** The size of the ballast when `#space` was measured. */
+  /** The size of the ballast (a filler file that reserves space) at the last measurement of the free space. */
   #ballastBytes = 0
   #reported: FreeSpace = 'ample'
   #spentBytes = 0
-  /** `#spentBytes` when `#space` was measured. */
+  /** The total bytes written (`#spentBytes`) at the time of the last measurement of the free space (`#space`). */
   #measuredAtBytes = 0
   #refreshing: Promise<void> | undefined
   #refreshedMs = performance.now()
@@ -111,7 +116,7 @@ export class FreeSpaceMeter {
   }
 
   /**
-   * Free bytes above the reserve, never negative.
+   * The free bytes beyond the reserve (space kept free for compactions and restarts). Never negative.
    * @param pendingBytes bytes that are waiting to be written, and are subtracted
    */
   bytes(pendingBytes: number): number {
@@ -172,8 +177,8 @@ export class FreeSpaceMeter {
   }
 
   /**
-   * Whether this many bytes are free. If they are not, this method shrinks the ballast, keeping only the space that is
-   * needed to open the database, and then measures again.
+   * Whether `sizeBytes` bytes are free on the disk. If not, this method shrinks the ballast (a filler file that
+   * reserves space) to the size that is needed to open the database, and then measures again.
    */
   async has(sizeBytes: number): Promise<boolean> {
     let isFree = false
@@ -189,15 +194,17 @@ export class FreeSpaceMeter {
     return isFree
   }
 
-  /** The free space, measured now, plus the size of the ballast, which can be deleted. */
+  /**
+   * The free space, measured now, plus the size of the ballast (a filler file that reserves space and can be deleted).
+   */
   async bytesWithoutBallast(): Promise<number> {
     await this.#inSequence(() => this.#measure())
     return this.#space.availableBytes + this.#ballastBytes
   }
 
   /**
-   * Shrinks the ballast to make room, then calls `open` to open the database. Afterwards, it grows the ballast again as
-   * far as space allows.
+   * Shrinks the ballast (a filler file that reserves space) to make room for `neededBytes`, then calls `open` to open
+   * the database. Afterwards, it grows the ballast again as far as space allows.
    */
   async withShortBallast(neededBytes: number, open: () => Promise<void>): Promise<void> {
     await this.#inSequence(async () => {
@@ -211,7 +218,7 @@ export class FreeSpaceMeter {
     }
   }
 
-  /** Stops measuring. Resolves once the ballast is no longer being changed. */
+  /** Stops measuring. Resolves once the ballast (a filler file that reserves space) is no longer being changed. */
   async stop(): Promise<void> {
     clearInterval(this.#timer)
     await this.#refreshing
@@ -224,8 +231,8 @@ export class FreeSpaceMeter {
   }
 
   /**
-   * Runs a step that measures space or changes the ballast. Such steps run one at a time. Errors are ignored, because
-   * the next step tries again.
+   * Runs `step`, which measures the free space or resizes the ballast (a filler file that reserves space), after all
+   * earlier steps have ended. Errors are ignored, because the next step tries again.
    */
   #inSequence(step: () => Promise<void>): Promise<void> {
     const end = (): void => {
@@ -236,7 +243,9 @@ export class FreeSpaceMeter {
     return running
   }
 
-  /** Measures the free space, then writes, shortens or deletes the ballast file accordingly. */
+  /**
+   * Measures the free space, then grows, shortens or deletes the ballast (a filler file that reserves space) to match.
+   */
   async #adjustBallast(): Promise<void> {
     await this.#measure()
     const { ballast, reserveBytes, startBytes, compactionSpace } = this.#reserve

@@ -106,8 +106,8 @@ export class LevelDisk implements Disk {
    */
   reclaim(uses: () => readonly DiskUse[]): void {
     if (this.#closed !== undefined) return
-    // Ranges that are being cleared are reported as having no garbage. Compacting them now would rewrite data that is
-    // about to be deleted.
+    // Report ranges that are being cleared (deleted) to the space reclaimer as having no garbage. Compacting them now
+    // would rewrite data that is about to be deleted.
     const all = (): DiskUse[] => [
       ...uses(),
       ...[...this.#clearing].map((range) => ({ ...range, neededBytes: Infinity }))

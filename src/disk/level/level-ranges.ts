@@ -60,8 +60,8 @@ const LEFT_OUT: RangeResult = { entries: [], isExhausted: false }
 type SizedResult = RangeResult & { readonly sizeBytes: number }
 
 /**
- * Implements `Disk.readRanges`. Unless one is `given`, the database snapshot is taken before the first `await`. Never
- * rejects.
+ * Implements `Disk.readRanges`. Reads from the snapshot `given` or, without one, from a snapshot that is taken before
+ * the first `await`. Never rejects: a failure resolves to a `DiskError`.
  */
 export async function readRanges(
   database: Database,
@@ -137,13 +137,13 @@ async function readRange(database: Database, read: RangeRead, snapshot: Snapshot
       }
       if (chunk.length < count) return { entries, isExhausted: true, sizeBytes }
     }
-    // Runs the iterator into its limit, so that it reports skipped damage. `next` does that by reading ahead and,
-    // unlike `seek`, does not read the disk on the main thread.
+    // Advance the iterator to its limit, because only there does LevelDB report damaged blocks that it has skipped.
+    // `next` gets there by reading ahead and, unlike `seek`, does not read the disk on the main thread.
     const beyond = await iterator.next()
     if (beyond === undefined || beyond[0].length + beyond[1].length <= bytesMax)
       return { entries, isExhausted: false, sizeBytes }
-    // The extra entry alone exceeded `bytesMax`, so the iterator stopped short of its end. Rereads the same entries
-    // with a byte limit, to check for damage that way.
+    // The extra entry alone exceeded `bytesMax`, so the iterator stopped before its end, where it would have reported
+    // damage. Read the same entries again with a byte limit: that code path checks for damage too.
     return await readRange(database, { ...read, bytesMax: sizeBytes - 1 }, snapshot)
   } finally {
     await iterator.close()

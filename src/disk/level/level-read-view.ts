@@ -12,7 +12,9 @@ import { readRanges } from './level-ranges.js'
 export class LevelReadView implements ReadView {
   readonly #database: Database
   readonly #snapshot: Snapshot
-  /** All options of a read, so that `level` does not have to add defaults every time. */
+  /**
+   * The complete options for a read, built once so that the `level` package does not have to add defaults each time.
+   */
   readonly #options: {
     readonly snapshot: Snapshot
     readonly keyEncoding: 'view'
@@ -42,7 +44,7 @@ export class LevelReadView implements ReadView {
     return readChunks(this.#database, range, chunkBytes, this.#snapshot)
   }
 
-  /** For `Disk.readRanges`. Never rejects. */
+  /** Implements `Disk.readRanges` on this snapshot. Never rejects: a failure resolves to a `DiskError`. */
   readRanges(reads: readonly RangeRead[]): Promise<readonly RangeResult[] | DiskError> {
     return readRanges(this.#database, reads, this.#snapshot)
   }

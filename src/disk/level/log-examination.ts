@@ -8,7 +8,8 @@ import { logDirectory } from './marker.js'
 const READ_MS_MAX = 2000
 
 /**
- * The result of checking the log's files without opening the database, which alone records which of them are needed.
+ * The result of checking the segment files without opening the database. Only the database records which of these files
+ * are needed, so that is not checked.
  */
 export interface LogExamination {
   readonly fileCount: number
@@ -21,8 +22,8 @@ export interface LogExamination {
 }
 
 /**
- * Checks the headers of the segment files. Read-only, so a node may be running.
- * @throws the system's error if one cannot be opened for reading and writing
+ * Checks the headers of the segment files. Changes nothing, so it is safe while a node is running.
+ * @throws the system's error if a segment file cannot be opened for reading and writing
  */
 export async function examineLog(dataDirectory: string): Promise<LogExamination> {
   const directory = logDirectory(dataDirectory)

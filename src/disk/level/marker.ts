@@ -35,7 +35,10 @@ export async function writeFormat(directory: string): Promise<void> {
   await writeFileDurably(formatFile(directory), FORMAT_TEXT)
 }
 
-/** Why a directory with `isForeign` cannot be used, and what to do. */
+/**
+ * The error texts for a data directory in a format that this version cannot read (`isForeign`): why it cannot be used,
+ * and what to do.
+ */
 export const FOREIGN_FORMAT = {
   unusable:
     'another version of GoKeyDB wrote it, in a format that this one does not read (format.json is missing or differs)',
@@ -51,7 +54,7 @@ export interface DirectoryState {
   readonly current: boolean
   /** Whether LevelDB's log or table files exist. LevelDB creates them only after it has created CURRENT. */
   readonly remains: boolean
-  /** Whether `writeFormat` was called. */
+  /** Whether the directory has the file with its format version, which `writeFormat` creates. */
   readonly hasFormat: boolean
   /** Whether the directory has a database in a format that this version must not open. */
   readonly isForeign: boolean

@@ -1,12 +1,12 @@
 /**
  * The size of a dummy buffer that makes native garbage visible to V8. In `classic-level`, a closed iterator keeps a
  * native copy of its last chunk until a full garbage collection, and a written chained batch keeps its content. V8 does
- * not know of that memory, and a node that only reads ranges gives it no other reason for such a collection. So the
+ * not know of that memory, and a node that only reads ranges gives V8 no other reason for a full collection. So the
  * process would grow by about as much as it has read.
  *
- * JavaScript cannot report native memory to V8, but buffers count. For each MiB that is left behind, a buffer is
- * therefore allocated that is never written and dies at the same collection. V8 starts one after about 64 MiB of
- * buffers, and `MemoryGuard` sees them too.
+ * JavaScript cannot report native memory to V8, but V8 does count buffers. So for each MiB of native garbage, one dummy
+ * buffer is allocated. It is never written, and is freed by the same collection. V8 starts a full collection after
+ * about 64 MiB of buffers, and `MemoryGuard` counts the buffers too.
  */
 const STAND_IN_BYTES = 1024 * 1024
 /**

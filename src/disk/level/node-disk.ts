@@ -105,7 +105,11 @@ export class NodeDisk extends SegmentLog {
     void this.startupChecker.run().then(done)
   }
 
-  /** All entries of a range in chunks of bounded size, for a node's start. See `loadOrReport`. @throws {DiskError} */
+  /**
+   * Yields all entries of a range in chunks of bounded size. Used while a node starts. A damaged value does not end the
+   * scan (see `loadOrReport`).
+   * @throws {DiskError}
+   */
   async *scanChunks(range: KeyRange): AsyncIterable<readonly DiskEntry[]> {
     const readView = this.readView(range)
     let chunk: DiskEntry[] = []
@@ -155,7 +159,7 @@ export class NodeDisk extends SegmentLog {
     this.database.stopWaitingForSpace()
   }
 
-  /** Whether the database is so far behind that bulk writes should wait. */
+  /** Whether LevelDB's background work (flushes and compactions) is so far behind that bulk writes should wait. */
   get isBehind(): boolean {
     return this.waitingBytes > this.#memtableBytesMax / 2 || this.database.isBehind
   }

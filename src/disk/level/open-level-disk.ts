@@ -82,15 +82,16 @@ async function openClaimed(
     )
   if (!hasFormat) await writeFormat(directory)
   const ballast = await BallastFile.find(directory, BALLAST_SHARE * options.reserveBytes)
-  // LevelDB may start a compaction as soon as it is open. If the compaction fails for lack of space, LevelDB accepts no
-  // more writes.
+  // If space is short, shrink the ballast file first. LevelDB may start a compaction as soon as it is open, and if that
+  // compaction fails for lack of space, LevelDB accepts no more writes.
   const { availableBytes } = await measureSpace(directory)
   if (availableBytes < BALLAST_SHARE * options.reserveBytes)
     await ballast.shrinkForOpen(availableBytes, await measureOpeningBytes(directory))
   await checkReplayedLogs(directory).catch((thrown: unknown) => {
     throw thrown instanceof DecodeError ? corruptDatabaseError(directory, thrown) : thrown
   })
-  // Tables are verified before LevelDB compacts them, which would give damaged bytes a correct checksum.
+  // Verify the tables before opening the database. LevelDB may compact them once it is open, and that would give
+  // damaged bytes a correct checksum.
   const tables = new TableVerifier(directory, log)
   await tables.run('start')
   tables.hasCorrected = false

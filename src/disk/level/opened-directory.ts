@@ -4,7 +4,7 @@ import type { FreeSpaceMeter } from './free-space.js'
 import type { Database } from './level-entries.js'
 import type { TableVerifier } from './table-verifier.js'
 
-/** The results of `openLevelDisk` that other files need. */
+/** The state that `openLevelDisk` sets up for a data directory, and that the classes behind `LevelDisk` share. */
 export interface OpenedDirectory {
   readonly directory: string
   readonly database: Database

@@ -53,8 +53,8 @@ const BUFFERS_PER_DISK = 256
 const TABLES_PER_DISK = 512
 
 /**
- * An upper bound on the size of LevelDB's second level at the time the first level is compacted into it. The bound
- * allows for records with large values, which make tables larger than usual.
+ * An upper bound on the size of LevelDB's level 1 at the time when level 0 is compacted into it. The bound allows for
+ * records with large values, which make tables larger than usual.
  */
 const SECOND_LEVEL_BYTES = 16 * MEBIBYTE
 
@@ -79,7 +79,10 @@ const compactionBytesOf = (options: LevelDiskOptions): number =>
  */
 export const BALLAST_SHARE = 0.4
 
-/** @param capacityBytes the size of the file system */
+/**
+ * The default options, scaled down for a small disk.
+ * @param capacityBytes the size of the file system
+ */
 export function defaultLevelDiskOptions(capacityBytes: number): LevelDiskOptions {
   const options = {
     cacheBytes: 8 * MEBIBYTE,

@@ -40,11 +40,14 @@ export async function checkReplayedLogs(directory: string): Promise<void> {
   const numbers = (await readdir(database).catch(() => [])).filter(isLog).map((name) => Number.parseInt(name, 10))
   const oldest = (await readManifest(database))?.logNumber ?? 0
   const replayed = numbers.filter((number) => number >= oldest).sort((one, other) => other - one)
-  // The oldest log that the manifest needs must exist. This also detects a stale manifest, which has lost the record of
-  // the table that replaced that log.
+  // The oldest write-ahead log that the manifest needs must exist. This check also detects a stale manifest: it still
+  // names a log that LevelDB has since written to a table and deleted.
   if (oldest > 0 && replayed.length > 0 && !replayed.includes(oldest))
     throw new DecodeError(`${fileName(oldest, 'log')} is missing although a later one is there, or the manifest is old`)
-  /** The sequence number of the first batch of the next log. A batch begins with that number and its size. */
+  /**
+   * The sequence number of the first batch in the next newer log. Each batch begins with its sequence number and its
+   * count of operations.
+   */
   let next: bigint | undefined
   for (const name of replayed.map((number) => fileName(number, 'log'))) {
     const file = await readEntireFile(join(database, name)).catch((error: unknown) => {

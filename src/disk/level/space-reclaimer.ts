@@ -28,8 +28,8 @@ const QUIET_BYTES_MAX = MEBIBYTE
  */
 const IDLE_FACTOR = 6
 /**
- * A node counts as idle if it wrote at most this many bytes. Even then it tests its disk with a small write every ten
- * seconds.
+ * A node counts as idle if it wrote at most this many bytes between two searches for garbage. The limit is not 0,
+ * because even an idle node tests its disk with a small write every ten seconds.
  */
 const IDLE_BYTES_MAX = 1024
 
@@ -71,9 +71,9 @@ export class SpaceReclaimer {
   #running: Promise<void> | undefined
   #endPause: (() => void) | undefined
   #isClosed = false
-  /** `FreeSpaceMeter.spentBytes` at the last search. */
+  /** The total bytes written (`FreeSpaceMeter.spentBytes`) at the time of the last search for garbage. */
   #seenBytes = 0
-  /** Whether the node was idle between the last two searches. */
+  /** Whether the node wrote almost nothing between the last two searches for garbage. */
   #isIdle = false
   readonly #intervalMsMin: number
   #intervalMs: number
@@ -153,7 +153,8 @@ export class SpaceReclaimer {
     for (const range of ranges) if (!(await this.#compact(range))) return
     const isWorthIt = (await this.#sizeOf(ranges)) < (1 - GARBAGE_SHARE_MIN / 2) * beforeBytes
     const msMax = this.#free.isShort ? SEARCH_INTERVAL_MS_MAX_SHORT : SEARCH_INTERVAL_MS_MAX
-    // Back off by doubling the last interval instead of counting failures, because `msMax` varies.
+    // If compacting freed little space, double the interval. It is derived from the last interval and not from a count
+    // of failures, because the upper limit `msMax` varies.
     this.#intervalMs = isWorthIt ? this.#intervalMsMin : exponentialDelays(this.#intervalMs, msMax)(2)
   }
 

@@ -11,8 +11,8 @@ import { checkReplayedLogs } from './replayed-logs.js'
 import { readEntireFile } from './read-file.js'
 
 /**
- * An error is reported only after this many failed attempts, with pauses: files change while they are read, and a
- * checkpoint may resolve it.
+ * How often the files are checked, with pauses in between, before an error is reported. An error can be transient: the
+ * files change while they are read, and a checkpoint may make a damaged file unnecessary.
  */
 const TRY_COUNT = 4
 const PAUSE_MS = 200
@@ -49,7 +49,10 @@ export class StartupFileChecker {
     this.#kept.set(path, await readEntireFile(path))
   }
 
-  /** Never rejects. @returns why the next start would fail, or undefined if no reason was found */
+  /**
+   * Checks the files that the next start will read. Never rejects.
+   * @returns why the next start would fail, or undefined if no reason was found
+   */
   run(): Promise<string | undefined> {
     return (this.#running ??= this.#run()
       .catch((error: unknown) => {
@@ -70,7 +73,8 @@ export class StartupFileChecker {
       await pause(PAUSE_MS)
       error = await this.#findError()
     }
-    // No file is restored after an error, which may mean that the directory now belongs to another node.
+    // Do not restore any file after an error, because the error may mean that the directory now belongs to another
+    // node.
     if (error !== undefined || this.#isClosed) return error
     const rewritten = (file: string): void => this.#log.warn('a damaged file is written again', { file })
     if (!(await inspectDirectory(this.#directory)).hasFormat) {
@@ -90,7 +94,8 @@ export class StartupFileChecker {
     try {
       const manifest = await readManifest(database)
       if (manifest === undefined) throw new DecodeError('CURRENT or the manifest is missing')
-      // LevelDB records a log number in the manifest whenever it opens the database.
+      // LevelDB records a log number in the manifest whenever it opens the database, so 0 means that this record is
+      // lost.
       if (manifest.logNumber === 0) throw new DecodeError('the manifest is damaged')
       await checkReplayedLogs(this.#directory)
       for (const [number, sizeBytes] of manifest.tables) {

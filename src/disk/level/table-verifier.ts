@@ -24,11 +24,14 @@ const IGNORE_FILE = 'ignore-damaged-tables'
  * if a key, an index or a filter is damaged, a lookup finds no record, or an older one that is intact.
  */
 export class TableVerifier {
-  /** Whether a table was corrected since LevelDB was opened, which may have the wrong bytes in memory. */
+  /**
+   * Whether a table file was corrected since LevelDB was opened. If so, LevelDB may still have the wrong bytes in
+   * memory.
+   */
   hasCorrected = false
   readonly #directory: string
   readonly #log: Logger
-  /** The numbers of the tables that this round has checked. */
+  /** The numbers of the tables that were already checked in the current pass over all tables. */
   readonly #checked = new Set<number>()
   #isClosed = false
 
@@ -38,8 +41,9 @@ export class TableVerifier {
   }
 
   /**
-   * Checks the tables that remain in this round, the newest first. Changes nothing but single wrong bits.
-   * @param mode `start` leaves the round unfinished if the database is large; `urgent` begins a new one
+   * Continues the current pass over all tables: checks those not checked yet, the newest first. The only change that it
+   * makes is to correct single flipped bits.
+   * @param mode `start` leaves the pass unfinished if the database is large; `urgent` begins a new pass
    * @throws {DiskError} `corrupt`, with the remedy
    */
   async run(mode: 'start' | 'urgent' | 'background'): Promise<void> {

@@ -18,9 +18,9 @@ const JOBS_WAITING_MAX = 4096
  */
 const PAUSE_PER_CHUNK = 8
 /**
- * The longest pause in ms. Without a limit, the pauses on a busy node would be long, because a chunk takes longer
- * there. Long pauses hurt, because the node cannot take on a new replica for a range of keys until it has finished
- * clearing that range.
+ * The longest pause between two chunks of a range deletion, in ms. Without a limit, the pauses on a busy node would be
+ * long, because a chunk takes longer there. Long pauses hurt, because the node cannot take on a new replica for a range
+ * of keys until it has finished clearing that range.
  */
 const PAUSE_MS_MAX = 50
 
@@ -49,7 +49,7 @@ interface ClearJob {
 
 interface RunningClear {
   readonly job: ClearJob
-  /** The last key that was deleted. */
+  /** The last key that was deleted so far. The next chunk begins after it. Undefined before the first chunk. */
   after: Uint8Array | undefined
   hasBegun: boolean
 }
@@ -79,7 +79,10 @@ export class WriteQueue {
   #busy = false
   /** While this timer runs, clears that have already begun are paused, unless something waits for one of them. */
   #pauseTimer: NodeJS.Timeout | undefined
-  /** Whether the last step was a chunk of a clear. If so, a waiting write goes next. */
+  /**
+   * Whether the queue's last action was to delete a chunk of a range that is being cleared. If so, a waiting write goes
+   * next.
+   */
   #hasCleared = false
   /**
    * The error with which all later calls fail, once a write has failed or the queue was closed. Undefined until then.
@@ -96,6 +99,7 @@ export class WriteQueue {
   }
 
   /**
+   * Queues the deletion of all keys in a range.
    * @param isAwaited whether the caller waits for the end of the clear. If so, the clear does not pause, and runs ahead
    * of clears that nobody waits for.
    */

@@ -24,7 +24,7 @@ export interface Referrer {
 }
 
 const CHECKPOINT_KEY = Buffer.of(KEY_PREFIX.checkpoint)
-/** The version of the segments' format, and of these records. */
+/** The format version of the segment files, and of the checkpoint's records in the database. */
 const FORMAT = 1
 
 export const REFERRERS_RANGE: KeyRange = {
@@ -71,7 +71,9 @@ function referrersKey(segment: number, checkpoint: Position = { segment: 0, offs
   return key
 }
 
-/** Extracts the segment number from the key of a referrer list. */
+/**
+ * Extracts the segment number from the database key of a referrer list (a list of the keys that point into a segment).
+ */
 export const segmentOfList = (key: Uint8Array): number => Buffer.from(key).readUInt32BE(1)
 
 /** The key range of the referrer lists of the segments `first` to `last`, both included. */
@@ -104,8 +106,8 @@ export function putReferrers(operations: readonly DiskOperation[], checkpoint: P
 const LENGTH_FIELD = 2
 
 /**
- * Builds the write that stores a segment's final length. It is stored as the segment's first, empty referrer list, so
- * it is deleted along with the others.
+ * Builds the write that stores a segment's final length. The length is stored under the key of the segment's first
+ * referrer list (its lists of keys), so it is deleted together with those lists.
  */
 export function putLength({ segment, offset }: Position): DiskOperation {
   const key = referrersKey(segment)
@@ -128,7 +130,10 @@ export function readLength(database: Pick<Disk, 'get'>, segment: number): number
   )
 }
 
-/** @throws {DiskError} */
+/**
+ * Decodes a referrer list: the keys whose values were written to one segment.
+ * @throws {DiskError} if the list is damaged
+ */
 export const decodeReferrers = ({ key, value }: DiskEntry): Referrer[] =>
   decodeOrCorrupt(() =>
     decodeWithChecksum(key, value, (reader) => {

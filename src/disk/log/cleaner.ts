@@ -21,11 +21,15 @@ import type { LogWriter } from './writer.js'
  */
 const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 } as const
 /**
- * How many segments the cleaner surveys (samples for live data) per newly filled segment and per tick. Completely dead
- * segments do not count. With 8, the log grows by an eighth during one round over all segments.
+ * How many segments the cleaner surveys (samples for live data): per newly filled segment, and per tick in each of its
+ * modes. Completely dead segments do not count. With 8 per filled segment, the log grows by an eighth during one pass
+ * over all segments.
  */
 const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
-/** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
+/**
+ * To estimate how much of a segment is live, the cleaner looks up a sample of this many keys. The standard error of the
+ * estimate is at most 6 % of the bytes that the segment's keys and values take.
+ */
 const SAMPLE_COUNT = 64
 /** The usual limit on key lookups per step while emptying a segment. Each lookup blocks the event loop. */
 const LOOKUPS = 512
@@ -36,20 +40,25 @@ const LOOKUPS = 512
 const KEEP_UP_FACTOR = 2
 const LOOKUPS_MAX = 4096
 /**
- * A cleaning step ends after this many lookups if all keys were dead, since it has no write to batch. Short steps
- * matter because a client's write waits for one step at each of its hops.
+ * A cleaning step ends after this many key lookups if all those keys were dead (overwritten or deleted). Such a step
+ * writes nothing, so it gains nothing from being longer. Short steps matter because each step blocks the event loop,
+ * and a client's write may have to wait for one at each of its hops.
  */
 const DEAD_LOOKUPS = 32
 /**
- * The cleaner takes short steps (`DEAD_LOOKUPS`) only until other writes have filled this share of a segment since it
- * was last idle. Otherwise it could fall behind.
+ * The cleaner normally works in short steps (`DEAD_LOOKUPS`), so that it delays writes little. Once other writes have
+ * filled this share of a segment since the cleaner was last idle, it takes longer steps, so as not to fall behind.
  */
 const SHORT_STEPS_SHARE = 1 / 8
-/** The log is quiet once no segment was filled for this many ticks. */
+/**
+ * The log counts as quiet once no segment was filled for this many ticks (one per second). The cleaner then works more
+ * eagerly.
+ */
 const QUIET_TICKS = 10
 /**
- * A tick does not count towards `QUIET_TICKS` if other writes append this share of a segment during it. A slow machine
- * at full load needs more than `QUIET_TICKS` to fill a segment.
+ * A tick does not count towards `QUIET_TICKS` if other writes append at least this share of a segment during it.
+ * Otherwise the log of a slow machine at full load would count as quiet, because it needs more than `QUIET_TICKS` to
+ * fill a segment.
  */
 const BUSY_TICK_SHARE = 1 / 32
 /**
@@ -66,11 +75,14 @@ interface Reference extends DiskEntry {
 interface CleaningJob {
   readonly segment: number
   readonly lists: readonly DiskEntry[]
-  /** The keys that have not been looked up yet. One that was written several times is listed as often. */
+  /** The keys that have not been looked up yet. A key that was written several times appears once for each write. */
   readonly keys: Uint8Array[]
-  /** The initial number of keys to look up. */
+  /** The number of keys that had to be looked up when this cleaning job began. */
   readonly keyCount: number
-  /** The log's total appended bytes as of this job's last step. The growth since then sets the next step's size. */
+  /**
+   * `LogWriter.appendedBytes` at the last step of this cleaning job. The more other writes have appended since then,
+   * the more the next step copies, so that the cleaner keeps up.
+   */
   appendedBytes: number
   hasMoved: boolean
   /** Why a live value could not be read. The segment then stays, but its other values are moved. */
@@ -101,24 +113,24 @@ export class SegmentCleaner {
   readonly #options: SegmentLogOptions
   readonly #log: Logger
   readonly #damaged: (found: readonly Damage[]) => void
-  /** The segments that this round has yet to survey, the oldest last. */
+  /** The segments that are still to be checked for live data in the current pass over all segments, the oldest last. */
   #round: number[] = []
-  /** The segment that this round has looked at before the present one. */
+  /** The segment that the cleaner examined before the present one, in the current pass over all segments. */
   #previous = 0
   #surveysLeft = 0
   #isWorking = false
-  /** `LogWriter.appendedBytes` when the cleaner was last idle. */
+  /** The total bytes appended to the log (`LogWriter.appendedBytes`) when the cleaner was last idle. */
   #idleAtBytes = 0
-  /** The move that is pending in the writer, and its age in ticks. */
+  /** The pending write that moves live values out of `segment`, and its age in ticks. Undefined if there is none. */
   #move: { readonly segment: number; tickCount: number } | undefined
   #isShort = false
   /**
-   * How many more segments the cleaner examines in its aggressive `full` mode. The mode outlasts a full disk, because
-   * an incoming snapshot may need more space.
+   * How many more segments the cleaner examines in its aggressive `full` mode. The mode continues after the disk is no
+   * longer full, because an incoming snapshot may need more space.
    */
   #fullSurveysLeft = 0
   #quietTicks = 0
-  /** `LogWriter.appendedBytes` at the last tick. */
+  /** The total bytes appended to the log (`LogWriter.appendedBytes`) as of the last tick. */
   #tickAtBytes = 0
   /**
    * How many segments other writes had filled at the last checkpoint. The cleaner's own moves do not count, or it could
@@ -127,7 +139,9 @@ export class SegmentCleaner {
   #filledCount = 0
   readonly #reported = new Set<number>()
 
-  /** @param damaged called with live values that cannot be read, in each round that meets them */
+  /**
+   * @param damaged called with live values that cannot be read. They are reported again in each pass over the segments
+   */
   constructor(
     writer: LogWriter,
     database: Disk,
@@ -152,7 +166,11 @@ export class SegmentCleaner {
     return this.#isShort ? 'short' : this.#quietTicks >= QUIET_TICKS ? 'quiet' : 'busy'
   }
 
-  /** @param isFull whether the node takes no new values */
+  /**
+   * Lets the cleaner examine more segments, and times out a move that is stuck. To be called once a second.
+   * @param isShort whether disk space is low
+   * @param isFull whether the disk is so full that the node takes no new values
+   */
   tick(isShort: boolean, isFull: boolean): void {
     if (isFull) this.#fullSurveysLeft = this.#writer.segments.inUse.length + 1
     this.#isShort = isShort
@@ -187,8 +205,9 @@ export class SegmentCleaner {
       if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
       const segment = this.#round.pop()!
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
-      // When the log is quiet, also examine a segment that follows a gap in the numbering but is not fully checkpointed
-      // (the newest may never be). That finds the key lists which the missing segments left behind.
+      // Normally only fully checkpointed segments are examined, and the newest segment may never be one. So while few
+      // writes arrive, also examine any segment that follows a gap in the numbering. That finds the key lists which the
+      // missing segments have left behind in the database.
       const followsGap = this.#quietTicks >= QUIET_TICKS && segment > this.#previous + 1
       if (segments.isSettled(segment, segments.checkpoint) || followsGap) {
         this.#survey(segment)
@@ -238,8 +257,9 @@ export class SegmentCleaner {
   }
 
   /**
-   * Decodes referrer lists into `decoded`, the last list first, yielding between steps. Then calls `next`. @throws
-   * {DiskError}
+   * Decodes a segment's referrer lists (the keys that point into it) into `decoded`, the last list first. Yields to the
+   * event loop between steps, and calls `next` at the end.
+   * @throws {DiskError}
    */
   #decodeInSteps(
     segment: number,
@@ -262,8 +282,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Runs one cleaning step. If it fails or returns false, the segment is kept until the next round, so unreadable data
-   * is never discarded.
+   * Runs `work`, one step of cleaning a segment. If it fails or returns false, the segment is left alone until the
+   * cleaner's next pass over all segments. So unreadable data is never discarded.
    */
   #continue(segment: number, work: () => boolean): void {
     const outcome = this.#writer.isRunning && attempt(work)
@@ -282,8 +302,9 @@ export class SegmentCleaner {
   }
 
   /**
-   * Whether live values may be moved out of the segment now. While a read view retains its file, moving them only takes
-   * more space. Under load that is accepted, because most readers end within milliseconds.
+   * Whether live values may be moved out of the segment now. While a read view keeps the segment's file from being
+   * freed, moving them only takes more space. Under load, read views are ignored, because most of them end within
+   * milliseconds.
    */
   #mayMoveFrom(segment: number): boolean {
     const { segments } = this.#writer
@@ -304,8 +325,8 @@ export class SegmentCleaner {
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
     const isFull = this.#mode === 'full'
     let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
-    // On a full disk, keys are sampled in sorted order. That is slower, but measures a deleted range to within one
-    // sample.
+    // On a full disk, sample the keys in sorted order. That is slower, but the keys of a deleted range are then
+    // adjacent, so their share is measured to within one sample.
     for (const referrer of isFull
       ? referrers.toSorted((one, other) => Buffer.compare(one.key, other.key))
       : referrers) {
@@ -316,8 +337,8 @@ export class SegmentCleaner {
       else deadCount += sampleCount
       if (liveBytes > liveBytesMax) return false
     }
-    // On a full disk, the overhead of headers and references alone can make a segment look worth emptying. A stricter
-    // limit applies if no key is dead, or the same values would be moved for ever.
+    // On a full disk, the overhead of headers and references alone can make a fully live segment look worth emptying.
+    // So a stricter limit applies if no sampled key is dead. Otherwise the same values would be moved for ever.
     return !isFull || deadCount > 0 || liveBytes <= LIVE_SHARE_MAX.short * liveBytesMax
   }
 
@@ -341,8 +362,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Copies the segment's next live values to the end of the log: `moveBytes`, or as many bytes as other writes have
-   * appended since the last step if that is more.
+   * One step of emptying a segment: copies its next live values to the end of the log. A step copies `moveBytes`, or as
+   * many bytes as other writes have appended since the last step if that is more.
    * @throws {DiskError}
    */
   #step(emptying: CleaningJob): boolean {
@@ -395,8 +416,9 @@ export class SegmentCleaner {
   }
 
   /**
-   * Queues the write that copies live values out of a segment. After it has timed out, neither callback runs: new
-   * writes may refer to the segment again, so the copied values may be stale.
+   * Queues the write that copies live values out of a segment. If that write times out (`MOVE_TICKS_MAX`), neither
+   * `build` nor `done` is called. The reason: new writes may then refer to the segment again, so the copied values may
+   * be stale.
    */
   #append(segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
     const move = (this.#move = { segment, tickCount: 0 })
@@ -413,10 +435,10 @@ export class SegmentCleaner {
   }
 
   /**
-   * Adds the moved values to the record. Skips keys that were overwritten meanwhile: they no longer refer to the
-   * segment, which takes no new references.
-   * @returns false if a key is being cleared. Moving it could bring it back, and leaving it is not safe before the
-   * clear has ended
+   * Adds the values that are moved out of `segment` to a log record. Skips keys that were overwritten meanwhile, which
+   * is the case if they no longer refer to `segment`.
+   * @returns false if one of the keys is in a range that is being cleared. Moving that key could bring it back, and
+   * freeing its segment is not safe before the clear has ended
    */
   #addMoves(record: RecordBuilder, segment: number, moves: readonly Reference[]): boolean {
     if (moves.some(({ key }) => this.#writer.isClearing(key))) return false
@@ -427,7 +449,8 @@ export class SegmentCleaner {
 
   /**
    * Releases an emptied segment. Writes nothing, so it also works on a full disk. The next checkpoint deletes the
-   * referrer lists. @throws {DiskError}
+   * segment's referrer lists (the lists of keys that pointed into it).
+   * @throws {DiskError}
    */
   #release({ segment, lists, hasMoved, damage }: CleaningJob): true {
     if (damage !== undefined) throw new DiskError('corrupt', damage)

@@ -10,7 +10,7 @@ export function decodeOrCorrupt<Value>(decode: () => Value): Value {
   }
 }
 
-/** Returns a `DiskError` instead of throwing it. */
+/** Runs `work`. If it throws a `DiskError`, returns that error instead. Other errors are rethrown. */
 export function attempt<Value>(work: () => Value): Value | DiskError {
   try {
     return work()

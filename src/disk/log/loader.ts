@@ -15,7 +15,10 @@ interface ExtentRead extends SegmentRead {
 
 const isLoaded = ({ into, crc }: ExtentRead): boolean => crc32(into) === crc
 
-/** Reads values from segments. The buffers that it hands out are valid after `loadSync` or `loadAsync`, unless `damaged`. */
+/**
+ * Reads values from segment files. The buffers that it returns are filled only by `loadSync` or `loadAsync`. Values
+ * that are listed in `damaged` afterwards could not be read.
+ */
 export class ValueLoader {
   /** The values that could not be loaded, keyed by the identity of their key buffers. */
   readonly damaged = new Map<Uint8Array, Damage>()
@@ -41,7 +44,11 @@ export class ValueLoader {
     return stored
   }
 
-  /** Returns one buffer for the concatenated chunks. @param chunks a subset of the chunks of `stored` */
+  /**
+   * Returns one buffer for the concatenated chunks of a value. Chunks that are in segments are only queued for reading,
+   * so the buffer is complete after `loadSync` or `loadAsync`.
+   * @param chunks a subset of the chunks of `stored`
+   */
   concatenate(stored: DiskEntry, chunks: readonly Chunk[]): Uint8Array {
     const value = Buffer.allocUnsafe(sizeOf(chunks))
     let at = 0
@@ -109,7 +116,8 @@ export class ValueLoader {
 
   /**
    * Replaces each entry whose value could not be loaded with one that describes the damage. Call it after `loadAsync`.
-   * @throws {DamageError} instead, unless `givesDamage` is set
+   * @param givesDamage whether the caller accepts such entries
+   * @throws {DamageError} if a value is damaged and `givesDamage` is false
    */
   markDamaged(entries: readonly RangeEntry[], givesDamage = false): readonly RangeEntry[] {
     if (this.damaged.size === 0) return entries

@@ -8,9 +8,12 @@ import { describeDamage, isExtent, decodeChunks } from './reference.js'
 import { getStoredValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
-/** How many suspect ranges of referrer lists are read in one call. Most are empty, so they are batched. */
+/**
+ * How many database ranges are searched in one call for the key lists of missing or truncated segments. Most of these
+ * ranges are empty, so they are read in batches.
+ */
 const RANGES_MAX = 64
-/** One step looks up this many keys, because lookups block the event loop. */
+/** One step of the search for lost values looks up at most this many keys, because lookups block the event loop. */
 const LOOKUPS = 512
 
 /** Segments whose files are missing or truncated, given as the database range that lists the keys stored in them. */
@@ -53,8 +56,9 @@ export class LostValueFinder {
   }
 
   /**
-   * Calls `done` with the next damaged records, at most `LOOKUPS`, or with none at the end. If the search fails, it
-   * ends: the cleaner and the scrub find the rest.
+   * Calls `done` with the next keys whose values are lost, at most `LOOKUPS`, or with an empty list once the search is
+   * over. An error ends the search; the segment cleaner and the scrub (the periodic check of all data) then find the
+   * rest.
    */
   next(done: (found: readonly Damage[]) => void): void {
     const suspects = this.#list === undefined ? this.#suspects.splice(-RANGES_MAX) : []
@@ -77,8 +81,10 @@ export class LostValueFinder {
   }
 
   /**
-   * Makes `list` the referrer list in progress. If there already is one, requeues its range instead, so that only one
-   * list is in memory. @throws {DiskError}
+   * Handles `list`, the first referrer list (keys that point into a segment) found in the suspect's range. It becomes
+   * the list being checked, and the rest of the range is queued again. If a list is being checked already, the whole
+   * range is queued again instead, so that only one list is in memory.
+   * @throws {DiskError}
    */
   #take(suspect: Suspect, list: DiskEntry | undefined): void {
     if (list === undefined || this.#list !== undefined) {
@@ -90,7 +96,11 @@ export class LostValueFinder {
     this.#list = { segment: segmentOfList(list.key), sizeBytes: suspect.sizeBytes, keys }
   }
 
-  /** Looks up the next keys of the current list, and returns those whose values are lost. @throws {DiskError} */
+  /**
+   * Looks up the next keys of the referrer list being checked (keys that point into a missing or truncated segment),
+   * and returns those whose values are lost.
+   * @throws {DiskError}
+   */
   #lookUp(): Damage[] {
     if (this.#list === undefined) return []
     const { segment, sizeBytes, keys } = this.#list

@@ -3,7 +3,7 @@ import type { DiskEntry, DiskOperation, KeyRange } from '../../ports/index.js'
 import { isOwnKey } from './checkpoint-records.js'
 import { decodeOperations, encodeOperations } from './record.js'
 
-/** What a change costs besides its key and value, counted in bytes. */
+/** The memory overhead of one change in the memtable, in bytes, in addition to its key and value. */
 const CHANGE_OVERHEAD_BYTES = 64
 
 /**
@@ -13,11 +13,11 @@ type KeptRecord = Uint8Array | readonly DiskOperation[]
 
 /**
  * An ordered list of changes. Most stay encoded until they are read, so that the garbage collector has few objects to
- * keep. The index holds only their positions, because every table that a `Map` has outgrown keeps its contents alive
- * (`docs/internals/measurements.md`, "Young-generation survivors").
+ * keep. The index `Map` holds only the changes' positions, because the internal hash tables that a `Map` has outgrown
+ * would keep the changes themselves alive (`docs/internals/measurements.md`, "Young-generation survivors").
  */
 class MemtableLayer {
-  /** The records that no reader has needed yet. */
+  /** The log records that are not decoded and indexed yet, because no read has needed them. */
   readonly #records: KeptRecord[] = []
   /**
    * Unindexed changes by key group (`groupOf`): those from very large log records, and all later changes in the same
@@ -37,8 +37,8 @@ class MemtableLayer {
   }
 
   /**
-   * The changes, in the order in which they must be written. Overwritten changes are dropped only up to the first bulk
-   * record, because indexing that would take milliseconds.
+   * The changes, in the order in which they must be written. Overwritten changes are left out only up to the first bulk
+   * (very large) record, because indexing the keys of such a record would take milliseconds.
    */
   get changes(): DiskOperation[] {
     const bulk = this.#records.findIndex((record) => !(record instanceof Uint8Array))
@@ -94,7 +94,7 @@ class MemtableLayer {
     })
   }
 
-  /** Empties the layer. If it were merely dropped, it would keep its changes alive until a full garbage collection. */
+  /** Removes all changes. Merely dropping the layer would keep its changes alive until a full garbage collection. */
   clear(): void {
     this.#records.length = this.#decoded.length = 0
     this.#groups.clear()
@@ -171,7 +171,7 @@ export class FrozenMemtable {
     return this.#changes.get(keyText(key))
   }
 
-  /** The changes of a range, in ascending order. */
+  /** The memtable's changes to the keys in a range, in ascending key order. */
   within({ from, to }: KeyRange): DiskOperation[] {
     if (this.#changes.size === 0) return []
     const order = (this.#order ??= [...this.#changes.keys()].sort())
@@ -182,7 +182,7 @@ export class FrozenMemtable {
 
   /**
    * Merges the memtable's changes into the stored entries of a range.
-   * @param stored all that the database has in it, in ascending order, or with `reverse` descending
+   * @param stored all entries that the database has in `range`, in ascending order, or with `reverse` descending
    */
   mergeWith(stored: readonly DiskEntry[], range: KeyRange, reverse = false): DiskEntry[] {
     const changes = this.within(range)

@@ -3,8 +3,8 @@ import { LARGE_VALUE_BYTES } from '../../core/disk-format/index.js'
 
 export interface SegmentLogOptions {
   /**
-   * A segment ends with the first record that reaches this size. Larger ones mean fewer files; with smaller ones, space
-   * is freed in smaller steps.
+   * The size of a segment file: it ends with the first record that reaches this offset. Larger segments mean fewer
+   * files; with smaller ones, space is freed in smaller steps.
    */
   readonly segmentBytes: number
   /**
@@ -13,19 +13,20 @@ export interface SegmentLogOptions {
    */
   readonly largeValueBytes: number
   /**
-   * Like `largeValueBytes`, for records of Raft logs and histories, which are rarely read, and for each part of a
-   * value. Below it, a reference saves too little.
+   * The minimum size of data that stays in its segment, with only a reference in the database. Used instead of
+   * `largeValueBytes` for records of Raft logs and histories, which are rarely read, and for each part of a multipart
+   * value. For smaller data, a reference saves too little.
    */
   readonly extentBytesMin: number
   /**
-   * A checkpoint begins when the changes that wait for it take this many bytes of memory. Larger ones block the event
-   * loop for longer.
+   * A checkpoint (writing logged changes to the database) begins when the waiting changes take this many bytes of
+   * memory. Larger checkpoints block the event loop for longer.
    */
   readonly checkpointBytes: number
   /**
-   * A log record with at least this many operations is a bulk record: it goes to the database without deduplication. It
-   * usually holds a partition's state, whose keys are all different anyway. The cleaner decodes about as many listed
-   * keys in one step.
+   * A log record with at least this many operations is a bulk record: it goes to the database without deduplication.
+   * Such a record usually holds a partition's state, whose keys are all different anyway. The segment cleaner uses the
+   * same number as its limit on the keys that it decodes in one step.
    */
   readonly bulkCountMin: number
   /** Writes stall once the memtable holds this many bytes. A higher value absorbs longer stalls of the database. */
@@ -36,19 +37,19 @@ export interface SegmentLogOptions {
   readonly spareCountMax: number
   /**
    * Under load, the cleaner moves nothing out of this many of the newest segments, because most of their data is about
-   * to be deleted anyway. A higher value saves moves and costs space, so it grows with the disk: beyond 16 GiB, they
-   * take at most 1/256 of it.
+   * to be deleted anyway. A higher value saves moves and costs space, so the default grows with the disk. On a disk of
+   * more than 16 GiB, these segments take at most 1/256 of it.
    */
   readonly youngCount: number
   /**
-   * The bytes of live values that the cleaner copies per log record. Other writes wait for that record. The cleaner
-   * copies more only to keep up with them.
+   * How many bytes of live values the segment cleaner copies in one log record. Other writes have to wait for that
+   * record. The cleaner copies more only if it would otherwise fall behind those writes.
    */
   readonly moveBytes: number
 }
 
 /**
- * The defaults, which are smaller on a small disk.
+ * The default options of the segment log. Sizes are smaller on a small disk.
  * @param capacityBytes the size of the file system
  * @param batchBytesMax the database's `Disk.batchBytesMax`
  */

@@ -21,8 +21,8 @@ export function divideAfter({ from, to }: KeyRange, last: Uint8Array, reverse = 
 }
 
 /**
- * A range read that merges the database with the memtable. It reads the database again if the memtable has deleted the
- * entries found.
+ * A range read that merges the database with the memtable. If the memtable has deleted entries that the database
+ * returned, it reads further entries from the database to make up for them.
  */
 class MergedRangeRead {
   readonly entries: RangeEntry[] = []
@@ -50,7 +50,11 @@ class MergedRangeRead {
     }
   }
 
-  /** Merges the database's result for the range in `next` into this read. @throws {DiskError} */
+  /**
+   * Takes the database's result for the range that `next` has requested, merges it with the memtable, and adds the
+   * entries to this read.
+   * @throws {DiskError}
+   */
   take({ entries, isExhausted }: RangeResult): void {
     const { reverse, countMax, bytesMax } = this.#read
     const last = entries.at(-1)
@@ -73,8 +77,8 @@ class MergedRangeRead {
 }
 
 /**
- * `Disk.readRanges` over a database and a memtable. References are not loaded yet, but count with the sizes of their
- * values.
+ * Implements `Disk.readRanges` over a database and a memtable. Values that are stored in segments are returned as
+ * references, but count towards the byte limits with their full sizes.
  * @param readDatabase must read from the same snapshot each time
  */
 export function readMerged(

@@ -49,7 +49,10 @@ export class LogReadView implements ReadView {
   /** Releases this view's hold on the segment files. Undefined once the view is closed. */
   #releaseSegments: (() => void) | undefined
 
-  /** @throws {DiskError} */
+  /**
+   * Opens a snapshot of the database, and keeps the current segments from being freed until `close`.
+   * @throws {DiskError}
+   */
   constructor(database: Disk, files: SegmentFiles, memtable: FrozenMemtable, segments: { hold(): () => void }) {
     this.#database = database
     this.#files = files

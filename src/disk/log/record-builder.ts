@@ -8,13 +8,17 @@ import type { Extent, Chunk, Position } from './reference.js'
 import type { SegmentManager } from './segment-manager.js'
 
 /**
- * An allowance for the head (metadata) of a client's value, added to `largeValueBytes`. A large value comes in parts,
- * so the database keeps its head. A slightly smaller one shares one buffer with its head, and must stay in the
- * database: damage in a segment could destroy the head, which is needed to recognize an intact replica of the value.
+ * An allowance for the head (metadata) of a client's value, added to `largeValueBytes`. The head must stay in the
+ * database, because it is needed to recognize an intact replica of the value if a segment is damaged. A large value
+ * arrives with its head in a separate buffer, so only the rest goes to the segment. A value just below the limit shares
+ * one buffer with its head, and this allowance keeps that whole buffer in the database.
  */
 const VALUE_HEAD_BYTES_MAX = 20
 
-/** Maps the buffers of large Raft log payloads to their positions on disk, until they are garbage-collected. */
+/**
+ * Remembers where on disk the buffers of large Raft log payloads were written, so that a later write of the same bytes
+ * can refer to them. An entry lasts until its buffer is garbage-collected.
+ */
 export class WrittenBufferIndex {
   readonly #places = new WeakMap<ArrayBufferLike, Array<Position & { readonly start: number; readonly end: number }>>()
 
@@ -25,7 +29,10 @@ export class WrittenBufferIndex {
     else places.push(place)
   }
 
-  /** Where these bytes were last written, alone or within larger ones. */
+  /**
+   * The position on disk at which these bytes were last written, alone or as part of a larger payload. Undefined if
+   * that is not known.
+   */
   find({ buffer, byteOffset, length }: Uint8Array): Position | undefined {
     const place = this.#places
       .get(buffer)
@@ -34,14 +41,17 @@ export class WrittenBufferIndex {
   }
 }
 
-/** Divides a batch into the bytes that stay in the segment, and the operations that the database will get. */
+/**
+ * Builds the log record for one batch. It splits the batch into extents (large values, which stay in the segment file)
+ * and the operations that the database will get, which refer to the extents.
+ */
 export class RecordBuilder {
   readonly extents: Uint8Array[] = []
   readonly operations: DiskOperation[] = []
   readonly #segments: SegmentManager
   readonly #written: WrittenBufferIndex
   readonly #options: SegmentLogOptions
-  /** The offset at which the next extent is written. */
+  /** The offset in the segment at which the next extent (the bytes of a large value) is written. */
   #offset: number
 
   /** Begins the record that will be written at `segments.end`. */

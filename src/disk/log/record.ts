@@ -14,7 +14,10 @@ const [SALT, SEGMENT, OFFSET, EXTENTS_BYTES, OPERATIONS_BYTES, IS_LAST, OPERATIO
   0, 4, 8, 12, 16, 20, 24, 28
 ]
 export const HEADER_BYTES = 32
-/** The protobuf fields of the operations. A value follows its key. */
+/**
+ * The protobuf field numbers in a record's encoded operations. `PUT` and `DELETE` hold a key; a `VALUE` field follows
+ * each `PUT`.
+ */
 const [PUT, VALUE, DELETE] = [1, 2, 3]
 const OPERATION_OVERHEAD_BYTES = 16
 
@@ -29,7 +32,7 @@ export interface LogRecord {
   readonly parts: readonly Uint8Array[]
 }
 
-/** The extents that an operation of a record refers to. */
+/** The extents (byte ranges in segment files) that hold the value of an operation in a log record. */
 export const extentsOf = (operation: DiskOperation): readonly Extent[] =>
   operation.kind === 'put' && isReference(operation.value) ? trustedExtentsOf(operation.value) : NO_EXTENTS
 const NO_EXTENTS: readonly Extent[] = []
@@ -64,6 +67,7 @@ const after = (segment: number, end: number, isLast: boolean): Position =>
   isLast ? { segment: segment + 1, offset: 0 } : { segment, offset: end }
 
 /**
+ * Encodes a log record.
  * @param salt this log's random number. Clients do not know it, so they cannot store a value that looks like a record
  * header
  * @param endsAt the record is the last one of its segment if it reaches this offset
@@ -98,9 +102,10 @@ function claimedPosition(salt: number, file: Buffer, offset: number): Position |
 }
 
 /**
- * The record at a position. Undefined if none is there, or it is incomplete, damaged, misplaced, or left from the
- * file's earlier use.
- * @param wasDurable whether the record is known not to be torn. Damaged extents are then left to their readers
+ * Decodes the log record at position `at` of a segment file. Undefined if none is there, or it is incomplete, damaged,
+ * misplaced, or left from the file's earlier use.
+ * @param wasDurable whether the record is known not to be a torn write. If so, damage in its extents (large values)
+ * does not reject the record, and is only reported when those values are read
  */
 export function decodeRecord(
   salt: number,

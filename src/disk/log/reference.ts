@@ -1,4 +1,7 @@
-/** References: the database stores one in place of a value whose bytes are in segments. */
+/**
+ * Encodes and decodes references. If a value's bytes are in segment files, the database stores a reference to them in
+ * place of the value.
+ */
 import { Reader } from '../../base/index.js'
 import { decodeWithChecksum, encodeWithChecksum } from '../../core/disk-format/index.js'
 import type { Damage, DiskEntry, ValueHead } from '../../ports/index.js'
@@ -19,7 +22,7 @@ export interface Extent extends Position {
   readonly crc: number
 }
 
-/** A part of a value: its bytes, or where they are. */
+/** A part of a stored value: either the bytes themselves, or their location in a segment file. */
 export type Chunk = Uint8Array | Extent
 
 export const isExtent = (chunk: Chunk): chunk is Extent => !(chunk instanceof Uint8Array)
@@ -50,7 +53,10 @@ export function decodeChunks({ key, value }: DiskEntry): Chunk[] {
   return decodeOrCorrupt(() => decodeWithChecksum(key, value, readChunks))
 }
 
-/** The extents of a reference that was just encoded, or is in a verified record. Skips its own checksum. */
+/**
+ * Decodes the extents (locations in segments) of a reference without verifying the reference's checksum. Only for a
+ * reference that was just encoded, or is in a verified log record.
+ */
 export const trustedExtentsOf = (reference: Uint8Array): Extent[] =>
   readChunks(new Reader(reference.subarray(MARK_AT))).filter(isExtent)
 
@@ -67,7 +73,10 @@ function readChunks(reader: Reader): Chunk[] {
   return chunks
 }
 
-/** Like `decodeChunks`, but a damaged reference counts as plain bytes. `ValueLoader` reports it. */
+/**
+ * Like `decodeChunks`, but does not throw: a damaged reference is returned as one chunk of plain bytes. `ValueLoader`
+ * reports the damage when the value is loaded.
+ */
 function chunksOrBytes(stored: DiskEntry): Chunk[] {
   const chunks = attempt(() => decodeChunks(stored))
   return Array.isArray(chunks) ? chunks : [stored.value]

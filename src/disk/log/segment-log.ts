@@ -24,7 +24,7 @@ import type { Extent, Position } from './reference.js'
 import { loadValue, LogReadView, getStoredValue } from './read-view.js'
 import { LogWriter } from './writer.js'
 
-/** Changes go to the database after this many ticks at the latest. */
+/** The maximum number of ticks (one per second) before logged changes are written to the database in a checkpoint. */
 const CHECKPOINT_TICKS = 5
 const UNREADABLE = new Uint8Array(0)
 
@@ -126,9 +126,10 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Loads an entry of `LogReadView.storedRange` for a node's start. A value whose bytes in a segment are damaged is
-   * reported, and comes back empty, with the bytes that were found in `damage`. A damaged reference comes back as it
-   * is. No record is valid in either form.
+   * Loads the value of an entry from `LogReadView.storedRange`, while the node starts. Damage is logged instead of
+   * thrown. If the value's bytes in a segment are damaged, the result has an empty value, and the bytes that were found
+   * are in `damage`. If the reference to those bytes is itself damaged, the entry is returned unchanged. In both cases
+   * the caller notices the damage, because the returned value does not decode as a valid record.
    * @throws {DiskError} for other failures than damage
    */
   loadOrReport({ key, value }: DiskEntry): RangeEntry {
@@ -173,8 +174,9 @@ export class SegmentLog implements Disk {
 
   /**
    * Starts searching for keys whose values were in segment files that are now missing or truncated. To be called once,
-   * at the start. The search waits for the listener of `reportDamageTo`, and other work may go on meanwhile.
-   * @param known called, perhaps at once, as soon as `hasUnreportedDamage` says whether there are any
+   * at the start. If the search finds such keys, it pauses until `reportDamageTo` has set a listener. Other work may go
+   * on meanwhile.
+   * @param known called, perhaps at once, as soon as `hasUnreportedDamage` tells whether any values are lost
    */
   findLostValues(known = (): void => {}): void {
     const { database, files, log } = this.#parts
@@ -217,8 +219,8 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Rejects further writes with `rejection`. Calls back, perhaps at once, when the database has all earlier ones, or that
-   * has failed.
+   * Rejects further writes with `rejection`. Calls `done`, perhaps at once, when all earlier writes are in the
+   * database, or writing them there has failed.
    */
   finish(rejection: DiskError, done: DiskDone): void {
     this.#writer.close(rejection, done)

@@ -30,8 +30,8 @@ export class SegmentManager {
   readonly #options: SegmentLogOptions
   readonly #ended: DiskDone
   /**
-   * The segments in use, oldest first, each with the newest record that refers to it, if that was written by this
-   * process.
+   * The numbers of the segments in use, oldest first. Each maps to the position of the newest log record that refers to
+   * the segment, or to undefined if this process has written no such record.
    */
   readonly #inUse = new Map<number, Position | undefined>()
   readonly #readers = new Set<Reader>()
@@ -43,7 +43,7 @@ export class SegmentManager {
   #newest: number
   #isPreparing = false
 
-  /** @param ended called when a file was made or removed, or that has failed */
+  /** @param ended called each time the creation or removal of a segment file has ended, with the error if it failed */
   constructor(files: SegmentFiles, checkpoint: Position, options: SegmentLogOptions, ended: DiskDone) {
     this.#files = files
     this.#options = options
@@ -62,22 +62,23 @@ export class SegmentManager {
   }
 
   /**
-   * The offset at which writing moves on to the next segment, or Infinity while that file does not exist yet. A missing
-   * file after a full segment therefore proves a loss.
+   * The offset at which writing moves on to the next segment, or Infinity while the next segment's file does not exist
+   * yet. A segment thus ends only once its successor exists, so a missing successor proves that data was lost.
    */
   get endsAt(): number {
     return this.#newest > this.end.segment ? this.#options.segmentBytes : Infinity
   }
 
   /**
-   * Whether the current segment has reached the size limit for replay because the next file does not exist yet. Without
-   * this limit, offsets would overflow on a file system that has run out of inodes.
+   * Whether the current segment has grown to the most that a restart may have to replay. It grows beyond the normal
+   * size while the next segment file cannot be created. Without this limit, offsets would overflow on a file system
+   * that has run out of inodes.
    */
   get isOverlong(): boolean {
     return this.endsAt === Infinity && this.end.offset >= this.#options.replayedSegmentsMax * this.#options.segmentBytes
   }
 
-  /** Advances `end` once the record there is durable. */
+  /** Moves the end of the log (`end`) to `next`. To be called once the record that was written at `end` is durable. */
   advance(next: Position): void {
     if (next.segment !== this.end.segment) this.#inUse.set(next.segment, undefined)
     this.end = next
@@ -104,7 +105,7 @@ export class SegmentManager {
     return this.#inUse.has(segment) && segment !== this.emptying
   }
 
-  /** Registers that the record at `end` refers to `segment`. */
+  /** Records that the log record being written (at `end`) refers to bytes in `segment`. */
   referTo(segment: number): void {
     if (this.#inUse.has(segment)) this.#inUse.set(segment, this.end)
   }
@@ -127,8 +128,8 @@ export class SegmentManager {
   }
 
   /**
-   * Whether this segment's file would have to stay after emptying, for a reader that already pins another emptied
-   * segment.
+   * Whether this segment's file could not be freed after emptying it, because a long-running reader may still need it.
+   * Only readers that already keep another emptied segment from being freed are considered.
    */
   wouldBeHeld(segment: number): boolean {
     for (const readers of this.#held.values())

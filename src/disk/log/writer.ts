@@ -28,7 +28,10 @@ interface Clear {
 export type Job =
   | Clear
   | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
-  /** A job of the cleaner. `build` is called when all earlier batches can be read, and no other is in progress. */
+  /**
+   * A job in which the cleaner moves live values to the end of the log. `build` fills in the record. It is called once
+   * all earlier batches can be read, and no other batch is in progress.
+   */
   | { readonly kind: 'move'; readonly build: (record: RecordBuilder) => void; readonly done: DiskDone }
 
 /**
@@ -55,12 +58,15 @@ export class LogWriter {
   readonly #clears = new Map<Clear, Position | undefined>()
   /** Setup writes that must be durable before the first job. Until that job arrives, the disk is only read. */
   readonly #preparations: Array<(done: DiskDone) => void> = []
-  /** The length records of the segments that have ended since the last checkpoint began. */
+  /**
+   * The database writes that record the final lengths of the segments completed since the last checkpoint began. The
+   * next checkpoint includes them.
+   */
   readonly #lengths: DiskOperation[] = []
   #hasBegun = false
   #isAppending = false
   #isCheckpointing = false
-  /** Whether the next batch waits until the next file exists. */
+  /** Whether the next batch is waiting for the next segment file to be created. */
   #awaitsFile = false
   #failure: DiskError | undefined
   #whenClosed: DiskDone | undefined
@@ -105,8 +111,9 @@ export class LogWriter {
       })
     for (const record of isNew ? [] : replay(files, checkpoint)) {
       this.#apply(record)
-      // Rewrites the last record to make it durable. It may be only in the page cache, if its process was killed or its
-      // write failed, and after a failure an fsync would skip it.
+      // Write the last record again before the first job, to make sure that it is durable. It may be only in the page
+      // cache, if its process was killed or its write failed. An fsync alone is not enough, because it skips pages
+      // whose write has failed.
       this.#preparations[0] = (done) => {
         files.write(record.at.segment, record.at.offset, record.parts, done)
       }
@@ -116,7 +123,10 @@ export class LogWriter {
     })
   }
 
-  /** Whether work in the background may change the disk. */
+  /**
+   * Whether background work, such as cleaning, may change the disk: the first job has arrived, and the writer has
+   * neither failed nor been closed.
+   */
   get isRunning(): boolean {
     return this.#hasBegun && this.#rejection === undefined
   }
@@ -144,8 +154,8 @@ export class LogWriter {
   }
 
   /**
-   * Rejects further jobs, and calls back when the database has all earlier batches, or that has failed. Does not wait
-   * for clears.
+   * Rejects further jobs with `rejection`. Calls `done` once all earlier batches are in the database, or writing them
+   * there has failed. Does not wait for clears (range deletions).
    */
   close(rejection: DiskError, done: DiskDone): void {
     this.#rejection ??= rejection
@@ -256,7 +266,10 @@ export class LogWriter {
     )
   }
 
-  /** @throws {DiskError} if a replay at startup would miss durable records */
+  /**
+   * Checks that the log records after the last checkpoint can be read back from the files.
+   * @throws {DiskError} if a replay at startup would miss durable records
+   */
   checkReplay(): void {
     const { checkpoint, end } = this.segments
     let reached = checkpoint

@@ -18,16 +18,19 @@ import { BatchMeter, WriteQueue } from '../level/index.js'
 const BTree = sortedBtree.default
 type Tree = InstanceType<typeof BTree<string, string>>
 
-/** The memory overhead per entry: the headers of two strings, and their slots in a half-full leaf. */
+/**
+ * The memory overhead per entry in bytes: the headers of the key's and the value's strings, and their slots in a
+ * half-full leaf of the B-tree.
+ */
 const ENTRY_OVERHEAD_BYTES = 80
 /**
- * Hysteresis: a shortage of space ends only once this share of the capacity is free, so that merely trimming the log
- * does not end it.
+ * Hysteresis: once space is short, it counts as short until this share of the capacity is free. So the little space
+ * that trimming the Raft log frees does not end the shortage.
  */
 const MARGIN_SHARE = 1 / 32
 /**
- * Usage may exceed the capacity by this share before `freeSpace` returns `none`. So workers that drain a job queue can
- * still write their locks and results.
+ * Usage may exceed the capacity by this share before `freeSpace` returns `none`. This reserve lets clients that drain a
+ * job queue, and so free space, still write their locks and results.
  */
 const RESERVE_SHARE = 1 / 8
 /** A clear deletes this many keys at once. */

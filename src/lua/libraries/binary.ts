@@ -12,7 +12,7 @@ export function encodeInteger(number: number | bigint, width: number): ByteStrin
 
 export function decodeInteger(bytes: ByteString, isSigned: boolean): number {
   const isNegative = isSigned && bytes.charCodeAt(0) >= 0x80
-  // Accumulates two halves, so that the result is rounded only once.
+  // Accumulate the high and the low 32 bits separately, so that a 64-bit integer is rounded to a double only once.
   let [high, low] = [0, 0]
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes.charCodeAt(at) ^ (isNegative ? 0xff : 0)
@@ -22,7 +22,10 @@ export function decodeInteger(bytes: ByteString, isSigned: boolean): number {
   return isNegative ? -high * 2 ** 32 - (low + 1) : high * 2 ** 32 + low
 }
 
-/** @param width 4 or 8 */
+/**
+ * Encodes a big-endian IEEE 754 number.
+ * @param width 4 or 8 bytes
+ */
 export function encodeFloat(number: number, width: number): ByteString {
   if (width === 4) scratch.writeFloatBE(number)
   else scratch.writeDoubleBE(number)

@@ -1,4 +1,4 @@
-/** The table `bit` (https://bitop.luajit.org/api.html). */
+/** The global Lua table `bit`, with bitwise operations (https://bitop.luajit.org/api.html). */
 import type { Library, LuaFunction, LuaStack } from '../stack.js'
 
 /** Adding this constant rounds a number to an integer, which is then in the low bits of the sum. */

@@ -1,4 +1,7 @@
-/** The table `cjson`. Strings are bytes, and pass through it unchanged, whether they are UTF-8 or not. */
+/**
+ * The global Lua table `cjson`, which encodes and decodes JSON. Strings are treated as bytes and pass through
+ * unchanged, whether they are UTF-8 or not.
+ */
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { COST } from '../budget.js'
 import { TYPE } from '../c-api.js'
@@ -6,7 +9,7 @@ import type { ScriptRunState } from '../run.js'
 import type { Library, LuaFunction, LuaStack } from '../stack.js'
 
 const DEPTH_MAX = 1000
-/** The settings, with their defaults. */
+/** The settings of `cjson` that a script can change, with their defaults. */
 const SETTINGS = {
   encode_max_depth: DEPTH_MAX,
   decode_max_depth: DEPTH_MAX,

@@ -1,11 +1,14 @@
-/** The table `cmsgpack` (https://github.com/msgpack/msgpack/blob/master/spec.md), without binaries and extensions. */
+/**
+ * The global Lua table `cmsgpack`, which encodes and decodes MessagePack
+ * (https://github.com/msgpack/msgpack/blob/master/spec.md). The binary and extension types are not supported.
+ */
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { COST } from '../budget.js'
 import { TYPE } from '../c-api.js'
 import type { Library, LuaStack } from '../stack.js'
 import { encodeFloat, decodeFloat, encodeInteger, decodeInteger } from './binary.js'
 
-/** Deeper tables are packed as nil. */
+/** The maximum nesting depth of tables that are packed. Deeper tables are packed as nil. */
 const PACKED_DEPTH_MAX = 16
 const UNPACKED_DEPTH_MAX = 1000
 /** MessagePack type bytes. For formats with several widths, adding 1 gives the one with twice the width. */

@@ -41,8 +41,8 @@ function commandReply(lua: LuaStack, run: ScriptRunState): Reply {
   try {
     return run.call.call(words, run.protocol, run.isReadOnly)
   } catch (thrown) {
-    // Abort the script. A Lua error does so and keeps the interpreter usable, but inside `pcall` the script could catch
-    // it, so rethrow there.
+    // The command has thrown, so abort the script. Raising a Lua error does that and keeps the interpreter usable. But
+    // inside `pcall` the script could catch a Lua error, so there the JavaScript exception is rethrown instead.
     if (lua.machine.protectedDepth > 1) throw thrown
     run.interruption = { thrown }
     lua.machine.budget = undefined

@@ -1,4 +1,7 @@
-/** Replacements for functions of Lua's own libraries: those that are unsafe, or that differ from Redis' here. */
+/**
+ * Replacements for those functions of Lua's standard libraries that are unsafe, or that would behave differently in
+ * WebAssembly than in Redis.
+ */
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { COST } from '../budget.js'
 import { TYPE } from '../c-api.js'
@@ -6,11 +9,11 @@ import { toInteger, textField } from '../replies.js'
 import type { ScriptRunState } from '../run.js'
 import type { Library, LuaFunction, LuaStack } from '../stack.js'
 
-/** Gives one of Lua's functions, as it was before it was replaced. */
+/** Returns the original implementation of one of Lua's library functions, from before it was replaced. */
 export type Originals = (name: string) => LuaFunction
 
 const INT_MAX = 2 ** 31 - 1
-/** Lua's limit on the values of one call. */
+/** Lua's limit on the number of values that one function call may return. */
 const VALUES_MAX = 8000
 
 export function baseLibrary(original: Originals): Library {

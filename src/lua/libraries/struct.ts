@@ -1,4 +1,7 @@
-/** The table `struct` (https://www.inf.puc-rio.br/~roberto/struct/), with the sizes of a 64-bit machine. */
+/**
+ * The global Lua table `struct`, which packs and unpacks binary data (https://www.inf.puc-rio.br/~roberto/struct/).
+ * Field sizes are those of a 64-bit machine.
+ */
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { COST } from '../budget.js'
 import { TYPE } from '../c-api.js'

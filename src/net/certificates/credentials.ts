@@ -8,15 +8,15 @@ export interface TlsFiles {
   readonly cert: string
   readonly key: string
   /**
-   * The CAs for client certificates; undefined if none are requested. When this holds content instead of a path, it has
-   * only the trusted CAs.
+   * The path or the content of the file with the CAs for client certificates. Undefined if no client certificates are
+   * requested. As content, it holds only the CAs that are trusted, not the file's whole text.
    */
   readonly ca: string | undefined
 }
 
 export type TlsFileKind = keyof TlsFiles
 
-/** Files with which a TLS server can start. */
+/** The loaded and validated TLS files of a server: their paths, their PEM contents, and the parsed certificates. */
 export interface Credentials {
   readonly paths: TlsFiles
   readonly texts: TlsFiles
@@ -47,7 +47,10 @@ const WHAT: Readonly<Record<TlsFileKind, string>> = {
 /** Returns the text of a file, or throws. */
 type Read = (path: string) => string
 
-/** The node's own certificate and key, and the authorities for clients. Neither part depends on the other. */
+/**
+ * The two independent parts of the credentials. `Pair` is the node's own certificate and key. `Trust` is the CAs for
+ * client certificates.
+ */
 type Pair = Pick<TlsFiles, 'cert' | 'key'> & Pick<Credentials, 'certificate' | 'issuers'>
 type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
 
@@ -110,7 +113,10 @@ class TlsFileLoader {
     this.errors.push({ file, message: `${WHAT[file]} "${this.paths[file] ?? ''}" ${text}` })
   }
 
-  /** Undefined if the file is not configured, cannot be read, or `parse` returns an error. */
+  /**
+   * Reads and parses one of the TLS files. Undefined if the file is not configured, cannot be read, or `parse` returns
+   * an error text. Errors are added to `errors`.
+   */
   load<Parsed extends object>(
     file: TlsFileKind,
     parse: (text: string) => Parsed | string
@@ -155,9 +161,9 @@ function loadKeyPair(files: TlsFileLoader): Pair | undefined {
 }
 
 /**
- * Loads the CAs for client certificates: the intact certificates in the file, even if the rest is malformed, so that a
- * mistake in removing one cannot leave it trusted. TLS gets these and not the file's text, in which OpenSSL could find
- * more.
+ * Loads the CAs for client certificates. The intact certificates in the file are used even if the rest is malformed.
+ * Otherwise the old CAs would stay in force, and a CA that was removed with a faulty edit would stay trusted. TLS gets
+ * only the parsed certificates, not the file's text, in which OpenSSL could find more.
  */
 function loadAuthorities(files: TlsFileLoader): Trust | undefined {
   const found = files.load('ca', parseCertificates)?.parsed
@@ -172,8 +178,8 @@ function loadAuthorities(files: TlsFileLoader): Trust | undefined {
 }
 
 /**
- * The certificates of a PEM file, and what is wrong with it. As for OpenSSL, one begins only at the start of a line, so
- * `#` comments it out.
+ * Parses the certificates of a PEM file, and returns the intact ones and any error. As in OpenSSL, a certificate must
+ * begin at the start of a line, so a leading `#` comments it out.
  */
 function parseCertificates(text: string): {
   readonly intact: readonly X509Certificate[]

@@ -21,7 +21,7 @@ export interface CertificateReport {
   readonly clientCertificates: boolean
   /** Set if the certificate is not valid now, or expires soon. */
   readonly warning: string | undefined
-  /** Why the files that are on the disk now are not used. */
+  /** Why the TLS files that are now on the disk could not be loaded. Undefined if they are in use. */
   readonly reloadError: string | undefined
 }
 
@@ -75,7 +75,10 @@ export class CredentialsWatcher {
     }
   }
 
-  /** Reads the files once. Each broken state of them is logged once, and an upcoming expiry once a day. */
+  /**
+   * Polls the TLS files once, and reloads them if they have changed. An unusable version of the files is logged only
+   * once, and an upcoming expiry once a day.
+   */
   async check(): Promise<void> {
     const { cert, key, ca } = this.#credentials.paths
     const reading = new Map<string, string | Error>()

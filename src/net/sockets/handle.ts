@@ -1,6 +1,6 @@
 /**
- * The only file that reaches beneath a socket's stream (`docs/internals/private-interfaces.md`). The TCP socket beneath
- * a TLS socket has a handle too, but it belongs to TLS, and is never given out.
+ * Access to the internal handles of `net.Socket`. No other file uses them (`docs/internals/private-interfaces.md`). The
+ * TCP socket that underlies a TLS socket has a handle too, but TLS owns that one, so these functions never return it.
  */
 import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -29,7 +29,10 @@ export const plainHandleOf = (socket: SocketInternals): Handle | undefined =>
     ? (socket._handle ?? undefined)
     : undefined
 
-/** The part of a handle that delivers a socket's input. A TLS socket's delivers it decrypted. */
+/**
+ * The handle that delivers a socket's input, with only the method that sets its read buffer. For a TLS socket, this is
+ * the TLS handle, which delivers decrypted input.
+ */
 export const inputHandleOf = (socket: SocketInternals): Pick<Handle, 'useUserBuffer'> | undefined =>
   socket[CARRIER] === undefined ? plainHandleOf(socket) : (socket._handle ?? undefined)
 
@@ -44,18 +47,20 @@ export function setCarrier(secure: SocketInternals, carrier: Socket): void {
 }
 
 /**
- * Replaces a socket's `pause`, `resume` and `read` with those of `Duplex`, which read only while the stream has space.
- * For sockets with `onread` whose stream may still hold input: the methods of `net` would start and stop the handle as
- * if it never did. The handle must not have been stopped by `pause`.
+ * Replaces a socket's `pause`, `resume` and `read` with those of `Duplex`, which read only while the stream's buffer
+ * has space. Needed for sockets that use `onread` but may still have input in that buffer: with `onread`, the methods
+ * of `net` start and stop reading as if the buffer were always empty. The socket's handle must not have been stopped by
+ * `pause`.
  */
 export function keepStreamMethods(socket: Socket): void {
   for (const name of ['pause', 'resume', 'read']) Reflect.set(socket, name, Reflect.get(Duplex.prototype, name))
 }
 
 /**
- * The unsent bytes of the write in progress, as a sign of progress: the number changes whenever the kernel takes some.
- * `writableLength` falls only when a write ends, and one write may hold everything that was queued. TLS counts a large
- * chunk until it is completely written, so the TCP socket's unsent bytes are added.
+ * The unsent bytes of a socket's current write. Used to detect progress: the number changes whenever the kernel takes
+ * some bytes. `writableLength` does not show that, because it falls only when a write ends, and one write may hold
+ * everything that was queued. A TLS socket counts a large chunk until it is completely written, so the unsent bytes of
+ * the underlying TCP socket are added.
  */
 export const restOfWriteBytes = (socket: SocketInternals): number =>
   (socket._handle?.writeQueueSize ?? 0) + (socket[CARRIER]?._handle?.writeQueueSize ?? 0)

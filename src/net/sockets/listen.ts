@@ -47,8 +47,8 @@ let accepted = 0
 export const acceptedCount = (): number => accepted
 
 /**
- * Resolves with the actual address when the server accepts connections.
- * @param purpose what the port is for, as messages name it
+ * Makes a server listen. Resolves with the actual address once the server accepts connections.
+ * @param purpose what the port is for, as error messages name it
  * @throws {ListenError}
  */
 export function listen(

@@ -12,7 +12,9 @@ export interface OtherProtocol {
    * @param bytes all input so far, from the first byte that is not a line break
    */
   claims(bytes: Buffer): boolean | undefined
-  /** Takes the socket over, with the input that was read from it. */
+  /**
+   * Hands a connection over to this protocol. `unread` is the input that was read from the socket but not handled yet.
+   */
   open(socket: Socket, unread: Buffer): void
   /** This protocol's error for a client that should have used TLS. */
   plainRejection(): string

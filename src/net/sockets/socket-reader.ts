@@ -17,7 +17,10 @@ let shared: Buffer | undefined
  * waits for a long time keeps its whole slab in memory.
  */
 const SLAB_BYTES = 16 * 1024
-/** Small inputs are copied here from `shared`. */
+/**
+ * The current slab: a buffer into which small inputs are copied from the shared read buffer (`shared`), one after
+ * another.
+ */
 let slab = Buffer.alloc(0)
 let slabMemory = slab.buffer
 let slabUsed = 0
@@ -68,14 +71,15 @@ export class SocketReader {
   }
 
   /**
-   * Whether input may wait in the socket's stream, which then delivers it by 'data' events. A TLS socket passes on all
-   * records of one read, even if it is paused after the first.
+   * Whether input may be buffered in the socket's stream, which then delivers it by 'data' events. That is so if the
+   * socket cannot use the shared buffer, and for TLS sockets: these pass on all TLS records of one read, even if they
+   * are paused after the first.
    */
   get usesStream(): boolean {
     return this.#usesStream
   }
 
-  /** From now on the socket is an ordinary stream again. */
+  /** Stops passing input to the callback. From now on, the socket can be read as an ordinary stream again. */
   release(): void {
     this.#isReleased = true
     if (this.#usesStream) this.#socket.off('data', this.#take)

@@ -17,8 +17,8 @@ const LINGER_MS = 1000
 
 export interface TlsGateOptions {
   /**
-   * Milliseconds from accepting a connection to the end of its handshake, however steadily its bytes arrive. Equal to
-   * the timeout for a request's headers.
+   * The timeout of a TLS handshake in ms, counted from accepting the connection. Arriving bytes do not extend it. Equal
+   * to the timeout for a request's headers.
    */
   readonly handshakeTimeoutMs: number
   /** How often the certificate's files are polled, in ms. A change takes effect once two polls have seen it. */
@@ -35,7 +35,10 @@ export const tlsGateOptionsDefault: TlsGateOptions = {
 
 /** Where a port's connections go once they have passed the gate. */
 export interface Destination {
-  /** Takes a connection over: its TLS socket, or its plain socket with the input that was read from it. */
+  /**
+   * Hands a connection over to the port's server. `socket` is the TLS socket or, without TLS, the TCP socket. `unread`
+   * is the input that was read from it but not handled yet.
+   */
   open(socket: Socket, unread: Buffer): void
   /**
    * The error for a client that should have used TLS, in the client's own protocol. Undefined while more bytes are
@@ -73,8 +76,8 @@ export class TlsGate {
   }
 
   /**
-   * Passes a new connection on to `destination`, or closes it. The caller counts it, listens for its errors, and may
-   * close it meanwhile.
+   * Passes a new connection on to `destination`, or closes it. The caller remains responsible for counting the
+   * connection and listening for its errors, and may close it at any time.
    */
   admit(socket: Socket, destination: Destination): void {
     const mayBePlain = (): boolean => this.#options.mayBePlain(socket.remoteAddress ?? '')
@@ -92,7 +95,8 @@ export class TlsGate {
       received = NOTHING
       destination.open(passed, unread)
     }
-    // A TLS client sends its handshake at once. A plaintext client may stay silent, as pooled connections do.
+    // At the timeout, a connection that has sent nothing is passed on as plaintext, if that is allowed. A TLS client
+    // would have sent its handshake at once, but a plaintext client may stay silent, as pooled connections do.
     let timer = setTimeout(() => {
       if (socket.destroyed || received.length > 0 || !mayBePlain()) return close()
       stopReading()

@@ -21,7 +21,10 @@ interface Handshake {
   readonly onSecure: (socket: TLSSocket) => void
 }
 
-/** Turns TCP connections into TLS connections. The caller limits their number and their time, by closing them. */
+/**
+ * Queues TLS handshakes and runs them, which turns TCP connections into TLS connections. This class limits neither the
+ * number of connections nor the duration of a handshake: the caller does that by closing sockets.
+ */
 export class TlsHandshakeQueue {
   readonly #log: Logger
   readonly #certified = new ClientCertificateTracker()
@@ -30,8 +33,8 @@ export class TlsHandshakeQueue {
    */
   readonly #waiting = new FairQueue<string, Handshake>()
   /**
-   * Handshakes in progress, by `addressPairOf`, the only public link between a TLS socket and the TCP socket that it was made
-   * of.
+   * Handshakes in progress, keyed by the addresses of both ends (`addressPairOf`). Node.js has no other public way to
+   * find the TCP socket that underlies a TLS socket.
    */
   readonly #begun = new Map<string, Handshake>()
   #isScheduled = false
@@ -57,7 +60,10 @@ export class TlsHandshakeQueue {
     this.#server = this.#serverFor(credentials)
   }
 
-  /** @param onSecure is called if the handshake succeeds. If it fails, the connection is closed */
+  /**
+   * Queues the TLS handshake of the TCP socket `carrier`, from which `firstBytes` were already read.
+   * @param onSecure is called if the handshake succeeds. If it fails, the connection is closed
+   */
   begin(carrier: Socket, firstBytes: Buffer, onSecure: Handshake['onSecure']): void {
     const handshake = { carrier, firstBytes, onSecure }
     const ends = addressPairOf(carrier)

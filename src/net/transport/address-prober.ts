@@ -29,7 +29,10 @@ export class AddressProber {
   /** The errors of the unreachable addresses. */
   readonly errors: Error[] = []
 
-  /** @param onReachable called for each reachable address */
+  /**
+   * Starts to probe all addresses in parallel.
+   * @param onReachable called for each reachable address
+   */
   constructor(addresses: readonly Libp2pMultiaddr[], onReachable: () => void) {
     this.#onReachable = onReachable
     for (const address of addresses) {

@@ -29,7 +29,7 @@ export const relayOfMultiaddr = (address: Libp2pMultiaddr): PeerId | undefined =
 /** An address as text, without its `/p2p/…`. */
 export const bareText = (address: Libp2pMultiaddr): string => address.toString().replace(/\/p2p\/[^/]*$/, '')
 
-/** Converts an address to our own type. */
+/** Converts libp2p's multiaddr object to this project's `Multiaddr`, which is a string. */
 export const toMultiaddr = (address: Libp2pMultiaddr): Multiaddr => address.toString() as Multiaddr
 
 /** The addresses of one peer, each with its `/p2p/…`. Invalid addresses and addresses of other peers are left out. */

@@ -111,7 +111,10 @@ export class StreamSource implements AsyncIterable<Chunks> {
       this.#stream.pause()
   }
 
-  /** `resume` delivers buffered data during the call, so pausing has to wait until it returns. */
+  /**
+   * Resumes the stream, and pauses it again afterwards if the buffer is full. The stream delivers its buffered data
+   * during `resume()`, and must not be paused before that call has returned.
+   */
   #resume(): void {
     this.#resuming = true
     try {

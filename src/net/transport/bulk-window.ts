@@ -1,13 +1,13 @@
 import type { Stream } from '@libp2p/interface'
 import { toError } from './errors.js'
 
-/** The smallest window. At 4 Mbit/s, it delays other frames by 65 ms. */
+/** The smallest congestion window (bulk bytes in flight to a peer). At 4 Mbit/s, it delays other frames by 65 ms. */
 export const BULK_BYTES_MIN = 32 * 1024
-/** The window on a link about which nothing is known yet. */
+/** The initial congestion window (bulk bytes in flight to a peer), used before the link's speed is measured. */
 export const BULK_BYTES_FIRST = 64 * 1024
 /**
- * The largest window. It is reached only on fast links. If such a link suddenly becomes slow, this many bytes may have
- * to drain before any heartbeat arrives.
+ * The largest congestion window (bulk bytes in flight to a peer). It is reached only on fast links. If such a link
+ * suddenly becomes slow, this many bytes may have to drain before any heartbeat arrives.
  */
 export const BULK_BYTES_MAX = 2 * 1024 * 1024
 /**
@@ -16,8 +16,8 @@ export const BULK_BYTES_MAX = 2 * 1024 * 1024
  */
 const QUEUE_MS = 150
 /**
- * The window shrinks only if all echoes have been late for this many ms. A slow link delays every round trip, but a
- * busy node delays only some.
+ * The congestion window shrinks only if all echoes (the peer's acknowledgements) have been late for this many ms. A
+ * slow link delays every round trip, but a busy node delays only some.
  */
 const LATE_MS = 1000
 /**
@@ -34,7 +34,7 @@ interface Marker {
   readonly sentMs: number
   /** The bytes that were sent between the previous marker and this one. */
   readonly bytes: number
-  /** All bytes that were in flight before this marker. */
+  /** The total bytes that were in flight when this marker was sent. */
   readonly inFlightBytes: number
 }
 
@@ -51,7 +51,10 @@ export class BulkCongestionWindow {
   #unmarkedBytes = 0
   readonly #markers: Marker[] = []
   #shortestMs = Infinity
-  /** When the first of the late echoes arrived. Undefined if the last echo was in time. */
+  /**
+   * Since when all echoes (the peer's acknowledgements of bulk data) have been late. Undefined if the last echo was in
+   * time.
+   */
   #lateSinceMs: number | undefined
 
   /** The bytes that may be sent now. */
@@ -60,8 +63,8 @@ export class BulkCongestionWindow {
   }
 
   /**
-   * Whether enough data was sent to need another marker (a byte that the peer echoes to confirm receipt). A full window
-   * always has one in flight or due.
+   * Whether enough bulk data was sent to need another marker (a byte that the peer echoes to confirm receipt). When the
+   * window is full, a marker is always in flight or due, so the sender cannot get stuck.
    */
   get isMarkerDue(): boolean {
     const allowed = this.#bytesAllowed
@@ -78,7 +81,10 @@ export class BulkCongestionWindow {
     this.#unmarkedBytes = 0
   }
 
-  /** Handles an echo, which confirms the bytes sent before the oldest marker. Returns false if no marker is pending. */
+  /**
+   * Handles the peer's echo of the oldest marker (a byte sent after bulk data). The echo confirms all bytes sent before
+   * that marker. Returns false if no marker is pending.
+   */
   recordEcho(nowMs: number): boolean {
     const marker = this.#markers.shift()
     if (marker === undefined) return false
@@ -89,7 +95,8 @@ export class BulkCongestionWindow {
     const carriedBytes = Math.floor((marker.inFlightBytes * allowedMs) / tookMs)
     if (tookMs <= allowedMs) {
       this.#lateSinceMs = undefined
-      // the window grows to at most twice the bytes in flight, because only those have tested the link (RFC 7661)
+      // The window grows to at most twice the bytes that were in flight, because the link has not been tested with more
+      // (RFC 7661).
       const testedBytes = Math.min(carriedBytes, 2 * marker.inFlightBytes, BULK_BYTES_MAX)
       this.#bytesAllowed = Math.max(this.#bytesAllowed, testedBytes)
     } else if (nowMs - (this.#lateSinceMs ??= nowMs) >= LATE_MS) {
@@ -112,7 +119,7 @@ export class BulkFlowController {
   #stream: Stream | undefined
 
   /**
-   * @param openStream opens a stream whose other end is `echo`
+   * @param openStream opens a stream to the peer, which sends every byte on it back (see `echo`)
    * @param onFree is called when a window that was full has space again
    */
   constructor(openStream: () => Promise<Stream>, onFree: () => void) {
@@ -163,7 +170,10 @@ export class BulkFlowController {
   }
 }
 
-/** Sends back each marker that arrives on the stream. */
+/**
+ * The receiving side of bulk flow control: sends back each marker byte that arrives on the stream. That confirms to the
+ * peer that its earlier data has arrived.
+ */
 export function echo(stream: Stream): void {
   stream.addEventListener('message', ({ data }) => {
     if (stream.writeStatus === 'writable') sendMarkers(stream, data.byteLength)

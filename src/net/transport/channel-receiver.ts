@@ -15,9 +15,9 @@ import { copyUnpooled, FrameDecoder, FrameTooLongError } from './frame-decoder.j
 export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
 
 /**
- * The most that is allocated up front for an incoming frame: enough for one with the largest value. Only members can
- * make this node allocate it unchecked: long frames of untrusted peers are skipped, and those of other peers count in
- * full against `NON_MEMBER_FRAME_BYTES_MAX`.
+ * The largest buffer that is allocated up front for an incoming frame: enough for a frame with the largest value. Only
+ * members can cause this allocation freely. Long frames of untrusted peers are skipped, and those of trusted
+ * non-members count in full against `NON_MEMBER_FRAME_BYTES_MAX`.
  */
 const FIRST_ALLOCATION_BYTES = 1280 * 1024
 
@@ -30,7 +30,10 @@ const UNPOOLED_FRAME_BYTES_MIN = 64
 const copyFrame = (frame: Uint8Array): Buffer =>
   frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyUnpooled(frame)
 
-/** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
+/**
+ * The buffer space that is still free for long frames from non-members, out of `NON_MEMBER_FRAME_BYTES_MAX`. One object
+ * is shared by all peers.
+ */
 export interface NonMemberSpace {
   freeBytes: number
 }

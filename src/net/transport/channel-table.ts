@@ -18,7 +18,7 @@ export interface ChannelRules extends ChannelLimit {
   readonly priority: Priority
 }
 
-/** The seven long-lived protocols between two peers. */
+/** The seven channels (long-lived streams) between two peers, each with its protocol id, priority and limits. */
 export const channelTable: Readonly<Record<ChannelName, ChannelRules>> = {
   cluster: { protocol: CLUSTER_PROTOCOL, priority: 'control', ...channelLimits.cluster },
   membership: { protocol: MEMBERSHIP_PROTOCOL, priority: 'probes', ...channelLimits.membership },

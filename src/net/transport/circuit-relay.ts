@@ -16,10 +16,16 @@ export type MemberConnection = (peer: string) => Connection | undefined
 
 export type RelayComponents = CircuitRelayServerComponents & CircuitRelayTransportComponents
 
-/** The relayed connections that one node may dial through one relay, and as many that it may accept. */
+/**
+ * The maximum number of relayed connections that one node may dial through one relay. The same limit applies to those
+ * that it accepts.
+ */
 const CIRCUITS_MAX = 64
 
-/** From the specification of circuit relay v2: `HopMessage { type: RESERVE }`, and the status of a granted one. */
+/**
+ * Constants from the specification of circuit relay v2: the encoded request `HopMessage { type: RESERVE }`, and the
+ * status field and value in the response that grants the reservation.
+ */
 const RESERVE = Uint8Array.of(0x08, 0)
 const STATUS_FIELD = 5
 const STATUS_OK = 100
@@ -122,7 +128,7 @@ export class CircuitRelay {
   /** Ends the reservation of a peer that is no longer a member, and all connections from, to and through it. */
   evictPeer(connection: Connection): void {
     this.#endReservation(connection.remotePeer)
-    // a copy, because a stream that ends is removed from the list at once
+    // Iterate over a copy, because a stream that ends is removed from `connection.streams` at once.
     for (const stream of connection.streams.slice())
       if (stream.protocol === HOP_PROTOCOL || stream.protocol === STOP_PROTOCOL) stream.abort(new Error('not a member'))
   }
@@ -181,12 +187,13 @@ export class CircuitRelay {
 }
 
 /**
- * Applies back-pressure: pauses `from` while `to` is full. The package would queue all that arrives; now it holds no
- * more than two windows of the muxer.
+ * Applies back-pressure to a relayed connection: pauses `from` while `to` is full. By itself, the relay package would
+ * queue everything that arrives. With this, it holds no more than two windows of the muxer.
  */
 function applyBackpressure(from: Stream, to: Stream): void {
   from.addEventListener('message', () => {
-    // a stream closes without an error when its connection does, and the package would keep queueing for it
+    // If `to` has closed, abort `from`. A stream closes without an error when its connection does, so the relay package
+    // would not notice, and would keep queueing data for `to`.
     if (to.writeStatus !== 'writable') from.abort(new Error('the other end of the circuit has closed'))
     else if (to.writableNeedsDrain && from.readStatus === 'readable') from.pause()
   })

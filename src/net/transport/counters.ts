@@ -10,7 +10,7 @@ export interface TransportCounters {
   readonly framesTooLong: number
   /** Outbound streams that ended for any reason, such as a reset by either side or a closed connection. */
   readonly streamsLost: number
-  /** How often the last connection to a peer has ended. */
+  /** How often a peer was disconnected, that is, the last open connection to it has ended. */
   readonly disconnections: number
   readonly dials: number
   readonly dialsFailed: number

@@ -11,8 +11,8 @@ export const withJitter = (intervalMs: number): number => intervalMs * (1 + Math
 
 /**
  * Creates the private DHT.
- * @param intervalMs the least time between two of its searches for this node's id, which maintain its routing table.
- * They can be rare, because every peer that connects is offered to that table anyway
+ * @param intervalMs the minimum time between two self-queries, in which the DHT searches for this node's id to maintain
+ * its routing table. They can be rare, because every peer that connects is offered to that table anyway
  */
 export function createDht(
   { kadDHT, passthroughMapper }: typeof Packages,

@@ -32,7 +32,7 @@ export const toDialFailure = (error: unknown): DialFailure => ({
   refused: error instanceof DialError && error.refused
 })
 
-/** Why libp2p could not dial a peer. */
+/** Translates an error from libp2p's dial into a reason for operators, and says whether the connection was refused. */
 export function describeDialError(error: unknown, timeoutMs: number): DialFailure {
   if (error instanceof AggregateError) {
     const failures = error.errors.map((each: unknown) => describeDialError(each, timeoutMs))

@@ -140,7 +140,7 @@ export class DhtDiscovery {
     } catch (error) {
       if (responses === 0) throw error // after at least one response, the lookup only ended early
     }
-    // new addresses come first, because a peer is only looked up when it is unreachable at the known ones
+    // Report new addresses first, because a peer is only looked up when it is unreachable at the known ones.
     const stored = new Set((await this.#host.storedAddresses(peer)).map(String))
     const addresses = addressesOfPeer(peer, [...found], limits.addressesPerPeerMax)
     this.#report(peer, [

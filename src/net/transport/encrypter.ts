@@ -60,7 +60,8 @@ export function encrypter(
 }
 
 /**
- * libp2p's types declare a plain stream, but at run time it passes the transport's connection, which has an address.
+ * The remote address of a connection, or '' if it has none. libp2p's types declare a plain stream, but at run time
+ * libp2p passes the transport's connection, which has an address.
  */
 const addressOf = (connection: MessageStream): string =>
   'remoteAddr' in connection ? String(connection.remoteAddr) : ''

@@ -10,7 +10,10 @@ const FIRST_ALLOCATION_BYTES = 64 * 1024
 /** Bytes as a stream delivers them: one chunk, or a list of chunks. */
 export type Chunks = Uint8Array | Iterable<Uint8Array>
 
-/** @param isView whether the payload is a view of the chunk. Otherwise it has memory of its own */
+/**
+ * Receives one decoded frame.
+ * @param isView whether `payload` shares its memory with the received chunk. Otherwise it has memory of its own
+ */
 type OnFrame = (payload: Uint8Array, isView: boolean) => void
 
 /**
@@ -70,7 +73,10 @@ export class FrameDecoder {
     return this.#lengthBytes === 0
   }
 
-  /** @throws {FrameTooLongError} after which the decoder can no longer be used */
+  /**
+   * Consumes received bytes, and calls `onFrame` for each frame that they complete.
+   * @throws {FrameTooLongError} after which the decoder can no longer be used
+   */
   push(data: Chunks, onFrame: OnFrame): void {
     if (data instanceof Uint8Array) this.#pushChunk(data, onFrame)
     else for (const chunk of data) this.#pushChunk(chunk, onFrame)

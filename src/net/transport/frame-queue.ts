@@ -3,7 +3,8 @@ import type { ByteParts, Bytes } from '../../base/index.js'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
 
 /**
- * The array is compacted only when at least this many of its slots belong to frames that `take` has already consumed.
+ * A `FrameQueue` compacts its array only when at least this many slots belong to frames that `take` has already
+ * consumed.
  */
 const COMPACT_AT = 1024
 
@@ -13,24 +14,24 @@ const COMPACT_AT = 1024
  * copies nothing.
  */
 export class FrameQueue {
-  /** Taken frames are replaced by undefined, so that their memory can be freed. */
+  /** The queued frames. Those that `take` has consumed are replaced by undefined, so that their memory can be freed. */
   #frames: Array<Bytes | undefined> = []
   #head = 0
   /** Bytes of the first frame, including its length prefix, that were already taken. */
   #headTaken = 0
   #bytes = 0
 
-  /** Number of frames that are not completely taken. */
+  /** Number of queued frames that `take` has not completely returned yet. */
   get count(): number {
     return this.#frames.length - this.#head
   }
 
-  /** Number of bytes that are not taken, including length prefixes. */
+  /** Number of queued bytes that `take` has not returned yet, including length prefixes. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** The frame is not copied, so the caller must not change it. */
+  /** Appends a frame to the queue. The frame is not copied, so the caller must not change it. */
   push(frame: Bytes): void {
     this.#frames.push(frame)
     this.#bytes += FRAME_LENGTH_BYTES + frame.length
@@ -64,7 +65,9 @@ export class FrameQueue {
     return count
   }
 
-  /** The stream has ended: its partly sent frame will be sent again from its beginning. */
+  /**
+   * To be called when the stream has ended. A frame that was only partly sent will be sent again from its beginning.
+   */
   rewind(): void {
     this.#bytes += this.#headTaken
     this.#headTaken = 0

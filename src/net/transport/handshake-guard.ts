@@ -20,8 +20,8 @@ const LENGTH_BYTES = 2
 const TAG_BYTES = 16
 
 /**
- * Guards every connection below its encryption. It plugs into libp2p as a `ConnectionProtector`, a hook that is meant
- * for pre-shared keys.
+ * Wraps every connection, below its encryption, in a `GuardedConnection`, which resets it if the handshake bytes are
+ * malformed. It plugs into libp2p as a `ConnectionProtector`, a hook that is meant for pre-shared keys.
  */
 export class HandshakeGuard implements ConnectionProtector {
   readonly #isolator: NetworkIsolator | undefined
@@ -64,9 +64,9 @@ class GuardedConnection extends WrappedConnection {
   }
 
   /**
-   * Concatenates the buffers, because @libp2p/tcp makes a system call for each buffer, and noise uses three for a
-   * message. Bytes for a connection that is closing are dropped: an error would reset it, and earlier bytes might be
-   * lost.
+   * Sends the bytes as one buffer, because @libp2p/tcp makes a system call for each buffer, and Noise uses three for a
+   * message. If the connection is closing, the bytes are dropped silently: an error would reset the connection, and
+   * earlier bytes might be lost.
    */
   override send(data: Parameters<MessageStream['send']>[0]): boolean {
     if (this.#isolator?.isIsolated === true || this.inner.status === 'closing') return true

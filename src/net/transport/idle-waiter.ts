@@ -1,7 +1,7 @@
 /** What `EventLoopIdleWaiter` needs from the event loop. */
 export interface Loop {
   nowMs(): number
-  /** Calls back in the next turn, after that turn's input was handled. */
+  /** Calls `call` in the next turn of the event loop, after that turn's I/O was handled. */
   nextTurn(call: () => void): void
 }
 
@@ -11,21 +11,22 @@ export interface Loop {
  */
 const EMPTY_TURN_MS = 0.2
 /**
- * The longest wait for an empty turn, in ms. This is a trade-off for a node that is always busy: a higher value
- * protects its clients better from background work, and a lower value lets it send snapshots faster.
+ * The longest time that background work waits for an idle turn of the event loop, in ms. This is a trade-off for a node
+ * that is always busy: a higher value protects its clients better from background work, and a lower value lets it send
+ * snapshots faster.
  */
 const WAIT_MS_MAX = 10
 
 /**
- * Delays background work until the node is idle: after each empty turn of the event loop, one waiting caller continues.
- * So under load, clients are served first. On an idle node, the delay is only two empty turns.
+ * Delays background work until the node is idle. After each turn of the event loop that had almost no work, one waiting
+ * caller continues. So under load, clients are served first. On an idle node, the delay is only two such turns.
  */
 export class EventLoopIdleWaiter {
   readonly #loop: Loop
   readonly #waiting: Array<() => void> = []
-  /** The time at which the first waiting caller continues, even if no turn was empty. */
+  /** The time at which the first waiting caller continues, even if the event loop has not been idle by then. */
   #untilMs = Infinity
-  /** Start of the turn that is being measured. */
+  /** The start time of the event loop turn whose duration is being measured, to see whether the node is idle. */
   #turnMs = NaN
 
   constructor(
@@ -39,13 +40,17 @@ export class EventLoopIdleWaiter {
     this.#loop = loop
   }
 
-  /** Resolves after an empty turn, or after `WAIT_MS_MAX`. This wait begins once all earlier callers have continued. */
+  /**
+   * Resolves after a turn of the event loop that had almost no work, or after `WAIT_MS_MAX` at the latest. Callers are
+   * served one at a time: each one's wait begins once all earlier callers have continued.
+   */
   async wait(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#waiting.push(resolve)
       if (this.#waiting.length > 1) return
       this.#untilMs = this.#loop.nowMs() + WAIT_MS_MAX
-      // The current turn may have begun long ago, and may already have read its input: it does not count as empty.
+      // Do not measure the current turn of the event loop. It may have begun long ago and may already have handled its
+      // I/O, so it could look idle although it was not.
       this.#turnMs = NaN
       this.#loop.nextTurn(() => {
         this.#check()

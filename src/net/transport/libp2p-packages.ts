@@ -1,7 +1,7 @@
 /**
  * The libp2p packages, whose loading takes most of a node's startup time. A node without peers does not load them. This
- * file imports no code of ours: the bundle would move that into a shared chunk, and calls between chunks add about 3 %
- * to the cost of a write.
+ * file must import none of our own code: the bundler would move that code into a shared chunk, and calls between chunks
+ * add about 3 % to the cost of a write.
  */
 export { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 export { identify } from '@libp2p/identify'

@@ -18,7 +18,8 @@ const PORT = 5353
 /** How long to wait for mDNS responses after a query, in ms. */
 const RESPONSE_MS = 400
 /**
- * The number of queries in the first search. Multicast is lossy, and a node may bootstrap a cluster after that search.
+ * The number of mDNS queries in the first search. There are several because multicast is lossy, and a node that finds
+ * nobody in that search may bootstrap a new cluster.
  */
 const FIRST_QUERY_COUNT = 3
 /**
@@ -91,7 +92,7 @@ export class MdnsDiscovery {
   #search: Promise<Resolution> | undefined
   #isStopped = false
 
-  /** @param self undefined for a caller that only queries */
+  /** @param self this node's peer id. Undefined for a caller that only queries, and announces no addresses */
   constructor(
     { secret, fallback }: Pick<TransportOptions, 'secret' | 'fallback'>,
     ownAddresses: () => readonly Multiaddr[],
@@ -148,7 +149,8 @@ export class MdnsDiscovery {
     if (this.#isStopped) return
     const self = this.#self
     const announced = (): Multiaddr[] => addressesToTell(this.#ownAddresses()).filter(isDirect)
-    // A node without a port only dials, so it looks for both network-wide and loopback-only nodes.
+    // Nodes that listen only on loopback add their host name to the mDNS service name; all others add nothing. A node
+    // that listens nowhere can dial both kinds, so it queries both service names.
     const machines =
       announced().length === 0 ? ['', hostname()] : [announced().every(isLoopbackMultiaddr) ? hostname() : '']
     const getAddresses = (): unknown[] =>

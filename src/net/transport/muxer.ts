@@ -26,7 +26,10 @@ export const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES_MAX
  * them reach it.
  */
 const WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
-/** Frames are written as soon as they add up to this many bytes, so that streams learn in time that they must wait. */
+/**
+ * Outgoing frames are batched, but written at once when they add up to this many bytes. So back-pressure from the
+ * connection reaches the streams in time.
+ */
 export const COALESCED_BYTES_MAX = 192 * 1024
 /** Outgoing data up to this size is copied into one buffer, which costs less than calling the cipher for each part. */
 const COPIED_BYTES_MAX = 32 * 1024
@@ -71,8 +74,9 @@ export function muxer({ yamux }: Pick<typeof Packages, 'yamux'>): () => StreamMu
 
 /**
  * The encrypted connection as yamux sees it. Outgoing frames of one microtask are coalesced, so that they share a noise
- * message and a system call. Incoming data frames are passed on in the chunks in which they arrive, each as a frame of
- * its own: so yamux never buffers one, and each chunk can be counted against the limits of its stream first.
+ * message and a system call. An incoming data frame is passed on chunk by chunk as it arrives, with each chunk as a
+ * frame of its own. So yamux never buffers a partial frame, and each chunk can first be counted against the limits of
+ * its stream.
  */
 class MuxedConnection extends WrappedConnection {
   readonly muxer: StreamMuxer
@@ -195,8 +199,9 @@ class MuxedConnection extends WrappedConnection {
   }
 
   /**
-   * Passes a chunk of stream data on to yamux as a frame.
-   * @param frame `bytes` with their original header, if that can be reused, which saves an event
+   * Passes a chunk of stream data on to yamux as a data frame of its own.
+   * @param frame `bytes` together with their original header, if the frame arrived in one piece. Passing that saves the
+   * separate event for a new header
    */
   #passData(streamId: number, bytes: Uint8Array, frame: Uint8Array | undefined): void {
     if (this.#allowanceOf(streamId)?.take(bytes.length) !== true) return

@@ -10,7 +10,7 @@ export class NetworkIsolator {
   readonly #connections = new Set<MessageStream>()
   #isIsolated = false
 
-  /** `HandshakeGuard` drops the bytes while this is true. */
+  /** Whether the node is isolated from all peers. While it is, `HandshakeGuard` drops all bytes of every connection. */
   get isIsolated(): boolean {
     return this.#isIsolated
   }

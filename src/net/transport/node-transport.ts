@@ -249,7 +249,8 @@ export class NodeTransport implements Libp2pTransport {
     const link = this.#links.get(peer)
     const shutOut = isMember ? undefined : link?.memberConnection
     link?.trust(isMember)
-    // deferred, because the transport must not deliver an input to the node during this call
+    // Deferred, because evicting the peer closes connections, and the transport must not deliver an input to the node
+    // during this call.
     if (shutOut !== undefined) queueMicrotask(() => this.#node.services.relay.evictPeer(shutOut))
     else this.#links.relays.reserve()
   }

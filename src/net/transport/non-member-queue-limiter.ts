@@ -3,7 +3,10 @@
  * small responses.
  */
 const OWN_BYTES = 64 * 1024
-/** The combined limit of all non-members' send queues that exceed `OWN_BYTES`. Any frame that they need fits. */
+/**
+ * The combined limit in bytes for those send queues to non-members that exceed `OWN_BYTES`. It is large enough for any
+ * frame that a non-member needs.
+ */
 const SHARED_BYTES_MAX = 8 * 1024 * 1024
 
 interface Queue {
@@ -16,12 +19,15 @@ interface Queue {
  */
 export class NonMemberQueueLimiter {
   /**
-   * The queues that have grown beyond `OWN_BYTES`. Those that have shrunk since then are removed by the next call that
-   * needs the total.
+   * The send queues that have grown beyond `OWN_BYTES`, and so count against the shared limit. Queues that have shrunk
+   * since then are removed lazily, when `admits` next adds up the total.
    */
   readonly #long = new Set<Queue>()
 
-  /** Whether a frame may be added to a queue. If so, the caller has to add it at once. */
+  /**
+   * Whether a frame fits in the send queue to a non-member. If so, the caller has to add it at once, because no space
+   * is reserved.
+   */
   admits(queue: Queue, frameBytes: number): boolean {
     if (queue.queuedBytes + frameBytes <= OWN_BYTES) return true
     let bytes = queue.queuedBytes + frameBytes

@@ -23,7 +23,7 @@ export interface TransportOptions {
   readonly fallback?: { readonly secret: string | undefined } | undefined
   /** The cluster's name. Used only in log messages. */
   readonly clusterName: string
-  /** Addresses remembered from an earlier run. */
+  /** The addresses of peers, remembered from an earlier run of this node. */
   readonly knownPeers?: ReadonlyMap<PeerId, readonly Multiaddr[]>
   readonly logger: Logger
   /**
@@ -31,7 +31,7 @@ export interface TransportOptions {
    * By default they never wait.
    */
   readonly isDiskBehind?: () => boolean
-  /** Set if the fault lab may isolate this node. */
+  /** Set if the fault lab (a tool that injects faults into a test cluster) may cut this node off from its peers. */
   readonly isolator?: NetworkIsolator | undefined
   /** Overrides of `transportLimits`. */
   readonly limits?: Partial<TransportLimits>
@@ -118,8 +118,8 @@ export interface TransportLimits {
   /** Timeout of one DHT lookup. */
   readonly lookupTimeoutMs: number
   /**
-   * Minimum ms between two lookups of one peer. Also the minimum between two searches for members when
-   * `discoverySpacingMs` does not apply.
+   * Minimum ms between two DHT lookups of one peer. Also the minimum between two searches for members while this node
+   * has no connections or has not published its provider record (otherwise `discoverySpacingMs` applies).
    */
   readonly lookupSpacingMs: number
   /**

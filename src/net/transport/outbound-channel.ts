@@ -119,8 +119,9 @@ export class OutboundChannel implements Writer {
   }
 
   /**
-   * Closes the stream if it belongs to this connection. Complete frames in it are still sent, and `open` continues
-   * after them.
+   * Closes this channel's stream if it belongs to `connection`, so that the channel can move to another connection.
+   * Complete frames in the stream are still sent. The stream that `open` creates next continues with the following
+   * frame.
    * @returns undefined if there is no such stream
    */
   leave(connection: Connection): Promise<void> | undefined {

@@ -48,7 +48,10 @@ export interface LinkHost {
  * nodes could dial each other in a tight loop.
  */
 const STABLE_AFTER_MS = 1000
-/** When channels leave a relayed connection, they pause for at most this many ms until their last frames are read. */
+/**
+ * When channels move from a relayed connection to a direct one, they wait at most this many ms for the peer to read
+ * their last frames on the old connection.
+ */
 const MOVE_MS = 1000
 /**
  * A relayed connection that a direct one has replaced stays open for up to this many times `MOVE_MS`, so that snapshots
@@ -172,7 +175,10 @@ export class PeerLink implements ChannelHost {
     if (!this.connected) this.#scheduleDial()
   }
 
-  /** Allows the peer to send snapshots and long frames. For a member, also lifts the limit on non-members' queues. */
+  /**
+   * Allows the peer to send snapshots and long frames. If it is a member, its send queues also stop counting against
+   * the limit that applies to non-members.
+   */
   trust(isMember: boolean): void {
     this.inbound.trust(isMember)
     if (isMember) for (const channel of this.#channels.values()) this.#host.nonMemberQueues.release(channel)
@@ -211,10 +217,11 @@ export class PeerLink implements ChannelHost {
     const { processIdentifier, deliver } = this.#host
     const [incumbent] = this.#connections
     const relation = incumbent === undefined ? 'same' : await processIdentifier.compare(incumbent, connection)
-    // The first connection has ended in the meantime, and `#remove` has admitted this one.
+    // The older connection has ended in the meantime, and `#remove` has already taken this one into use.
     if (!this.#waiting.has(connection)) return
     if (incumbent !== undefined && !this.#connections.has(incumbent)) {
-      // the first connection has ended, and the one that is now in use may lead to another process
+      // The connection that this one was compared with has ended. The one now in use may lead to another process, so
+      // compare again.
       await this.#identify(connection)
       return
     }
@@ -325,7 +332,10 @@ export class PeerLink implements ChannelHost {
     this.#host.deliver({ kind: 'peer-connected', peer: this.peer, remote: toMultiaddr(connection.remoteAddr) })
   }
 
-  /** @throws {Error} if no connection is open, or the peer accepts no more streams */
+  /**
+   * Opens a stream to the peer, on a direct connection if there is one.
+   * @throws {Error} if no connection is open, or the peer accepts no more streams
+   */
   async openStream(protocol: string): Promise<Stream> {
     if (this.#moved !== undefined) await this.#moved
     const connection = this.#directConnection ?? [...this.#connections].find(({ status }) => status === 'open')

@@ -36,7 +36,7 @@ export class RelayClient {
   readonly #circuits: CircuitRelay
   #reservations = new Map<PeerId, Reservation>()
   readonly #dialling = new Set<PeerLink>()
-  /** The relayed peers that are still to be dialled directly in this round. */
+  /** The relayed peers that have not had their direct dial yet in the current pass over all relayed peers. */
   #round: PeerLink[] = []
   #directAtMs = 0
   #timer: NodeJS.Timeout | undefined
@@ -67,7 +67,7 @@ export class RelayClient {
     this.reserve()
   }
 
-  /** Requests the reservations that are missing or due. */
+  /** Requests a reservation from each relay that has not granted one yet, or whose reservation is due for renewal. */
   reserve(): void {
     for (const [relay, reservation] of this.#reservations) {
       const connection = this.#links.get(relay)?.memberConnection

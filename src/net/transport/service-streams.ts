@@ -18,7 +18,10 @@ const RESPONSE_BYTES_MAX = 256 * 1024
  */
 const CHUNK_OVERHEAD_BYTES = 128
 
-/** Streams of these protocols have limits of their own. */
+/**
+ * The protocols whose streams have size limits of their own, so that the total bytes received on them are not limited
+ * here.
+ */
 const OWN_PROTOCOLS: ReadonlySet<string> = new Set([
   SNAPSHOT_PROTOCOL,
   ECHO_PROTOCOL,

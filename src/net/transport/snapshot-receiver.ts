@@ -53,6 +53,7 @@ export class SnapshotReceiver {
   }
 
   /**
+   * Accepts a snapshot stream that a peer has opened.
    * @param isTrusted whether this node trusts the peer. If not, the stream is rejected, and none of its data is
    * buffered.
    */
@@ -91,8 +92,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Requests one frame, which is delivered as a `snapshot-frame` input. If no frames are left, `snapshot-closed` is
-   * delivered instead, without an error.
+   * Requests one frame of the snapshot stream with this `number`. The frame is delivered as a `snapshot-frame` input.
+   * If no frames are left, `snapshot-closed` is delivered instead, without an error.
    */
   next(number: number): void {
     const snapshot = this.#snapshots.get(number)
@@ -103,8 +104,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Confirms to the sender that everything was received and stored, or sends it the error. Nothing is delivered
-   * afterwards.
+   * Ends the snapshot stream with this `number`: confirms to the sender that everything was received and stored, or
+   * sends it `error`. No more inputs are delivered for the stream afterwards.
    */
   close(number: number, error: string | undefined): void {
     const snapshot = this.#snapshots.get(number)
@@ -183,7 +184,7 @@ function reject(stream: Stream, reason: string): void {
     const text = Buffer.from(reason).subarray(0, REASON_BYTES_MAX)
     stream.send(Buffer.concat([Buffer.of(RESPONSE_FAILED), text]))
   } catch {
-    // the stream is already closed, so the sender knows that the snapshot has failed
+    // Ignore the error: the stream is already closed, so the sender knows that the snapshot has failed.
   }
   stream.abort(new Error(reason))
 }

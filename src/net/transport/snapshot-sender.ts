@@ -42,8 +42,8 @@ export async function sendSnapshot(
       }),
       toSink(stream, writeScheduler, stallMs)
     )
-    // a response before the last frame is a rejection; its reason says more than the error from the stream reset that
-    // follows
+    // A response that arrives before the last frame was sent is a rejection. Fail with its reason, which says more than
+    // the error from the stream reset that follows.
     await Promise.race([sent, response.failure])
     watchdog.touch()
     await response.received
@@ -84,7 +84,7 @@ function lengthPrefixed(
 class SnapshotAckReader {
   /** Resolves once the receiver has confirmed. */
   readonly received: Promise<void>
-  /** Never resolves; rejects like `received`. */
+  /** A promise that rejects when `received` does, but never resolves. It is raced against sending. */
   readonly failure: Promise<never>
   /** The receiver's reason, if it gave one. */
   reason: Error | undefined

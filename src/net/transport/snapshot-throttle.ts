@@ -3,9 +3,9 @@ import type { SnapshotFrames } from '../../ports/index.js'
 import type { EventLoopIdleWaiter } from './idle-waiter.js'
 
 /**
- * After this many bytes, a stream waits until this node is idle. A wait takes at least two turns of the event loop, and
- * a turn takes milliseconds if the machine is short of CPU time. With a higher value, snapshots are faster under load;
- * with a lower one, clients of a busy node wait less.
+ * A snapshot stream waits for this node to be idle each time this many bytes were transferred. A wait takes at least
+ * two turns of the event loop, and a turn takes milliseconds if the machine is short of CPU time. With a higher value,
+ * snapshots are faster under load; with a lower one, clients of a busy node wait less.
  */
 const BYTES_PER_WAIT = 192 * 1024
 /** How often a stream polls the disk while the disk is behind with its writes, in ms. */
@@ -31,13 +31,13 @@ export class SnapshotThrottle {
   readonly #disk: ReceivingDisk | undefined
   #bytes = 0
 
-  /** @param disk undefined for outgoing snapshots */
+  /** @param disk the disk that incoming snapshots are written to. Undefined for outgoing snapshots */
   constructor(idleWaiter: Pick<EventLoopIdleWaiter, 'wait'>, disk?: ReceivingDisk) {
     this.#idleWaiter = idleWaiter
     this.#disk = disk
   }
 
-  /** Counts the bytes of a frame, and resolves when its stream may continue. */
+  /** To be called after each snapshot frame. Counts the frame's bytes, and resolves when the stream may continue. */
   async #after(frameBytes: number): Promise<void> {
     this.#bytes += frameBytes
     if (this.#bytes < BYTES_PER_WAIT) return
@@ -49,7 +49,7 @@ export class SnapshotThrottle {
       await pause(DISK_CHECK_MS, undefined, { ref: false })
   }
 
-  /** Yields the frames at the throttled rate. Does not wait while `isUrgent` returns true. */
+  /** Yields the frames of a snapshot at the throttled rate. Does not throttle while `isUrgent` returns true. */
   async *pass(frames: SnapshotFrames, isUrgent = (): boolean => false): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const frame of frames) {
       if (typeof frame === 'function') {

@@ -1,10 +1,10 @@
 /**
- * Noise finds the end of its input by throwing and catching a `RangeError`, once for each chunk. The stack trace that
- * nobody reads takes a tenth of a small frame's CPU time. So traces are off from the layer below
- * noise to the layer above it.
+ * Turns stack traces off while Noise (libp2p's encryption) handles received bytes. Noise finds the end of its input by
+ * throwing and catching a `RangeError`, once for each chunk. Capturing that error's unused stack trace takes a tenth of
+ * a small frame's CPU time. The layer below Noise turns traces off, and the layer above it turns them on again.
  */
 
-/** The application's `Error.stackTraceLimit` while traces are off. */
+/** The application's `Error.stackTraceLimit`, saved while stack traces are off. Undefined while they are on. */
 let hiddenLimit: number | undefined
 
 /** Turns stack traces on or off. @returns whether they were on, which the caller must restore before it returns */

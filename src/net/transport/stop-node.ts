@@ -35,7 +35,7 @@ export async function awaitPeersRead(connections: readonly Connection[], timeout
       try {
         await waitAtMost(timeoutMs, roundTrip(connection, timeoutMs))
       } catch {
-        // the connection has closed, so there is nothing to wait for
+        // Ignore the error: the connection has closed, so there is nothing to wait for.
       }
     })
   )
@@ -83,12 +83,15 @@ export async function closeConnection(connection: Connection): Promise<void> {
   try {
     await waitAtMost(CLOSE_TIMEOUT_MS, connection.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }))
   } catch {
-    // if the peer does not close its side, the connection is reset below
+    // Ignore the error: if the peer does not close its side, the connection is reset below.
   }
   if (connection.status !== 'closed') connection.abort(new Error('closed by this node'))
 }
 
-/** Whether a channel or a snapshot uses the connection, in either direction. */
+/**
+ * Whether the connection has a stream of one of GoKeyDB's own protocols, such as a channel or a snapshot, in either
+ * direction. DHT streams do not count.
+ */
 export const hasOwnStreams = ({ streams }: Connection): boolean =>
   streams.some(({ protocol }) => protocol.startsWith('/gokeydb/') && protocol !== DHT_PROTOCOL)
 

@@ -12,9 +12,9 @@ export const HELD_WINDOW_BYTES_MAX = 64 * 1024
 const HELD_STREAMS_MAX = 64
 
 /**
- * The window updates of one connection that are not sent yet. libp2p's yamux responds to every data frame with one, and
- * on its own an update costs both sides as much as a small frame does: a system call, the cipher and a wake-up. Even
- * beside other frames, it costs the peer an event.
+ * Batches the yamux window updates of one connection. libp2p's yamux responds to every data frame with an update. Sent
+ * alone, an update costs both sides as much as a small frame does: a system call, the cipher and a wake-up. Even if it
+ * is sent together with other frames, it costs the peer an event.
  */
 export class WindowUpdateBatcher {
   /** The pending yamux window increments in bytes, by stream id. */

@@ -21,7 +21,10 @@ export interface Writer {
 const PRIORITIES = ['probes', 'control', 'bulk'] as const
 export type Priority = (typeof PRIORITIES)[number]
 
-/** A chunk may have this size even if less of the window is free, because each chunk has a fixed cost. */
+/**
+ * A writer may send a chunk of this size even if the congestion window has less space. Each chunk has a fixed cost, so
+ * smaller ones would be inefficient.
+ */
 const CHUNK_BYTES_MIN = 16 * 1024
 
 /**
@@ -39,7 +42,10 @@ export class WriteScheduler {
   #requested = false
   readonly #window: BulkFlowController
 
-  /** @param openEchoStream opens a stream of `ECHO_PROTOCOL` to the peer */
+  /**
+   * @param openEchoStream opens a stream of `ECHO_PROTOCOL` to the peer, on which the peer confirms the receipt of bulk
+   * data
+   */
   constructor(openEchoStream: () => Promise<Stream>) {
     this.#window = new BulkFlowController(openEchoStream, () => {
       this.request()
@@ -69,7 +75,7 @@ export class WriteScheduler {
     })
   }
 
-  /** Writes now, until the streams accept no more. */
+  /** Lets the writers write now, in order of priority, until they have no more data or the streams are full. */
   run(): void {
     this.#requested = false
     for (const priority of PRIORITIES) {

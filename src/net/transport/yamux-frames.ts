@@ -17,7 +17,7 @@ export const WINDOW_BYTES_MAX = 2 * 1024 * 1024
 export interface Header {
   readonly type: number
   readonly flags: number
-  /** 0 in frames about the whole connection. */
+  /** The id of the stream that the frame belongs to, or 0 if the frame is about the whole connection. */
   readonly streamId: number
   /** Depending on the type: the bytes that follow, the bytes that are granted, the id of a ping, or an error code. */
   readonly length: number
@@ -47,7 +47,10 @@ function uint32At(bytes: Uint8Array, at: number): number {
 /** For each frame, `begin` is called, then `data` for each chunk of its content, and then `end`. */
 export interface FrameListener {
   begin(header: Header): void
-  /** @param frame the header and all content, if they have arrived in one chunk */
+  /**
+   * Called with each chunk of a frame's content.
+   * @param frame the header and all content, if they have arrived in one chunk
+   */
   data(bytes: Uint8Array, header: Header, frame: Uint8Array | undefined): void
   end(header: Header): void
 }
@@ -68,7 +71,10 @@ export class FrameParser {
     this.#listener = listener
   }
 
-  /** @throws {Error} if a header is invalid, or the listener throws. The parser can then no longer be used */
+  /**
+   * Parses the next received bytes, and passes the frames in them to the listener.
+   * @throws {Error} if a header is invalid, or the listener throws. The parser can then no longer be used
+   */
   push(chunk: Uint8Array): void {
     for (let at = 0; at < chunk.length;) {
       const start = at

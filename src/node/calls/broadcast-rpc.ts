@@ -49,7 +49,10 @@ export class BroadcastRpc<Name extends RpcName> {
     })
   }
 
-  /** @returns the id of the requests */
+  /**
+   * Starts a poll: sends its request to the members, and collects their replies.
+   * @returns the id that all requests of this poll carry
+   */
   request(poll: Poll<Name>, nowMs: number): number {
     const attempt = (id: number): void =>
       poll.attempt((member, request) => {

@@ -51,7 +51,10 @@ export class CoordinatorRpc<Name extends RpcName> {
     return this.#open.count
   }
 
-  /** @param respond is called once, with undefined if too many requests are pending or no response arrives in time */
+  /**
+   * Sends a request to the coordinator, and retries it until a response arrives or `timeoutMs` has passed.
+   * @param callback is called once, with undefined if too many requests are pending or no response arrives in time
+   */
   request(
     request: RpcRequest<Name>,
     timeoutMs: number,

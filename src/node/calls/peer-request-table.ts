@@ -11,7 +11,7 @@ import type { Call } from './pending-call-table.js'
 interface PeerRequest extends Call {
   /** Undefined if this node handles the request locally, with `PeerRequestTable.settle`. */
   readonly peer: PeerId | undefined
-  /** Whether a result ends the request. By default, each does. */
+  /** Whether a result is final and ends the request. If this is not given, every result is. */
   readonly accepts?: (result: RequestResult) => boolean
   settle(result: RequestResult): void
 }
@@ -26,7 +26,10 @@ export class PeerRequestTable extends PendingCallTable<PeerRequest> {
     calls.addResponses(this)
   }
 
-  /** @returns false if no request waits for this response */
+  /**
+   * Passes a peer's response to the pending request with the same id.
+   * @returns false if no request waits for this response
+   */
   onResponse(from: PeerId, response: KvResponseMessage): boolean {
     if (this.count === 0) return false
     const request = this.get(response.id)

@@ -4,10 +4,11 @@ export interface Schedule {
   /** Milliseconds between two attempts. Infinity if a call is sent only once. */
   readonly everyMs: number
   /**
-   * - `at-once`: the first attempt is made when the call is opened.
-   * - `at-tick`: it is made at the next tick.
-   * - `in-rounds`: all calls are attempted together, and a new one begins a round at the next tick. Deadlines are only
-   *   noticed in a round.
+   * When the first attempt of a call is made:
+   * - `at-once`: when the call is opened.
+   * - `at-tick`: at the next tick.
+   * - `in-rounds`: all pending calls are attempted together, in rounds. Opening a call makes a round begin at the next
+   * tick. Deadlines are only noticed in a round.
    */
   readonly startMode: 'at-once' | 'at-tick' | 'in-rounds'
   /** In mode `in-rounds`, called before each round of attempts, even if no call is pending. */
@@ -52,17 +53,23 @@ export class PendingCallTable<Kept extends Call = Call> {
     return Math.min(...[...this.#open.values()].map(({ dueMs }) => dueMs))
   }
 
-  /** When the next round of attempts is due, even if no call is pending. */
+  /**
+   * In start mode `in-rounds`: when the pending calls are next attempted together. Such a round is due even if no call
+   * is pending.
+   */
   get nextRoundMs(): number {
     return this.#roundMs
   }
 
-  /** Makes the next round of attempts for the pending calls due now. */
+  /** In start mode `in-rounds`, in which all pending calls are attempted together: makes the next round due now. */
   expedite(nowMs: number): void {
     this.#roundMs = Math.min(this.#roundMs, nowMs)
   }
 
-  /** @returns the call's id */
+  /**
+   * Registers a new call. Its first attempt is made as `Schedule.startMode` says.
+   * @returns the call's id
+   */
   open(call: Kept, nowMs: number): number {
     const { nextId, startMode } = this.#schedule
     const id = nextId()
@@ -76,14 +83,20 @@ export class PendingCallTable<Kept extends Call = Call> {
     return this.#open.get(id)?.call
   }
 
-  /** @returns the call, or undefined if it was closed already */
+  /**
+   * Removes a pending call, so that it is no longer retried.
+   * @returns the call, or undefined if it was closed already
+   */
   close(id: number): Kept | undefined {
     const call = this.get(id)
     this.#open.delete(id)
     return call
   }
 
-  /** @param shouldAbort selects the calls to abort before their deadlines */
+  /**
+   * Retries the calls that are due, and aborts those whose deadlines have passed.
+   * @param shouldAbort selects the calls to abort before their deadlines
+   */
   tick(nowMs: number, shouldAbort?: (call: Kept) => boolean): void {
     const { startMode, everyMs, beforeRound } = this.#schedule
     if (startMode === 'in-rounds') {

@@ -25,9 +25,10 @@ export interface Access {
    */
   readonly from: 'members' | 'trusted'
   /**
-   * Set if a small request causes a response that may be large, or take long to compute. `PeerRateLimiter` then counts
-   * the requests: in the peer's `shared` account, or in one of their `own`. The latter is for requests that any client
-   * can make its node send, which must not keep that node from fetching the map or revoking a token.
+   * Set if a small request causes a response that may be large, or take long to compute. `PeerRateLimiter` then limits
+   * the requests of each peer. With `shared`, they share one limit with the peer's other costly requests. With `own`,
+   * this kind of message has a separate limit. That is for requests that any client can make its node send: they must
+   * not use up the limit that the node needs to fetch the map or revoke a token.
    */
   readonly cost?: 'shared' | 'own'
 }
@@ -72,7 +73,7 @@ export class RpcDispatcher {
     this.#register(kind, access, handle)
   }
 
-  /** Registers the handler of an RPC's requests. Its reply gets the request's id. */
+  /** Registers the handler of an RPC's requests. Each reply is sent with the id of its request. */
   onRequest<Name extends RpcName>(name: Name, access: Access, callback: RpcHandler<Name, PeerId>): void {
     this.#register(`${name}-request`, access, (request: RpcRequest<Name> & { readonly id: number }, from, nowMs) => {
       const reply = (responded: RpcReply<Name>): void => {
@@ -98,12 +99,15 @@ export class RpcDispatcher {
     this.#handlers.set(kind, { ...access, handle })
   }
 
-  /** Registers `calls` for ticks. Ticks are delivered in the order of registration. */
+  /**
+   * Registers a table of pending calls, so that its `tick` runs at each tick of this dispatcher. Tables are ticked in
+   * the order of registration.
+   */
   addTicks(calls: Tickable): void {
     this.#ticking.push(calls)
   }
 
-  /** Registers `calls` for the responses that arrive on the key-value streams. */
+  /** Registers a table of pending calls, so that it is offered the responses that arrive on the key-value streams. */
   addResponses(calls: { onResponse(from: PeerId, response: KvResponseMessage): boolean }): void {
     this.#waiting.push(calls)
   }
@@ -120,12 +124,15 @@ export class RpcDispatcher {
     const { cluster } = this.#node
     const isOpenToTrusted = this.#handlers.get(message.kind)?.from === 'trusted'
     if (isOpenToTrusted ? !cluster.entry.isTrusted(from) : !cluster.isMember(from)) return
-    // The origin of a forwarded message is always a member.
+    // A forwarded message needs no second access check, because its original sender is always a member.
     const own = message.kind === 'forward' ? this.relay.step(from, message) : { from, message }
     if (own !== undefined) this.#handlers.get(own.message.kind)?.handle(own.message as never, own.from, nowMs)
   }
 
-  /** @returns false if no call waits for the response, which then belongs to the gateway */
+  /**
+   * Passes a response from a key-value stream to the pending call that waits for it.
+   * @returns false if no call waits for it. The response then belongs to a client's request, which the gateway handles
+   */
   onResponse(from: PeerId, response: KvResponseMessage): boolean {
     for (const calls of this.#waiting) if (calls.onResponse(from, response)) return true
     return false

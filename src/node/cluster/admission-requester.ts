@@ -11,8 +11,8 @@ const REQUEST_EVERY_MS = 1000
  */
 const REQUEST_SOON_MS = 20
 /**
- * A node that has reached no voter for this many ms sends its request to the other members, which forward it. Behind
- * NAT it may never reach one, because it is relayed only once it is a member.
+ * A node that has reached no voter of the cluster map's Raft group for this many ms sends its admission request to the
+ * other members, which forward it. A node behind NAT may never reach a voter, because only members may use relays.
  */
 const VOTERLESS_MS = 3000
 
@@ -35,7 +35,10 @@ export class AdmissionRequester {
     this.#options = options
   }
 
-  /** Whether this node knows a map that does not list it, and has not left. No map lists a member without replicas. */
+  /**
+   * Whether this node has to request admission: it knows a cluster map that does not list it, and it has not left the
+   * cluster. Always false for a member without replicas, because maps never list such members.
+   */
   get isNeeded(): boolean {
     if (this.#options.hasNoReplicas === true) return false
     return this.#cluster.map !== undefined && this.#cluster.selfMember === undefined && !this.hasLeft

@@ -29,7 +29,7 @@ export interface JoinRequest extends Pick<MapMember, 'zone' | 'preferredZone'> {
 export type Admission =
   | { readonly kind: 'propose'; readonly command: MapCommand }
   | { readonly kind: 'reject'; readonly code: RejectionCode; readonly reason: string }
-  /** The map lists the peer already. */
+  /** There is nothing to do, because the cluster map already lists the peer. */
   | { readonly kind: 'nothing' }
 
 /**

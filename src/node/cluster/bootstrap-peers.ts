@@ -11,10 +11,14 @@ import type { NodeContext } from '../context/node-context.js'
 /** A bootstrap peer that has sent no status for this many ms is disconnected. It should have sent ten. */
 const SILENT_MS = 5000
 /**
- * How long bootstrapping waits for a node that a bootstrap peer has named, and how often that node is dialled, in ms.
+ * How long bootstrapping waits for a neighbour, and how often the neighbour is dialled, in ms. A neighbour is a node
+ * that another bootstrapping node has reported to this one.
  */
 const NEIGHBOUR_MS = 1000
-/** A member that has disconnected still keeps this node from bootstrapping for this many ms: it may be restarting. */
+/**
+ * This node does not bootstrap a new cluster while it sees a member of an existing one, nor for this many ms after that
+ * member has disconnected: the member may be restarting.
+ */
 const MEMBER_REMEMBERED_MS = 10_000
 
 /**
@@ -65,7 +69,10 @@ export class BootstrapPeers {
     if (this.#heard.delete(peer)) this.#inputs.push({ kind: 'absence', peer })
   }
 
-  /** Builds the status message, which adds the nodes that the receiver should connect to. */
+  /**
+   * Builds the bootstrap status message: `status`, plus the other bootstrapping nodes that the receiver should connect
+   * to.
+   */
   message(status: OwnStatus): BootstrapStatus {
     const neighbours = this.peers
       .sort()
@@ -75,7 +82,8 @@ export class BootstrapPeers {
   }
 
   /**
-   * Returns the events since the last call. A blocker is reported before all other events, and its removal after them.
+   * Returns the inputs for the bootstrap logic since the last call. They include the current blocker: the reason why
+   * this node must not bootstrap yet. A blocker comes before the other inputs, and "no blocker" comes after them.
    */
   take(nowMs: number): ExpectingInput[] {
     for (const [peer, { atMs }] of this.#heard) {
@@ -91,7 +99,8 @@ export class BootstrapPeers {
   }
 
   /**
-   * To be called with every handshake, even one that is rejected. A member without replicas does not count: it may have
+   * Remembers that a peer already belongs to a cluster, which keeps this node from bootstrapping a new one. To be
+   * called with every handshake, even one that is rejected. A member without replicas does not count: it may have
    * outlived its cluster, and nobody could join through it.
    */
   noteMember(hello: Hello | undefined, atMs: number): void {

@@ -104,7 +104,7 @@ export class ClusterBootstrapper {
     this.#logged = waiting
   }
 
-  /** A handshake has arrived, and may yet be rejected. */
+  /** Called when a peer's handshake has arrived, before it is accepted or rejected. */
   onHello(hello: Hello, nowMs: number): void {
     if (this.#isGathering) this.#bootstrapPeers.noteMember(hello, nowMs)
   }

@@ -25,8 +25,8 @@ const NOISE_MS = 2
  */
 const ROUND_TRIP_MS_MAX = 2000
 /**
- * A member's clock counts for this many ms after it was read. A mesh of 200 members is probed once in 200 s, and
- * monotonic clocks drift.
+ * A reading of a member's clock is used for this many ms. That is long enough for a mesh of 200 members, in which each
+ * is probed once in 200 s. Older readings are dropped, because monotonic clocks drift.
  */
 const READING_AGE_MS_MAX = 300_000
 /**
@@ -45,9 +45,9 @@ const CHECK_EVERY_MS = 1000
 const clamp = (timeMs: number): number => Math.min(TIME_MS_MAX, Math.max(0, Math.floor(timeMs)))
 
 /**
- * The median of the sampled clock `offsets`, or undefined if a minority of the `memberCount` clocks could have decided
- * it. The median is trusted if any minority of all clocks is also a minority of the sample, or if more than half of all
- * clocks agree.
+ * The median of the sampled clock `offsets`, or undefined if a minority of wrong clocks among the `memberCount` members
+ * could have decided it. The median is trusted in two cases: the sample is so large that any minority of the members is
+ * also a minority of the sample, or the clocks of more than half of all members agree.
  */
 export function trustedMedian(offsets: readonly number[], memberCount: number): number | undefined {
   const sorted = [...offsets].sort((a, b) => a - b)
@@ -83,7 +83,10 @@ export class ClusterTime implements TimeEstimate {
   #source: TimeReport['source'] = 'guess'
   #isFar = false
   #checkAtMs = -Infinity
-  /** No timer is needed: an idle node runs a turn at least every second. */
+  /**
+   * This class needs no timer for its periodic checks, because even an idle node runs its main loop at least once a
+   * second.
+   */
   readonly nextDeadlineMs = Infinity
 
   constructor(clock: WallClock, log: Logger, options: Pick<NodeOptions, 'peer' | 'tuning'>) {
@@ -157,8 +160,8 @@ export class ClusterTime implements TimeEstimate {
   recordReading(peer: PeerId, { requestedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
     if (requestedMs > nowMs || nowMs - requestedMs > ROUND_TRIP_MS_MAX) return
     this.#readOwnClock()
-    // The peer's clock was read at some moment of the round trip. Keep the expected offset if it is consistent with
-    // that, so that network jitter does not move the estimate.
+    // Computes the offset of the peer's clock, which was read at an unknown moment of the round trip. If the expected
+    // offset is consistent with the reading, it is kept, so that network jitter does not move the estimate.
     const offsetOf = (timeMs: number, expectedMs: number): number =>
       expectedMs >= timeMs - nowMs && expectedMs <= timeMs + 1 - requestedMs
         ? expectedMs
@@ -202,9 +205,9 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /**
-   * Reads the wall clock, and detects a jump against the monotonic clock. This node cannot tell which of the two has
-   * jumped. If it was the monotonic one, as when a virtual machine is resumed, all offsets are wrong. So the time is
-   * unknown until the next response of a member.
+   * Reads the wall clock, and detects whether it has jumped relative to the monotonic clock. This node cannot tell
+   * which of the two has jumped. If it was the monotonic one, as when a virtual machine is resumed, all stored clock
+   * offsets are wrong. So after a jump, the time counts as unknown until a member's next response.
    */
   #readOwnClock(): void {
     const offsetMs = this.#clock.offsetMs()

@@ -10,8 +10,8 @@ import type { NodeContext } from '../context/node-context.js'
 const NAMES_MAX = 8
 
 /**
- * Which cluster version this node knows, which one its disk requires, and which members keep the cluster from a
- * higher one (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
+ * Tracks the highest cluster version that this release supports, the version that this node's disk requires, and the
+ * members that prevent an upgrade of the cluster (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
  */
 export class ClusterVersionTracker {
   /** The highest cluster version that this release knows. */
@@ -21,7 +21,10 @@ export class ClusterVersionTracker {
   #required: number
   #promised: number
 
-  /** @param clusterVersions `stored` is the cluster version that the disk required when the process started */
+  /**
+   * @param clusterVersions `known` is the highest cluster version that this release supports. `stored` is the cluster
+   * version that the disk required when the process started
+   */
   constructor(
     node: NodeContext,
     handshakes: HandshakeManager,
@@ -35,14 +38,17 @@ export class ClusterVersionTracker {
   }
 
   /**
-   * The highest cluster version that was passed to `promise`, whether or not it is durable yet. This node helps to
-   * admit no peer that knows less.
+   * The highest cluster version that this node has recorded as required (see `promise`), whether or not that record is
+   * durable yet. This node does not help to admit a peer whose release supports only lower versions.
    */
   get required(): number {
     return this.#required
   }
 
-  /** The cluster version that this node's disk requires: a release that does not know it cannot start here. */
+  /**
+   * The cluster version that this node's disk durably requires (see `promise`). A release that does not support this
+   * version cannot start on this disk.
+   */
   get promised(): number {
     return this.#promised
   }
@@ -91,7 +97,8 @@ export class ClusterVersionTracker {
   }
 
   /**
-   * Which members keep the cluster from its next cluster version, and what to do about them. For operators and clients.
+   * Text for operators and clients: which members prevent the upgrade to the next cluster version, and what to do about
+   * them.
    */
   #explainLowVersion(): string {
     const { map } = this.#node.cluster
@@ -127,8 +134,8 @@ export class ClusterVersionTracker {
   }
 
   /**
-   * The members that keep the cluster from `clusterVersion`. Members that are merely not connected, as most are in a
-   * large cluster, are listed only if no other member is to blame.
+   * The members that prevent an upgrade of the cluster to `clusterVersion`. Members that are merely not connected, as
+   * most are in a large cluster, are listed only if no other member prevents it.
    */
   #holders(clusterVersion: number): ClusterVersionHolder[] {
     const {
@@ -136,8 +143,8 @@ export class ClusterVersionTracker {
       events
     } = this.#node
     const holders = (map?.members ?? []).flatMap(({ id, name, peer }): ClusterVersionHolder[] => {
-      // A configured member that no node has joined as blocks nothing: it holds no data, and the node's version is
-      // checked when it joins.
+      // A member that is configured but has never joined does not block the upgrade: it holds no data, and its node's
+      // version is checked when it joins.
       const known = peer === undefined ? clusterVersion : this.knownBy(id)
       if (known !== undefined) return known < clusterVersion ? [{ name, reason: 'older' }] : []
       return [{ name, reason: events.isPresent(id) ? 'unconnected' : 'absent' }]

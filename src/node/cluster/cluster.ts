@@ -61,7 +61,7 @@ import { describeDuplicateNode, describeStaleDisk } from '../persistence/stale-d
  * learn of changes by gossip.
  */
 const MAP_PUSH_PEERS_MAX = 32
-/** For this many ms, a newer map that a peer has announced is expected to arrive. */
+/** After a peer has announced a newer cluster map, this node expects that map to arrive for this many ms. */
 const ANNOUNCED_MS = 5000
 
 /** The messages of `Cluster.step` that are small but costly to serve, and so are rate-limited (`PeerRateLimiter`). */
@@ -195,7 +195,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return clusterVersionOf(this.map)
   }
 
-  /** This node's number in the map; undefined until it is admitted. */
+  /** This node's member id in the cluster map; undefined until it is admitted. */
   get selfMember(): MemberId | undefined {
     return this.memberOf(this.#options.peer)
   }
@@ -293,7 +293,10 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return this.#handshakes.names()
   }
 
-  /** What is known about the disks of peers, to recognise copies and older states of them. */
+  /**
+   * The handshake manager, which remembers what peers have announced about their disks. That is used to recognise a
+   * peer that runs on a copy of a disk, or on an older state of it.
+   */
   get disks(): HandshakeManager {
     return this.#handshakes
   }
@@ -456,7 +459,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return this.#record.now.isJoining
   }
 
-  /** No partition lacks replicas any more, so this node has finished joining. */
+  /** Records that this node has finished joining. To be called once no partition lacks replicas any more. */
   finishJoining(): void {
     this.#record.update({ isJoining: false })
   }
@@ -553,7 +556,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         this.#bootstrapper.onStatus(from, hello, message, nowMs)
         return
       case 'map-request':
-        // Peers of this cluster get the changes. A node that is still joining needs the full map.
+        // Accepted peers of this cluster get only the changes since their epoch. A node that is still joining needs the
+        // full map.
         if (message.epoch === undefined || this.epoch > message.epoch)
           this.#exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
         return
@@ -606,8 +610,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         peer: from,
         name: hello.name,
         clusterId: hello.clusterId,
-        // Passing our own cluster name skips the name check. We do so if either node has no cluster name, or once we
-        // have a cluster id to compare.
+        // If either node has no cluster name, or this node has a cluster id to compare instead, the names must not be
+        // checked. Passing our own name as the peer's makes that check pass.
         clusterName:
           hello.clusterName === '' || this.#setup.clusterName === '' || this.#clusterId !== undefined
             ? this.#setup.clusterName
@@ -663,7 +667,10 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     else this.notices.onRejectedByPeer(from, name, code, reason, this.selfMember !== undefined)
   }
 
-  /** One of the node's own records is damaged on the disk. Writes them all again from memory. */
+  /**
+   * Writes all of this node's own records (such as its cluster map) again from memory. To be called when one of them is
+   * damaged on the disk.
+   */
   storeAgain(): void {
     const { map } = this
     if (map === undefined) return

@@ -94,7 +94,10 @@ export class ConnectionDiagnostics {
     return [...this.#resolutions.values(), ...(this.#onlyJoins && this.#resolutions.size > 0 ? [ONLY_JOINS] : [])]
   }
 
-  /** Called when the first lookup of an address source is in flight. */
+  /**
+   * Called when the first lookup of an address source (a DNS name, or mDNS on the LAN) has started. Notes that it has
+   * no result yet.
+   */
   onSourceQueried(source: AddressSource, hasCluster: boolean): void {
     if (this.#onlyJoins && !hasCluster && source === LAN) this.#log.info(ONLY_JOINS)
     this.#resolutions.set(source, source === LAN ? 'mDNS has not responded yet' : `${source} is not resolved yet`)
@@ -126,8 +129,9 @@ export class ConnectionDiagnostics {
   }
 
   /**
-   * @param target a peer id, or an address, which may end with one
-   * @param members undefined if this node belongs to no cluster yet
+   * Logs a failed dial, and remembers its reason while this node belongs to no cluster.
+   * @param target a peer id, or an address, which may end with a peer id
+   * @param members the cluster's members; undefined if this node belongs to no cluster yet
    */
   onDialFailed(
     target: string,

@@ -51,11 +51,14 @@ export class DiskIdentity {
    */
   readonly #isLineageInherited: boolean
   /**
-   * Until a member accepts this process, the node keeps announcing this storage batch (group commit) as its newest one.
-   * Undefined after that.
+   * The last storage batch (group commit) before this node began to wait for a member to accept it. Until that happens,
+   * the node keeps announcing this batch as its newest one. Undefined after that.
    */
   #unrecognisedSince: BatchNumber | undefined
-  /** The time at which this process last added a mark because a copy was seen. */
+  /**
+   * The time at which this process last wrote a new mark (a random number) to its disk because a copy of the disk was
+   * detected.
+   */
   #markedMs = -Infinity
   /**
    * The time at which a member first accepted this process as the node that it claims to be, or Infinity if none has
@@ -63,7 +66,7 @@ export class DiskIdentity {
    */
   #welcomeMs = Infinity
 
-  /** @param seed of the random marks */
+  /** @param seed seeds the generator of the marks (random numbers that tell this disk from a copy) */
   constructor(
     cluster: IdentityOwner,
     commit: GroupCommit,
@@ -129,8 +132,8 @@ export class DiskIdentity {
   }
 
   /**
-   * A process on a copy of this disk has connected to a member. From now on, a new mark distinguishes this disk from
-   * the copy.
+   * Called when a process on a copy of this disk has connected to a member. Writes a new mark (a random number) to this
+   * disk, which distinguishes it from the copy from now on.
    */
   onCloneDetected(nowMs: number): void {
     if (nowMs - this.#markedMs < MARK_EVERY_MS) return
@@ -138,7 +141,10 @@ export class DiskIdentity {
     this.#extendLineage()
   }
 
-  /** Adds a mark to this disk, and announces it once it is durable. */
+  /**
+   * Adds a mark (a random number that tells this disk from a copy) to the disk's lineage, its list of marks. Announces
+   * the mark to peers once it is durable.
+   */
   #extendLineage(): void {
     const lineage = extendLineage(this.#record.now.lineage, this.#random.uint32())
     this.#record.update({ lineage })

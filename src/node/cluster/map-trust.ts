@@ -66,7 +66,8 @@ export class MapTrustPolicy {
   /** Whether to believe a peer that claims to have a newer map. */
   trusts(peer: PeerId, nowMs: number): boolean {
     const isTrusted = this.#cluster.memberOf(peer) !== undefined || this.#isOutdated(nowMs)
-    // With a quorum, this node would already know of a newer map.
+    // Remember a rejected claim only if this node's map has no quorum. With a quorum, this node would already know of
+    // any newer map.
     if (!isTrusted && !this.#hasQuorum) this.#doubtedMs = nowMs
     if (!isTrusted && this.#isAlone) this.#contradictedSinceMs = Math.min(this.#contradictedSinceMs, nowMs)
     return isTrusted

@@ -36,7 +36,10 @@ export class OwnNodeRecord {
     this.#commit.afterUrgentFlush(() => {})
   }
 
-  /** Puts the record into the same storage batch as this node's first map, so that both become durable together. */
+  /**
+   * Stores the node's own record, with its cluster id and member id, in the same disk batch as this node's first
+   * cluster map. So both become durable together.
+   */
   joinCluster(place: { readonly clusterId: ClusterId; readonly memberId: MemberId | undefined }): void {
     this.#commit.put(nodeKey(), encodeNodeRecord({ ...this.#record, ...place }))
   }

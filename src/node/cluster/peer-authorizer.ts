@@ -83,13 +83,16 @@ export class PeerAuthorizer {
     this.#invited.delete(peer)
   }
 
-  /** To be called when `map` replaces `before`. @returns the members whose nodes `map` has revoked */
+  /**
+   * Starts the grace period of removed members. To be called when the cluster map `map` replaces `before`.
+   * @returns the members whose nodes `map` has revoked
+   */
   onMapChanged(before: ClusterMap, map: ClusterMap): MemberId[] {
     if (!isClosed(map) || (before.members === map.members && before.admission === map.admission)) return []
     const { nowMs } = this.#node.turn
     for (const [peer, untilMs] of this.#formerMembers) if (untilMs <= nowMs) this.#formerMembers.delete(peer)
-    // Removed members get a grace period, except after a recovery: those have no requests to finish, and their machines
-    // may have been stolen.
+    // Removed members keep their permissions for a grace period, unless a recovery from quorum loss has removed them.
+    // Members removed by a recovery have no requests to finish, and their machines may have been stolen.
     const leaving = recoveryCountOf(map) === recoveryCountOf(before) ? before.members : []
     for (const { peer } of leaving)
       if (peer !== undefined && memberByPeer(map, peer) === undefined)
@@ -189,8 +192,8 @@ export class PeerAuthorizer {
     const isAuthoritative =
       cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
     if (!isAuthoritative || code !== 'not_invited') return isAuthoritative && code === 'revoked'
-    // For a member, the rejection is final only if the peer's map is newer, and so has removed it. An older map may not
-    // list it yet.
+    // If this node is a member, the rejection is final only if the peer's map is newer: this node has then been removed
+    // from the map. An older map may not list this node yet.
     if (cluster.selfMember !== undefined) return epoch > cluster.epoch
     // This process sends its invite, so a rejection for a missing invite was meant for an earlier process, and is not
     // final.

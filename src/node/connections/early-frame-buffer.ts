@@ -31,7 +31,7 @@ export class EarlyFrameBuffer {
   readonly #keptByPeer = new Map<PeerId, Kept>()
   #sizeBytes = 0
 
-  /** Peers whose frames are kept. */
+  /** The number of peers that have buffered frames. */
   get peerCount(): number {
     return this.#keptByPeer.size
   }

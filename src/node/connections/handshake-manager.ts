@@ -69,11 +69,14 @@ export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> 
   /** Present while the node waits to bootstrap a cluster of this many nodes. */
   readonly expected?: number
   readonly clusterName: string
-  /** Undefined if the node does not belong to a cluster yet. */
+  /** The id of the node's cluster. Undefined if the node does not belong to a cluster yet. */
   readonly clusterId: ClusterId | undefined
   readonly generation: Generation
   readonly epoch: Epoch
-  /** The newest durable batch that the node is allowed to announce (`DiskIdentity.announcedBatch`). */
+  /**
+   * The number of the newest durable disk batch that the node is allowed to announce to its peers
+   * (`DiskIdentity.announcedBatch`).
+   */
   readonly durableBatch: BatchNumber
   /**
    * The random marks that distinguish the node's disk from copies of it. Marks that are not durable yet are left out.
@@ -94,7 +97,7 @@ export interface HandshakeOwner {
    * what it says about this node is ignored.
    */
   isMember(peer: PeerId): boolean
-  /** Whether a peer is kept out because it is revoked or has no invite. */
+  /** Decides whether a peer may talk to this node, or is rejected because it is revoked or has no invite. */
   authorizePeer(peer: PeerId, hello: Hello): AuthorizationResult
   /**
    * The message with which this node accepts a handshake. It carries the clock reading that the handshake requested.
@@ -111,7 +114,10 @@ export interface HandshakeOwner {
    * a disk that this node rejected.
    */
   onMemberMarked(peer: PeerId): void
-  /** This node rejects a peer. `name` is given if `HandshakeManager` does not keep the peer's handshake. */
+  /**
+   * Called when this node rejects a peer. `name` is the peer's name. It is given if `HandshakeManager` does not keep
+   * the peer's handshake, so that the name cannot be looked up.
+   */
   onPeerRejected(peer: PeerId, code: RejectionCode, reason: string, name?: NodeName): void
 }
 
@@ -146,9 +152,9 @@ export class HandshakeManager {
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
   /**
-   * If a process connects with a member's identity but a different disk, this node announces that member's newest mark
-   * to the other members. This map records those announcements: for each such member, the position of the announced
-   * mark in the sequence of that member's marks.
+   * A mark is a random number that a node adds to its disk at each start. If a process connects with a member's
+   * identity but a different disk, this node announces that member's newest mark to the other members. For each such
+   * member, this map has the position of the announced mark in the sequence of the member's marks.
    */
   readonly #copied = new Map<PeerId, number>()
   /** The time at which `tick` next checks the connections, or Infinity if no connection needs a check. */
@@ -346,8 +352,8 @@ export class HandshakeManager {
   }
 
   /**
-   * Closes the connections of peers that may no longer be here, because the map has changed or their invites have
-   * expired.
+   * Closes the connections of peers that are no longer authorized, because the cluster map has changed or their invites
+   * have expired.
    */
   reauthorizePeers(nowMs: number): void {
     for (const [peer, link] of this.#links) if (link.hello !== undefined) this.#mayEnter(peer, link, link.hello, nowMs)
@@ -508,8 +514,8 @@ export class HandshakeManager {
         : 'your disk was found to be rolled back earlier, and still lacks the lost data'
     )
     const newest = lineage === undefined ? undefined : newestMark(lineage)
-    // Only a mark newer than the one in `#marks` can identify the rolled-back disk. Any other mark may be on the
-    // original disk too.
+    // Only a disk mark that is newer than the one in `#marks` can identify the rolled-back disk. Any other mark may be
+    // on the original disk too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
       this.#rolledBack.set(peer, newest)
       this.#parts.cluster.onMemberMarked(peer)
@@ -543,10 +549,10 @@ export class HandshakeManager {
   }
 
   /**
-   * Remembers the newest mark of a member's disk. If this node is not a member itself, it relies on what members report
-   * instead (`learnMark`).
+   * Remembers the newest mark of a member's disk (a random number added at each start, to tell the disk from its
+   * copies). If this node is not a member itself, it relies on what members report instead (`learnMark`).
    * @param isSure whether the peer's process counts as the original node. Its mark then replaces the known one, even if
-   * the peer has restarted so often that its lineage no longer reaches back to the known mark
+   * the peer has restarted so often that the marks in its handshake no longer include the known mark
    */
   #remember(peer: PeerId, { lineage }: Hello, isSure = false): void {
     const { cluster, transport } = this.#parts
@@ -621,7 +627,8 @@ export class HandshakeManager {
     // The `welcome` is also sent after a repeated handshake, since the first one may be lost.
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
     if (!isNew) return
-    // A new node needs the marks of all disks. A member only needs those of disks that have been copied.
+    // Send the peer the known disk marks (random numbers that tell a disk from its copies). A new node needs the marks
+    // of all disks. A member only needs those of disks that have been copied.
     for (const [member, known] of this.#marks)
       if (!isMember || this.#copied.has(member))
         this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
@@ -652,8 +659,9 @@ export class HandshakeManager {
   }
 
   /**
-   * @param mark the newest mark of the rejected disk. A process whose disk has a different newest mark ignores the
-   * rejection. Without `mark`, the rejection applies to every process.
+   * Sends the peer a rejection.
+   * @param mark the newest mark (a random number added at each start) of the rejected disk. A process whose disk has a
+   * different newest mark ignores the rejection. Without `mark`, the rejection applies to every process.
    */
   reject(peer: PeerId, code: RejectionCode, reason: string, mark?: number): void {
     this.#parts.cluster.onPeerRejected(peer, code, reason)
@@ -667,8 +675,8 @@ export class HandshakeManager {
   }
 
   /**
-   * Rejects the connected peers that do not know `clusterVersion`, or only the one that is named. Nothing more is taken
-   * from them.
+   * Rejects the connected peers whose release is too old to know `clusterVersion`, and ignores their further messages.
+   * If `only` is given, just that peer is checked.
    */
   rejectOlder(clusterVersion: number, nowMs: number, only?: PeerId): void {
     for (const [peer, link] of this.#links) {

@@ -48,7 +48,10 @@ class PeerOutbox {
   /** Encoded pub/sub frames. Usually undefined. */
   pubsub: Bytes[] | undefined
 
-  /** Whether the box holds only responses to membership probes (`ack` or `nack`), to which the peer need not reply. */
+  /**
+   * Whether the only messages queued for this peer are responses to membership probes (`ack` or `nack`), to which the
+   * peer need not reply.
+   */
   get isResponse(): boolean {
     const count = this.cluster.length + this.replication.length + this.urgent.length + this.kv.length
     return (
@@ -113,7 +116,10 @@ export class Outbox {
     this.#box(to).urgent.push(message)
   }
 
-  /** @returns the stream that the message takes */
+  /**
+   * Queues a key-value request or response for a peer.
+   * @returns the stream on which the message will be sent
+   */
   kv(to: PeerId, message: KvMessage, channel = channelOf(message)): RequestChannel {
     const box = this.#box(to)
     if (channel === 'kv') box.kv.push(message)

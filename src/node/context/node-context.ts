@@ -32,12 +32,13 @@ export interface NodePorts {
   readonly scheduler: Scheduler
   readonly wallClock: WallClock
   /**
-   * The monotonic clock in ms, read within and between turns. It only times requests for reports, and no decision
-   * depends on it. Without it, a request that is completed in its first turn takes 0 ms.
+   * The monotonic clock in ms, read within and between turns of the main loop. It is only used to measure request
+   * latency for reports, and no decision depends on it. Without it, a request that is completed in its first turn is
+   * measured as 0 ms.
    */
   readonly stopwatch?: () => number
   readonly log: Logger
-  /** Undefined if the node has no memory limit. */
+  /** Tells whether the node is short of memory. Undefined if the node has no memory limit. */
   readonly memory?: MemoryGauge | undefined
   /** Signs with this node's key, and checks other nodes' signatures. */
   readonly signatures: Signatures

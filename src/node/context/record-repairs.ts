@@ -18,7 +18,7 @@ export type FetchResult =
   | { readonly kind: 'record'; readonly record: Uint8Array }
   /** Every member has responded that it has no good copy. */
   | { readonly kind: 'lost'; readonly hole: Uint8Array }
-  /** The record has been replaced since. The reader has to begin again with a newer state. */
+  /** A write has replaced the record since it was read. The reader has to begin again with a newer state. */
   | { readonly kind: 'overwritten' }
   /**
    * Not known yet, for example because a member is unresponsive. The repair continues, and the reader may try again
@@ -56,13 +56,17 @@ export interface RecordRepairs {
    */
   reportDamage(bucket: Bucket, key: Uint8Array, reason: string, source: DamageSource): void
   /**
-   * Like `reportDamage`, but also fetches the record for a reader of a frozen state. Calls `done` once, within a few
-   * seconds and never before this call returns. May be called between turns. Calls that are made together share their
-   * messages.
-   * @param damage what the reader got. A hole is passed as `bytes`, as `RangeReader` does
+   * Like `reportDamage`, but also fetches the record for a reader of a point-in-time view. Calls `done` once, within a
+   * few seconds and never before this call returns. May be called between turns. Calls that are made together share
+   * their network messages.
+   * @param damage what the reader got. A hole (the placeholder of a lost value) is passed as `bytes`, as `RangeReader`
+   * does
    */
   readonly fetch: (damage: Damage, source: DamageSource, done: (fetched: FetchResult) => void) => void
-  /** Like `fetch`, for a reader of the current state. */
+  /**
+   * Like `reportDamage`, but also tells a reader of the current state how the repair has ended. A reader of a
+   * point-in-time view uses `fetch` instead.
+   */
   repair(record: RecordName, reason: string, source: DamageSource, done: (outcome: RepairOutcome) => void): void
   /** Whether any record is being repaired. */
   readonly isBusy: boolean

@@ -43,7 +43,7 @@ export class ConfigEditProposer {
   readonly #node: ClusterContext
   readonly #rpc: CoordinatorRpc<'settings'>
   readonly #self: NodeName
-  /** Undefined if this node was started without a file. */
+  /** The cluster-wide settings in this node's configuration file. Undefined if this node was started without a file. */
   readonly #file: (Omit<FileSettings, 'edits'> & { readonly values: SettingValues }) | undefined
   #edits: readonly SettingEdit[]
   /** The last outcome that was logged for each setting. */

@@ -174,7 +174,10 @@ export class CoordinatorClient {
     })
   }
 
-  /** Requests any change that clients may request. */
+  /**
+   * Requests a change of the cluster map from the coordinator. `command` may be of any kind that clients are allowed to
+   * request.
+   */
   change(command: MapCommand, options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     if (this.#node.cluster.map === undefined) callback(NO_CLUSTER)
     else

@@ -32,7 +32,6 @@ export class CoordinatorService implements ChangeReview {
     byCount: new Map<number | undefined, PlanResponse>()
   }
 
-  /** @param replaceAfterMs how long the coordinator waits for an absent member, in ms */
   constructor(node: ClusterContext, coordinator: Coordinator, recovery: QuorumRecovery, reports: PlacementReporter) {
     this.#node = node
     this.#coordinator = coordinator

@@ -491,8 +491,9 @@ export class Coordinator {
   }
 
   /**
-   * Whether a partition tolerates the loss of a node, but the map does not. A member that is not connected to the
-   * coordinator gets no vote on the map, and a new node has to wait for that vote.
+   * Whether some partition has enough present voters to tolerate the loss of a node, while the cluster map's Raft group
+   * does not. This can happen because a member that is not connected to the coordinator is not made a voter of that
+   * group. A new node has to wait until the group has enough voters.
    */
   #isMapWeakerThanData({ replicaCount, systemVoters, partitions }: ClusterMap): boolean {
     const isSafe = (voters: readonly MemberId[] = []): boolean =>

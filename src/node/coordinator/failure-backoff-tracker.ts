@@ -14,7 +14,7 @@ const BACKOFF_MS_MAX = 3_600_000
 interface TrackedFailure<Subject> {
   readonly subject: Subject
   readonly reportedMs: number
-  /** The failure is assumed to persist for `delayMs` after the report. */
+  /** The failure is assumed to persist for `backoff.delayMs` after it was reported. */
   readonly backoff: Backoff
 }
 
@@ -62,7 +62,7 @@ export class FailureBackoffTracker<Subject> {
     )
   }
 
-  /** The failures that are assumed to persist now. */
+  /** The reported failures that are still assumed to exist, because their backoff has not ended. */
   get current(): readonly Subject[] {
     return this.#known.length === 0
       ? []

@@ -8,7 +8,10 @@ import type { CoordinatorRpc } from '../calls/coordinator-rpc.js'
 const REQUEST_EVERY_MS = 10_000
 /** Milliseconds to wait for the coordinator's response. */
 const RESPONSE_TIMEOUT_MS = 5000
-/** How long a response stays valid, in ms: long enough for a monitor that reads the value once a minute. */
+/**
+ * How long the failure tolerance that the coordinator has reported stays valid, in ms: long enough for a monitor that
+ * reads the value once a minute.
+ */
 const TRUSTED_MS = 70_000
 
 interface Reported {

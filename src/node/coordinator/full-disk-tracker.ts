@@ -54,8 +54,8 @@ interface FullDisk {
   /** The number of replicas that the member held or was assigned at the last call of `plan`. */
   count: number
   /**
-   * How many replicas the next round moves off the disk. Doubles each time, so that all replicas soon leave a disk that
-   * other programs have filled.
+   * How many replicas are moved off the disk the next time that it is still full. Doubles each time, so that all
+   * replicas soon leave a disk that other programs have filled.
    */
   roundCount: number
   nextRoundMs: number
@@ -76,7 +76,10 @@ export class FullDiskTracker {
     this.#replaceAfterMs = replaceAfterMs
   }
 
-  /** Takes a master's report on its group. */
+  /**
+   * Records which members' disks are nearly full according to a master's report on its Raft group, and which have free
+   * space again.
+   */
   report(
     { partition, voters, learners, full = [] }: Pick<GroupPlacement, 'partition' | 'voters' | 'learners' | 'full'>,
     nowMs: number
@@ -131,8 +134,8 @@ export class FullDiskTracker {
       const count = replicasOn(member)
       disk.count = count
       const isFull = disk.reportedMs.size > 0
-      // Postpone the next round while replicas are still moving off a full disk, or none were added to a disk with free
-      // space.
+      // Postpone the next change of `keptCount` in two cases: the disk is full and replicas are still moving off it, or
+      // the disk has free space and no replicas were added to it.
       if (isFull ? count > disk.keptCount : count <= disk.keptCount) disk.nextRoundMs = nowMs + ROUND_MS
       else if (nowMs < disk.nextRoundMs) continue
       else if (!isFull) disk.keptCount = count // the newly added replicas have fitted on the disk for a whole round

@@ -44,7 +44,10 @@ export class JoinReadinessChecker {
     this.#unreachedMs = UNREACHED_PROBES * node.options.tuning.probeIntervalMs
   }
 
-  /** @param respond is not called if this node is not the coordinator, or the request is repeated meanwhile */
+  /**
+   * Responds to a new member with the number of partitions that it has to wait for before it is ready.
+   * @param respond is not called if this node is not the coordinator, or the request is repeated meanwhile
+   */
   handle(newMember: MemberId, respond: (missingCount: number) => void, nowMs: number): void {
     const { replicas } = this.#node
     const map = replicas.coordinatorMap

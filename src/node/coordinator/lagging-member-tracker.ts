@@ -19,14 +19,14 @@ export class LaggingMemberTracker {
    * nothing about the disk of a member that has never responded to it.
    */
   #full: ReadonlySet<MemberId> = new Set()
-  /** Members that did not store the last seal in time. */
+  /** Members that did not store the last seal (the log entry that stops a partition for a merge) in time. */
   readonly #missed = new Set<MemberId>()
 
   constructor(reports: MasterReportStore) {
     this.#reports = reports
   }
 
-  /** Forgets everything, because another plan begins. */
+  /** Forgets which members have lagged. Called when another plan (a change of the number of partitions) begins. */
   reset(): void {
     this.#sinceMs.clear()
     this.#missed.clear()
@@ -44,7 +44,10 @@ export class LaggingMemberTracker {
     for (const member of lagging) if (!this.#sinceMs.has(member)) this.#sinceMs.set(member, nowMs)
   }
 
-  /** A merge was abandoned because these members had not stored the seal. */
+  /**
+   * Records that a merge was abandoned because these members had not stored the seal, the log entry that stops a
+   * partition for a merge.
+   */
   recordMissedSeal(members: readonly MemberId[]): void {
     for (const member of members) this.#missed.add(member)
   }

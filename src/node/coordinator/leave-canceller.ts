@@ -4,7 +4,7 @@ import type { MemberHealth } from '../peers/member-health.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 import type { Coordinator } from './coordinator.js'
 
-/** Milliseconds between two checks. */
+/** Milliseconds between two checks for requests to leave the cluster that have to be cancelled. */
 const CHECK_EVERY_MS = 500
 /**
  * If a member that requested to leave is absent, the coordinator (the node that decides on placement) assumes that the

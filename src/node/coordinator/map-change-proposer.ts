@@ -130,8 +130,8 @@ export class MapChangeProposer {
   readonly #review: ChangeReview
   readonly #pending: PendingCallTable<Call & { readonly callback: (response: ChangeResult) => void }>
   /**
-   * The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before
-   * each round of `#pending`.
+   * The changes that this node, as the coordinator, has proposed for the clients of all nodes and not responded to yet.
+   * At most `WAITING_MAX`. They are checked each time before the requests in `#pending` are retried.
    */
   #proposed: Proposed[] = []
   /** The epoch of the map in which `#noteMade` last looked for the proposed changes. */
@@ -164,7 +164,10 @@ export class MapChangeProposer {
     return this.count > 0 ? this.#pending.nextRoundMs : Infinity
   }
 
-  /** A client of this node requests a change. @param callback called once */
+  /**
+   * Requests a change of the cluster map for a client of this node.
+   * @param callback called once
+   */
   request(
     command: MapCommand,
     { timeoutMs, requester }: CallOptions,
@@ -189,7 +192,7 @@ export class MapChangeProposer {
     )
   }
 
-  /** Another node has sent a change that one of its clients requests. */
+  /** Handles a request to change the cluster map, which another node has forwarded for one of its clients. */
   #request(
     from: PeerId,
     { id, command, revokedEpoch }: ClusterMessage & { readonly kind: 'change-request' },
@@ -208,8 +211,9 @@ export class MapChangeProposer {
   }
 
   /**
-   * Marks the proposals that the map shows as applied. By the next round the map may hide a change: a cancelled plan
-   * may have ended, and another one begun.
+   * Marks the proposed changes that the cluster map shows as made. This cannot wait until the responses are due,
+   * because a later map may no longer show a change: for example, a cancelled plan may have ended, and another one
+   * begun.
    */
   #noteMade(): void {
     const map = this.#node.replicas.coordinatorMap

@@ -10,7 +10,7 @@ import type { ClusterShape, PlanStep } from '../../../protocols/cluster/index.js
 export interface PlannedPartition {
   readonly firstBucket: number
   readonly bucketCount: number
-  /** The members that hold its replicas. The first is the preferred master. */
+  /** The members that hold the partition's replicas. The first is the preferred master. */
   readonly replicas: readonly MemberId[]
   /** Approximate bytes of keys and values. */
   readonly sizeBytes: number

@@ -142,7 +142,7 @@ export class PlacementReconciler {
     return this.#checkAtMs
   }
 
-  /** Checks at the next tick. */
+  /** Makes the next `tick` check all replicas. */
   checkSoon(): void {
     this.#checkBy(0)
   }
@@ -183,7 +183,7 @@ export class PlacementReconciler {
       const { partition } = replica
       const isLeading = replica.isMaster && replica.group.isLeaderReady
       if (!isLeading) {
-        // done before any `continue`, so that no old state is left if this node leads the group again much later
+        // Do this before any `continue`, so that no old state is left if this node leads the group again much later.
         this.#progress.delete(partition)
         this.#unusableTimes.delete(partition)
       }
@@ -275,7 +275,7 @@ export class PlacementReconciler {
     const latestRoles = this.#currentRoles(replica, map, desired, nowMs)
     // A change of the voters is reported only once it is committed, because a new node's readiness relies on it.
     const roles = isSameList(latestRoles.voters, committedRoles.voters) ? latestRoles : committedRoles
-    // The step may have added a learner, which has no data yet.
+    // `#step` may just have added a learner, which has no data yet.
     const incomplete = [
       ...lacking,
       ...roles.learners.filter(
@@ -372,7 +372,8 @@ export class PlacementReconciler {
   #unusable({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
     const useless = followers
       .filter(({ member, hasState, mode, hasOldState, isReceivingSnapshot, silentSinceMs }) => {
-        // A new replica that got no snapshot, perhaps because it does not fit on the disk.
+        // Whether this is a new replica that has received no snapshot, perhaps because the snapshot does not fit on its
+        // disk.
         const lacksState = !hasState || (mode === 'snapshot' && !hasOldState)
         const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
         return (
@@ -422,8 +423,8 @@ export class PlacementReconciler {
     const { lastLeaderContactMs, configuration, isInstalling, appliedIndex, commitIndex } = replica.group
     if (retiredIndex !== undefined) {
       if (replica.isReceiving) return // delete it only after the incoming snapshot has ended
-      // Keep the replica until it has applied all committed entries. One may be a split, and the new partition needs
-      // its replica here.
+      // Keep the replica until it has applied all committed entries. One of them may be a split, which creates the new
+      // partition's replica on this node.
       if (!isInstalling && appliedIndex < commitIndex) return
       if (this.#node.replicas.quorumLossRecovery.mayHaveLastKeys(replica)) return
       if (this.#node.cluster.isBehind) return // the newer map may have a split that this replica has missed

@@ -60,9 +60,9 @@ export class ReplacementPolicy {
     // Whether a member joined before all present ones. Member ids grow with each admission.
     const predatesAll = ({ id }: MapMember): boolean => present.every((other) => other > id)
     const isLongGone = ({ id }: MapMember): boolean => this.#availability.goneMs(id, nowMs) >= this.#replaceAfterMs
-    // If a deploy starts each new node before it stops an old one, no node joins after the last old one stops. Mark it
-    // as replaced anyway. Only the other members' `replacedBy` shows that there was a deploy, so they stay in the map
-    // until this one is marked too.
+    // If a rolling deploy starts each new node before it stops an old one, no node joins after the last old member
+    // stops. Mark that member as replaced anyway. Only the other old members' `replacedBy` shows that there was a
+    // deploy, so they stay in the map until the last one is marked too.
     const last = absent.find((member) => member.replacedBy === undefined && predatesAll(member))
     const by = present.at(-1)
     if (last !== undefined && by !== undefined && isLongGone(last)) return [{ kind: 'replace', member: last.id, by }]
@@ -74,8 +74,8 @@ export class ReplacementPolicy {
       // Otherwise frequent deploys would fill the map.
       const isSuccessorReplaced = !map.members.some((each) => each.id === replacedBy && each.replacedBy === undefined)
       if (predatesAll(member) && isSuccessorReplaced) return true
-      // Whether its successor replaced only this member. One new node is no substitute for several, such as a whole
-      // zone that is down.
+      // Whether the member's successor has replaced only this member. One new node is no substitute for several
+      // members, such as a whole zone that is down.
       const isOneForOne = replaced.every((other) => other === member || other.replacedBy !== replacedBy)
       return last === undefined && isLongGone(member) && (isOneForOne || predatesAll(member))
     }

@@ -105,9 +105,9 @@ export class ReplicaPlacer implements ReplicaPlacement {
       )
     // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and
     // their number is even, add an absent member: the number becomes odd, and all replicas vote. The partition still
-    // tolerates the same number of failures. But its quorum is larger, so each write must reach more disks. An absent
-    // member without replicas cannot get any, and would stop all balancing. It is added only to keep two candidates
-    // from counting as a two-member cluster.
+    // tolerates the same number of failures. But its quorum is larger, so each write must reach more disks. Normally
+    // the absent member must already hold replicas: it cannot receive any, and waiting for it would stop all balancing.
+    // One without replicas is added only to keep two candidates from counting as a two-member cluster.
     const isUseful = (member: MemberId): boolean =>
       candidates.length <= 2 || map.partitions.some(({ replicas }) => replicas.includes(member))
     const absent = this.#availability.missing(map, nowMs).find((each) => !candidates.includes(each) && isUseful(each))
@@ -203,7 +203,8 @@ export class ReplicaPlacer implements ReplicaPlacement {
         kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
       )
     }
-    // Repairs do not choose masters, so the preferred zone is applied here too.
+    // Repair moves do not choose preferred masters. So members in the preferred zone are put first here too, not only
+    // when balancing.
     const leaders = present.filter(
       (member) => preferredZone !== undefined && zoneOf(member) === preferredZone && !unfit.unsteady.includes(member)
     )
@@ -330,7 +331,7 @@ export class ReplicaPlacer implements ReplicaPlacement {
     { all, unsteady }: UnfitMembers
   ): readonly MemberId[] {
     const placement = this.#reports.of(id)
-    // The preferred master, or the next replica that is present.
+    // The likely master: the preferred one if it is present, otherwise the next replica's member that is present.
     const master = replicas.find((member) => present.includes(member))
     const useless =
       placement === undefined

@@ -39,7 +39,8 @@ export class ReplicaRemovalGuard {
     const leaver = followers.find((each) => each.member === member)
     if (slice === undefined || leaver === undefined || storedBytes === 0) return true
     if (leaver.hasLostLog) return this.#verified.ensure(replica)
-    // Keep a silent member while a repair may be waiting for its response: it may be running behind a broken link.
+    // Keep a silent member while a record repair may be waiting for that member's response. The member may still be
+    // running, with only its link to this node broken.
     const isQueried = health.isPresent(member) && repairs.openIn(slice.range).length > 0
     if (turn.nowMs - leaver.silentSinceMs >= options.tuning.replaceAfterMs && !isQueried) return true
     const desired = this.#desired.get(replica) ?? []
@@ -52,8 +53,8 @@ export class ReplicaRemovalGuard {
           each.hasState &&
           each.matchIndex >= configuration.index
       )
-    // If values are lost, verify the replica even though a new one is complete. That queries the member to be removed
-    // again, which may have been away when the loss was found.
+    // If values are lost, verify the master's replica even though a new replica is complete. The verification queries the
+    // member that is to be removed for those values again: it may have been away when the loss was found.
     return (hasNewReplica && repairs.lostIn(slice.range).length === 0) || this.#verified.ensure(replica)
   }
 }

@@ -9,7 +9,7 @@ import type { SpareReplicaPolicy } from './spare-replicas.js'
 /** What a master knows about another member of its group. */
 export interface StepFollower {
   readonly member: MemberId
-  /** The member has the entries that were committed a moment ago. */
+  /** Whether the member has all log entries that were committed as of a moment ago. */
   readonly isCaughtUp: boolean
   /** The member responded within the last election timeout. */
   readonly isPresent: boolean

@@ -329,8 +329,8 @@ export class ScalePlanExecutor {
         continue
       const stuck = [left, right].find((partition) => this.#parts.validator.isWithoutQuorum(partition))
       if (stuck !== undefined) {
-        // Postpone the merge: `stuck` has no quorum and cannot move, and moving its neighbour to it could cost a
-        // replica.
+        // Postpone the merge. `stuck` has no quorum, so its replicas cannot move, and moving its neighbour to the
+        // members of `stuck` could leave the neighbour with fewer replicas.
         progress.waitingFor = this.#parts.validator.describeLostQuorum(map, stuck)
         continue
       }
@@ -506,8 +506,8 @@ export class ScalePlanExecutor {
       partitions.every(({ id, replicas }) => {
         const desired = rolesOf(replicas)
         const roles = this.#parts.reports.of(id) ?? desired
-        // A learner is done only when the whole move is: the master removes old members only once the desired learners
-        // have all data.
+        // A member that should be a learner counts as done only when the whole move is complete, because the master
+        // removes old members only once the desired learners have all data.
         return hasDesiredRole(roles, desired, member) && (roles.voters.includes(member) || hasSameRoles(roles, desired))
       })
     const reachable = target.filter((member) => isDone(member) || this.#isAwaited(map, plan, member, nowMs))

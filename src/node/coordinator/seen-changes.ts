@@ -19,7 +19,10 @@ export interface SeenChangeParts {
   readonly turn: Turn
 }
 
-/** A change of who may use the cluster. */
+/**
+ * A change of access to the cluster (tokens, invites or revocations), whose response waits until this node has seen the
+ * change in its own cluster map.
+ */
 interface SeenChange<Command> {
   /** Whether the response waits until every partition has confirmed the change. */
   readonly needsConfirmation: boolean
@@ -65,10 +68,10 @@ export function changeAndAwaitMap<Command extends MapCommand>(
 }
 
 /**
- * Makes revocations of access take effect everywhere, by committing a log entry in each partition. No node accepts the
- * entry without this node's revocations, so afterwards they are on the disks of a majority, and every later master
- * knows them (`../DESIGN.md`, "Revoking permissions"). A partition that is split off later gets them with the entry
- * that splits it.
+ * Makes revocations of access take effect everywhere, by committing a log entry in each partition. A node accepts the
+ * entry only once it knows all revocations that this node knows. So afterwards the revocations are on the disks of a
+ * majority, and every later master knows them (`../DESIGN.md`, "Revoking permissions"). A partition that is split off
+ * later gets them with the entry that splits it.
  */
 function confirmRevocations(
   { gateway, turn }: SeenChangeParts,

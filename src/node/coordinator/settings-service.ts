@@ -60,6 +60,8 @@ export class SettingsService {
   }
 
   /**
+   * Responds with the cluster's settings. If the request contains a node's configuration file, first decides whether
+   * the file's edits change them.
    * @param from the requesting node, or undefined if it is this one
    * @param callback is called at most once. It is not called if this node cannot respond now
    */

@@ -98,9 +98,10 @@ export function zoneTolerance(view: ToleranceView, reported: () => NeededZones |
 }
 
 /**
- * Calls `visit` for each set of voters whose quorum is needed, with those that work, and how many of them may fail.
- * That number is negative if the group does not work now.
- * @returns false if the voters of some partition are not known here, so that its desired ones were taken
+ * Calls `visit` for each set of voters whose quorum is needed. `visit` gets the voters that work, and how many of them
+ * may fail. That number is negative if the group has no quorum now.
+ * @returns false if this node does not know the actual voters of some partition, and has used its desired voters
+ * instead
  */
 function visitQuorums(
   { nowMs, replicas, reportOf, isRunning, isFaulty, isPresent }: ToleranceView,

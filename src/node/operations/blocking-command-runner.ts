@@ -39,7 +39,10 @@ interface BlockedCommand {
   /** The query with which the command waits at the master. Undefined while the command is being executed. */
   waiting: ClientRequest | undefined
   isCancelled: boolean
-  /** Since when every attempt to pop an element that the master offered has come too late. Otherwise undefined. */
+  /**
+   * The time since which every attempt to pop an offered element has reached the master too late. Undefined while its
+   * attempts are not late.
+   */
   lateSinceMs: number | undefined
 }
 
@@ -102,7 +105,7 @@ export class BlockingCommandRunner {
     return error
   }
 
-  /** Fails a command with `stopping`, unless an attempt is in flight and finds an element. */
+  /** Fails a blocked command with the error `stopping`, unless its pop is already in flight and finds an element. */
   cancel(request: BlockingRequest): void {
     const blocked = this.#all.get(request)
     if (blocked === undefined || blocked.isCancelled) return
@@ -127,7 +130,10 @@ export class BlockingCommandRunner {
     }
   }
 
-  /** To be called at the end of each turn. */
+  /**
+   * Counts the turn, and requests another one if a command is waiting to claim an offered element. To be called at the
+   * end of each turn of the main loop.
+   */
   endTurn(): void {
     this.#turnCount++
     if (this.#offered.length > 0) this.#node.scheduler.requestTurn()
@@ -203,8 +209,8 @@ export class BlockingCommandRunner {
   }
 
   /**
-   * Continues a command whose attempt found nothing. @param isExpected whether the master may be keeping its position
-   * in the wait queue
+   * Continues a blocking command whose attempt found no element: it waits again, or times out.
+   * @param isExpected whether the master may be keeping the command's position in the wait queue
    */
   #resume(blocked: BlockedCommand, isExpected: boolean): void {
     if (blocked.isCancelled) return this.#fail(blocked, failure(STOPPED))

@@ -60,7 +60,10 @@ export function splitByPartition({ cluster: { map } }: StoreContext, buckets: Bu
   return subranges
 }
 
-/** The buckets that are left when a partition has responded for those up to `last`. */
+/**
+ * The part of `buckets` that is still to be queried after a partition's response has covered the buckets up to `last`.
+ * Undefined if none is left.
+ */
 export const restOf = (buckets: BucketRange, last: Bucket): BucketRange | undefined =>
   last < buckets.last ? { first: toBucket(last + 1), last: buckets.last } : undefined
 

@@ -21,7 +21,10 @@ import type { Page, PageRequest } from './scan-page.js'
 import { firstPageOf } from './scan-executor.js'
 import type { ScanExecutor } from './scan-executor.js'
 
-/** How many commands of one clear, or of one lane of a prefix, are in progress at a time. */
+/**
+ * How many delete or clear commands are in flight at a time for one clear. For a clear by prefix, the limit applies to
+ * each of its parallel workers (lanes).
+ */
 const COMMAND_COUNT_MAX = 64
 /** A clear by prefix divides its buckets among this many parallel workers (lanes), to keep several masters busy. */
 const LANE_COUNT = 4
@@ -72,9 +75,10 @@ export class ClearOperation {
   }
 
   /**
-   * Clears one database or all, partition by partition. The gateway retries a command under its sequence number, and
-   * the partition with the command's first bucket then repeats its first response, also after a split or merge. That
-   * response says where the next command has to begin. So no bucket is cleared twice, and none is left out.
+   * Clears one database or all, partition by partition. The gateway retries a command with the same sequence number.
+   * The partition that has the command's first bucket then repeats its original response, even after a split or merge.
+   * That response says at which bucket the next command has to begin. So no bucket is cleared twice, and none is left
+   * out.
    */
   #clearDatabase(database: number | 'all'): void {
     const deadline = new Deadline(this.#node, this.#options)
@@ -138,8 +142,8 @@ export class ClearOperation {
   }
 
   /**
-   * Deletes the keys of the page just listed, and meanwhile lists the next page. Each step has the whole timeout,
-   * because the number of steps has no limit.
+   * One step of a clear: deletes the keys in `blocks` (the page that was listed last), and meanwhile lists the next
+   * page (`request`). Each step has the whole timeout, because the number of steps has no limit.
    */
   #step(
     request: PageRequest | undefined,

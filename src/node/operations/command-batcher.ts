@@ -13,7 +13,10 @@ import type { StoreContext } from './bucket-requests.js'
 const CONCURRENCY_MIN = 8
 /** The largest call that is batched, in bytes; larger ones gain little. This limits a batch to 256 KiB. */
 const CALL_BYTES_MAX = 2048
-/** The share of the last round's clients to wait for. As in `CommitDelay`, some may never return. */
+/**
+ * A batch is sent once this share of the expected calls has arrived: one call is expected from each client of the
+ * previous batch. As in `CommitDelay`, some clients may never send another.
+ */
 const EXPECTED_SHARE = 0.9
 /**
  * New calls wait for the previous round of calls for at most this multiple of `commitDelayMsMax`, because that round
@@ -37,7 +40,7 @@ interface Queue {
   readonly id: string
   readonly calls: Call[]
   round: Round
-  /** When the round last sent a call, or ended. */
+  /** When this queue last sent a call, or when the last of its calls in flight ended. */
   activeMs: number
   /** When the first of `calls` arrived. */
   sinceMs: number
@@ -48,7 +51,7 @@ interface Queue {
   expectedCount: number
 }
 
-/** Creates the decoder for the response to the gateway's next write. */
+/** Returns the function that converts the response to the next write that is sent through the gateway. */
 type CreateDecoder = (bucket: Bucket) => (response: CommandResponse) => ProgramResponse
 
 /** Whether a write program can be batched: it must be small, and use no field that a batch cannot store per call. */
@@ -176,7 +179,10 @@ export class CommandBatcher {
     )
   }
 
-  /** Gives each call its replies. A call that has certainly not run is sent alone, and so gets its own error. */
+  /**
+   * Splits the response to a batch among its calls. A call that has certainly not run is sent again on its own, so that
+   * it gets its own error.
+   */
   #distribute(calls: readonly Call[], result: ProgramResponse): void {
     const { gateway } = this.#node
     if (result.kind === 'failed') {

@@ -2,17 +2,20 @@ import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import type { StoreContext } from './bucket-requests.js'
 import { ownProgram } from './program-dispatcher.js'
 
-/** How often a master looks for garbage while there was none, in ms, and how soon it looks again while there is. */
+/**
+ * The time between two checks for deleted collections whose records are still on disk, in ms: `idle` if the last check
+ * found none, `busy` otherwise.
+ */
 const CHECK_EVERY_MS = { idle: 1000, busy: 10 } as const
 /** The number of tree records of deleted collections that one garbage collection program reads. */
 const COLLECT_COUNT = 128
-/** Maximum number of garbage collection programs that are sent in one round. */
+/** The maximum number of garbage collection programs that are in flight at once. */
 const ROUND_COUNT_MAX = 8
 const TIMEOUT_MS = 5000
 
 /**
- * Removes the trees of deleted collections, in the partitions that this node is the master of. It sends them programs
- * that do so, round by round, in the time left over by client requests.
+ * Removes the B+tree records of deleted collections, in the partitions that this node is the master of. It sends those
+ * partitions internal programs that each remove some records, and throttles them in favour of client requests.
  */
 export class GarbageCollector {
   readonly #node: StoreContext
@@ -20,8 +23,8 @@ export class GarbageCollector {
   #isBusy = false
   #inFlightCount = 0
   /**
-   * The number of rounds so far. Each round begins at another garbage stack, so that a failing stack does not hold up
-   * the others.
+   * How many batches of collection programs were sent so far. Used to rotate through the buckets and databases that
+   * have garbage, so that one whose collection fails does not hold up the others.
    */
   #roundCount = 0
 

@@ -17,8 +17,8 @@ export class LostMessageReporter {
   readonly #node: StoreContext
   readonly #reportLoss: () => void
   /**
-   * For each bucket with programs of unknown outcome, the session floor (lowest pending sequence number) that keeps
-   * them from committing once it is logged.
+   * For each bucket with programs of unknown outcome, the value that this node's session floor (its lowest pending
+   * sequence number) has to reach. Once that floor is in the log, those programs can no longer commit.
    */
   readonly #floors = new Map<Bucket, number>()
   /**

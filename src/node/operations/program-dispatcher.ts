@@ -26,7 +26,7 @@ import { failureOf } from './transact.js'
 const UNCONFIRMED_BYTES_MAX = 128 * 1024
 /** The memory overhead of a retained output, in bytes. */
 const OUTPUT_OVERHEAD_BYTES = 32
-/** The timeout of an `ownProgram`, in ms. */
+/** The timeout, in ms, of a program that the node sends for its own housekeeping (`ownProgram`). */
 export const OWN_TIMEOUT_MS = 5000
 
 interface KeptOutput {
@@ -34,11 +34,11 @@ interface KeptOutput {
   readonly bytes: number
 }
 
-/** The bucket of a step's keys. A step without keys can run anywhere. */
+/** The hash bucket of the keys of a program's step. A step without keys can run in any bucket. */
 export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>
   bucketOf(bytesOf(step?.tag ?? ''), database)
 
-/** A program without steps, for the node's own purposes. */
+/** A program without steps (commands), which the node sends for its own housekeeping, such as garbage collection. */
 export const ownProgram = (bucket: Bucket, database: number): Program => ({
   bucket,
   database,
@@ -51,7 +51,10 @@ export const ownProgram = (bucket: Bucket, database: number): Program => ({
 export class ProgramDispatcher {
   readonly batcher: CommandBatcher
   readonly #node: StoreContext
-  /** For each partition, the programs whose outputs have arrived since this node last acknowledged outputs. */
+  /**
+   * For each partition, the program outputs that this node has received but not acknowledged yet. The partition retains
+   * them until then.
+   */
   readonly #unconfirmed = new Map<PartitionId, { readonly outputs: KeptOutput[]; bytes: number }>()
 
   constructor(node: StoreContext) {
@@ -59,7 +62,10 @@ export class ProgramDispatcher {
     this.batcher = new CommandBatcher(node, (bucket) => this.#createDecoder(bucket))
   }
 
-  /** @param ticket identifies a blocking command on this node. Given only if the command may wait */
+  /**
+   * Executes the commands of `request` as one program, in the partition that has their keys.
+   * @param ticket identifies a blocking command on this node. Given only if the command may wait
+   */
   run(
     request: ProgramRequest,
     options: StoreOptions,
@@ -85,8 +91,8 @@ export class ProgramDispatcher {
     const excess = validateSize(full)
     if (excess !== undefined) return callback(failure(excess))
     if (isWrite || request.isOrdered !== true) return this.#sendWithoutScripts(full, isWrite, options, callback)
-    // An ordered read goes through the Raft log. If its reply is too long for the log, it is then rerun as a plain
-    // read.
+    // An ordered read goes through the Raft log. If its reply is too long for the log, it is run again as a plain read,
+    // outside the log.
     this.#sendWithoutScripts({ ...full, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
       if (first.kind === 'ran' && first.stop?.kind === 'full' && first.replies.length === 0)
         this.#sendWithoutScripts(full, false, options, callback)
@@ -135,7 +141,10 @@ export class ProgramDispatcher {
     gateway.command(bucket, { op: 'program', program }, options, (done) => callback(decode(done)), turn.nowMs)
   }
 
-  /** The decoder for the response to the gateway's next write. */
+  /**
+   * Returns the function that converts the response to the next write that is sent through the gateway. Must be called
+   * right before that write, because it captures the write's sequence number.
+   */
   #createDecoder(bucket: Bucket): (response: CommandResponse) => ProgramResponse {
     const { nextSequence: sequence, floor } = this.#node.gateway
     return (done) => {

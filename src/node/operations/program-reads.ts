@@ -9,10 +9,16 @@ import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-requ
 import { ProgramStateReader } from '../replicas/proposals/program-state-reader.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 
-/** In a turn's budget for reads, a unit of work counts as this many bytes. */
+/**
+ * The reads of one turn have a budget in bytes. Each work unit that a program spends (`WorkMeter`) counts as this many
+ * bytes.
+ */
 const BYTES_PER_WORK = 128
 
-/** @throws {DiskError | DecodeError} */
+/**
+ * Runs a read-only program on the replica's state, and responds to `work`.
+ * @throws {DiskError | DecodeError}
+ */
 export function readProgram(
   queue: RequestQueue,
   work: PendingRead,

@@ -26,7 +26,7 @@ export class QueryExecutor {
   }
 
   /**
-   * Executes a query. Must settle `work`, now or later.
+   * Executes a query, and must respond to it by calling `work.settle`, now or later.
    * @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work`
    */
   respond(queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {

@@ -17,8 +17,8 @@ import { transact } from './transact.js'
  */
 const QUERY_COUNT_MAX = 16
 /**
- * A page counts as slow after this many rounds of queries, or if a replica has returned a partial result. A slow page
- * ends at half of its timeout.
+ * A page of a scan counts as slow once the partitions were queried for it this many times in a row, or if a replica has
+ * returned a partial result. A slow page is returned early, at half of its timeout.
  */
 const QUICK_ROUNDS_MAX = 64
 /** How many large values are fetched at a time. Together they fit into the page, unless they have grown meanwhile. */
@@ -33,7 +33,7 @@ export interface PageRequest {
   readonly limit: number
 }
 
-/** `next` is undefined if this is the last page. */
+/** The result of reading one page of a scan. `next` is undefined if this is the last page. */
 export type Page =
   | { readonly kind: 'page'; readonly keys: readonly FoundKey[]; readonly next: ScanPosition | undefined }
   | Failed
@@ -75,7 +75,10 @@ export class ScanPageCollector {
       )
   }
 
-  /** Runs one round of the merge, for the order `bytes`. */
+  /**
+   * Runs one round of queries to the partitions, for the scan order `bytes`, which merges their keys into one sorted
+   * page.
+   */
   #merge(merge: PageMerge<BucketRange>): void {
     const reads = merge.nextReads().slice(0, QUERY_COUNT_MAX)
     const part = reads.length === 0 || this.#shouldEnd() ? merge.page() : undefined
@@ -107,7 +110,10 @@ export class ScanPageCollector {
     )
   }
 
-  /** Queries the partition that owns the scan's current bucket, for the order `any`. */
+  /**
+   * Gathers a page for the scan order `any`, which goes bucket by bucket. Queries the partition that owns the scan's
+   * current bucket.
+   */
   #walk(keys: FoundKey[], { bucket, after }: ScanPosition, bytesMax: number): void {
     const {
       subject: { span },
@@ -149,7 +155,7 @@ export class ScanPageCollector {
     })
   }
 
-  /** Whether the page should end early. Called once per round. */
+  /** Whether the page should be returned before it is full. Called once per round of queries to the partitions. */
   #shouldEnd(): boolean {
     return (++this.#roundCount > QUICK_ROUNDS_MAX || this.#isSlow) && this.#deadline.isHalfOver
   }

@@ -117,7 +117,8 @@ export function failureOf(result: StoreResult): Failed {
     case 'rejected':
       if (result.reason === 'idempotency_key_reused')
         return { kind: 'failed', detail: { code: 'idempotency_key_reused' } }
-      // This attempt changed nothing, but the idempotency slot no longer tells whether an earlier attempt did.
+      // This attempt changed nothing. But a later write has reused the idempotency slot, so it is unknown whether an
+      // earlier attempt took effect.
       if (result.reason === 'superseded')
         return { kind: 'failed', detail: { code: 'write_unknown', reason: 'its slot has been used for a later write' } }
       return {

@@ -13,9 +13,15 @@ import type { PeerManager } from './peer-manager.js'
 const ROUND_MS = 10_000
 /** A node of another cluster is dialled once no member is known to have seen it for this many ms. */
 const DIAL_AFTER_MS = 25_000
-/** Sightings older than this many ms are not forwarded, so that none returns to a member at which it has expired. */
+/**
+ * Sightings of other clusters' nodes are not forwarded once they are older than this many ms. Otherwise a sighting
+ * could come back to a member at which it has already expired.
+ */
 const FORWARDED_AGE_MS_MAX = 45_000
-/** A sighting expires after this many ms, which leaves time for three dials. */
+/**
+ * A sighting (a report that a node of another cluster was seen) expires after this many ms. That leaves time to dial
+ * the node three times.
+ */
 const EXPIRES_MS = 60_000
 /**
  * An unknown peer at a member's address is dialled only when it has been there for this many ms. By then a node that

@@ -13,8 +13,8 @@ const TOLERATED_BEATS = 1
  */
 const PROOF_FACTOR = 10
 /**
- * The cap on lost time, in election timeouts. With the defaults, a minute without delays makes a node fit again, even
- * after a long failure.
+ * The cap on lost time (the accumulated delays of disk flushes and of the main loop), in election timeouts. With the
+ * defaults, a minute without delays makes a node fit to be a master again, even after a long failure.
  */
 const REMEMBERED_TIMEOUTS = 6
 /**
@@ -59,9 +59,9 @@ export class FitnessMonitor {
   }
 
   /**
-   * To be called when a turn ends, with the time by which the next should begin.
-   * @param excusedUntilMs lateness before this time is ignored: it is due to a long program, which would delay any
-   * master
+   * To be called when a turn of the main loop ends. `dueMs` is the time by which the next turn should begin.
+   * @param excusedUntilMs lateness before this time is ignored: it is due to a client's long-running program, which
+   * would delay any master
    */
   expect(dueMs: number, excusedUntilMs = 0): void {
     if (excusedUntilMs > this.#lateCountsFromMs) this.#lateCountsFromMs = excusedUntilMs
@@ -69,7 +69,7 @@ export class FitnessMonitor {
   }
 
   /**
-   * A turn begins.
+   * To be called when a turn of the main loop begins. Counts by how much the turn and the disk flush are late.
    * @param flushDueMs the time by which the flush in progress should have ended, or Infinity if no flush is in progress
    */
   turn(flushDueMs: number, nowMs: number): void {

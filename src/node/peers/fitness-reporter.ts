@@ -17,7 +17,10 @@ export class FitnessReporter {
     this.#monitor = monitor
   }
 
-  /** To be called several times a second. */
+  /**
+   * Tells the Raft groups whether this node is fast enough to be a master, and tests its disk while it is not. To be
+   * called several times a second.
+   */
   report(isDraining: boolean, nowMs: number): void {
     const { log, replicas, commit } = this.#node
     const { fitness } = this.#monitor

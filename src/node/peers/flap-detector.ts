@@ -27,7 +27,7 @@ interface Known {
   readonly steadyAtMs: number
   /** How long the member was absent, less what it has since made up for by being present. */
   readonly owed: LeakyCounter
-  /** Number of absences since `owed` was last 0. */
+  /** The number of absences since the member had last made up for all its absence by being present (`owed` was 0). */
   readonly count: number
 }
 

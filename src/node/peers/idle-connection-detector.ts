@@ -27,8 +27,8 @@ interface Use {
 }
 
 /**
- * Milliseconds without a frame after which a connection counts as idle: a minute, or three rounds of probes if those
- * take longer.
+ * Milliseconds without a frame after which a connection counts as idle. This is a minute, or the time in which the
+ * failure detector probes each of its neighbours three times, if that is longer.
  */
 export const idleConnectionMs = (probeIntervalMs: number): number =>
   Math.max(IDLE_CONNECTION_MS_MIN, IDLE_ROUNDS * NEIGHBOURS_MAX * probeIntervalMs)

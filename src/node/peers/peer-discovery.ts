@@ -176,8 +176,8 @@ export class PeerDiscovery {
     const isAnyAbsent = map?.members.some(
       ({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))
     )
-    // With `expect`, dial the seeds even if no member is absent: all nodes may name the same seed node, which may have
-    // restarted without its disk and know no peers.
+    // If the cluster was bootstrapped with `expect`, dial the seeds even if no member is absent. All nodes may name the
+    // same seed node, which may have restarted without its disk and know no peers.
     const isAlike = this.#options.origin.kind === 'expecting'
     if (isAnyAbsent !== true && !this.sources.canChange && !isAlike) return
     this.sources.resolve(RESOLVE_EVERY_MS, nowMs)

@@ -52,8 +52,8 @@ const CHECK_EVERY_MS = 500
 const DEAD_HANG_UP_PROBES = 2
 
 /**
- * Members without replicas are pinged once in this many probe intervals. `DeadConnectionDetector` then closes the connections of
- * those that have vanished.
+ * Listeners (members without replicas) are pinged once in this many probe intervals. `DeadConnectionDetector` then
+ * closes the connections of those that have vanished.
  */
 const LISTENER_PING_PROBES = 5
 
@@ -101,7 +101,8 @@ export class PeerManager implements PeerHealth {
    */
   #unsignedLogAt = 1
   /**
-   * For each peer whose ping is not acked yet, the ping's `requestedMs`, from which the ack's clock reading is built.
+   * For each peer whose ping is not acked yet, the ping's `requestedMs`: its request for a clock reading. This node
+   * needs that value to build the clock reading in its ack.
    */
   readonly #requestedMs = new Map<PeerId, number>()
 

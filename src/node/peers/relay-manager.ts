@@ -72,7 +72,7 @@ export class RelayManager {
     return [...pairs.values()]
   }
 
-  /** Takes another member's report. */
+  /** Stores another member's report on which members it reaches directly, and which only through a relay. */
   recordReport(from: PeerId, report: RouteReport, nowMs: number): void {
     const member = this.#node.cluster.memberOf(from)
     if (member !== undefined) this.#keep(member, report, nowMs)
@@ -113,10 +113,11 @@ export class RelayManager {
   }
 
   /**
-   * Chooses this node's relays. Those in use are kept. Then come members that need no relay themselves, since the
-   * others are likely to share this node's private network. Before any pair is relayed, it is unknown who needs a
-   * relay, so all are tried in rotation.
-   * @param turn changes from time to time while the present relays do not lead to all members
+   * Chooses this node's relays among the members that it reaches directly. Relays in use are kept. Next come members
+   * that need no relay themselves, since members that need one are likely to be in this node's private network. Before
+   * any pair is relayed, it is unknown who needs a relay, so all are tried in rotation.
+   * @param turn selects the candidates in the rotation. It changes from time to time while some member is unreachable
+   * through the current relays, and is undefined otherwise
    */
   #choose({ direct, relayed }: RouteReport, turn: number | undefined): PeerId[] {
     const { cluster } = this.#node
@@ -139,7 +140,10 @@ export class RelayManager {
     this.#node.effects.emit({ kind: 'use-relays', peers })
   }
 
-  /** Sends the report if it has changed, and now and then while it names a relayed member. */
+  /**
+   * Sends this node's report on its direct and relayed connections if it has changed. While any connection is relayed,
+   * the report is also repeated every `REPEAT_MS`.
+   */
   #sendReport(report: RouteReport, nowMs: number): void {
     const text = report.relayed.length === 0 ? '' : JSON.stringify(report)
     if (text === this.#sent.text && (text === '' || nowMs - this.#sent.atMs < REPEAT_MS)) return

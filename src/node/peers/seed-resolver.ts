@@ -14,7 +14,7 @@ const RESULT_VALID_MS = 20_000
  * balancer, which leads to another node the next time.
  */
 const SELF_AGAIN_MS = 5000
-/** A message lists at most this many addresses of a source. */
+/** A message for operators lists at most this many addresses of one seed source. */
 const SHOWN_MAX = 8
 
 /** An address that a source has given, and what this node knows about it now. */
@@ -26,7 +26,10 @@ export type DiscoveredAddress = { readonly multiaddr: Multiaddr } & (
   | { readonly state: 'connected'; readonly peer: PeerId }
 )
 
-/** What a node has found through `join` and the LAN. It is kept current while the node has no cluster. */
+/**
+ * The addresses that a node has found through the `join` setting and LAN discovery. They are kept up to date while the
+ * node has no cluster.
+ */
 export interface Discovery {
   /** The sources that were not resolved recently, or whose last resolution failed. */
   readonly unresolved: readonly AddressSource[]
@@ -121,7 +124,10 @@ export class SeedResolver {
     return this.toDial(nowMs).filter((multiaddr) => !before.has(multiaddr))
   }
 
-  /** Returns whether the target is a source's address at which this node has reached itself, which is no failure. */
+  /**
+   * Records a failed dial. Returns true if `target` is a seed address at which this node has reached itself, which is
+   * not a real failure.
+   */
   onDialFailed(target: string, reason: string, nowMs: number): boolean {
     const dialled = [...this.#all()].filter((multiaddr) => multiaddr === target || withoutPeer(multiaddr) === target)
     for (const multiaddr of dialled) this.#failures.set(multiaddr, { reason, atMs: nowMs })

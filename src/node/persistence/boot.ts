@@ -107,7 +107,10 @@ export interface BootState {
    */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
   readonly history: WatchHistoryLoader
-  /** The scrubber's record, which it decodes itself. Absent if there is none. */
+  /**
+   * The stored record of the scrubber (the background check of the disk's data), still encoded: the scrubber decodes it
+   * itself. Absent if there is none.
+   */
   readonly scrub?: Uint8Array
 }
 
@@ -156,9 +159,9 @@ class PartitionLoader {
   }
 
   /**
-   * The index up to which log entries are loaded without payloads, because they will not be applied again
-   * (`GroupBoot.releasedIndex`). For a replica without a state, these are the entries that its interrupted snapshot
-   * covered.
+   * The index up to which log entries are loaded without their payloads, because they will not be applied again
+   * (`GroupBoot.releasedIndex`). If the installation of a snapshot was interrupted, these are the entries that the
+   * snapshot covered.
    */
   get #releasedIndex(): LogIndex {
     if (!releasesEntries(this.#partition)) return toLogIndex(0)
@@ -182,8 +185,9 @@ class PartitionLoader {
   }
 
   /**
-   * Drops the log up to the stored state, if that state covers the entries of all damaged records. To Raft, this is a
-   * compaction. Any other damaged record may have entries that only this replica's vote protects.
+   * Drops the log up to the applied index of the stored state, if all damaged log records lie within that part. To
+   * Raft, this is a compaction. A damaged record beyond it is not dropped: it may have committed entries that only
+   * this replica's vote protects from being overwritten.
    * @returns why the log was shortened, if it was
    */
   #dropDamagedBeginning(): string | undefined {
@@ -191,8 +195,9 @@ class PartitionLoader {
     const { first = 0, damage } = this.logRecords[at] ?? {}
     if (damage === undefined) return undefined
     const { state, appliedIndex } = this
-    // An upper bound on the damaged record's last index. If it begins with an applied entry, it was written no later
-    // than the state, so it ends within the log as of that state.
+    // `last` is an upper bound on the index of the damaged record's last entry. If the record begins with an applied
+    // entry, it was written no later than the stored state. So it cannot go beyond the last log index recorded in that
+    // state.
     const last = Math.min((this.logRecords[at + 1]?.first ?? Infinity) - 1, state?.log?.lastIndex ?? Infinity)
     const isContained = first <= appliedIndex && last <= appliedIndex
     if (
@@ -208,8 +213,8 @@ class PartitionLoader {
   }
 
   /**
-   * Returns what a recovery can use, or undefined unless the stored state is complete. Damaged sessions are tolerated,
-   * because they only keep writes from being applied twice.
+   * Returns what a recovery from quorum loss can still use of this damaged replica, or undefined if its stored state is
+   * incomplete. Damaged session records are tolerated, because they only keep writes from being applied twice.
    */
   #salvage(found: PartitionBoot): Salvage | undefined {
     const { state, logStart, appliedIndex, damagedKeys } = this
@@ -311,7 +316,7 @@ class PartitionLoader {
     if (failure === undefined) return { ...found, ...(droppedLog !== undefined && { droppedLog }) }
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because
     // its group must not rely on its other records. If the hard state is damaged, the term at the start of the log is
-    // used. That keeps a completed recovery from running again.
+    // used, so that a completed recovery from quorum loss does not look new and run again.
     const hardState =
       term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
     return {
@@ -347,7 +352,7 @@ class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
   }
 }
 
-/** A `BootState` that can still take records of the logs. */
+/** Builds a `BootState` in steps, so that the records of the Raft logs can be added in chunks. */
 export interface BootLoader {
   /**
    * Takes the next records of the logs, in the order of their keys.
@@ -546,8 +551,8 @@ export function claimDisk(
 }
 
 /**
- * The buckets whose other side has to be emptied, according to a `draft` record. Returns all buckets if the record is
- * damaged.
+ * The buckets whose inactive side (storage area) has to be emptied, according to the `draft` record of an unfinished
+ * snapshot. Returns all buckets if the record is damaged.
  */
 function draftRange(partition: PartitionId, value: Uint8Array): BucketRange {
   try {

@@ -33,9 +33,14 @@ export interface BucketSidesParts {
 export class BucketDoubleBuffer {
   readonly #parts: BucketSidesParts
   readonly #now: boolean[]
-  /** For each partition with a draft, the buckets that the draft covers. These buckets may have data on both sides. */
+  /**
+   * For each partition with a draft (a staged snapshot), the buckets that the draft covers. These buckets may have data
+   * in both of their storage areas (sides).
+   */
   readonly #drafts: Map<PartitionId, BucketRange>
-  /** Called when a draft has been deleted. */
+  /**
+   * Callbacks to run the next time that a draft (an incoming snapshot, staged beside the live data) has been deleted.
+   */
   #waiting: Array<() => void> = []
 
   constructor(parts: BucketSidesParts, { sides, drafts }: Pick<BootState, 'sides' | 'drafts'>) {
@@ -45,32 +50,40 @@ export class BucketDoubleBuffer {
     for (const partition of drafts.keys()) this.#clear(partition, 0)
   }
 
-  /** The active side of each bucket. */
+  /** For each bucket, which of its two storage areas (sides) currently holds its data. */
   get now(): Sides {
     return this.#now
   }
 
-  /** The storage key of a client's key. */
+  /** The key under which a client's key is stored on disk, in the bucket's active storage area (side). */
   dataKey(bucket: Bucket, key: Uint8Array): Buffer {
     return dataKey(bucket, key, this.#now[bucket])
   }
 
-  /** The storage key of a snapshot's record: on the other side if `isDraft` is true, otherwise on the active side. */
+  /**
+   * The storage key for a record of a snapshot. A bucket has two storage areas (sides): the key is on the inactive side
+   * if `isDraft` is true, and otherwise on the active side.
+   */
   keyOf(record: Uint8Array, isDraft: boolean): Uint8Array {
     return dataKeyOn((this.#now[parseDataKey(record).bucket] === true) !== isDraft, record)
   }
 
-  /** Whether the other side of these buckets is empty. */
+  /** Whether the inactive side (storage area) of these buckets is empty, so that a snapshot can be staged there. */
   isFree({ first, last }: BucketRange): boolean {
     return [...this.#drafts.values()].every((range) => range.first > last || range.last < first)
   }
 
-  /** Calls back once, the next time that a draft has been deleted. */
+  /**
+   * Calls back once, the next time that a draft (a staged snapshot, or the old data that it replaced) has been deleted.
+   */
   afterNextDeletion(callback: () => void): void {
     this.#waiting.push(callback)
   }
 
-  /** Begins a draft on the other side of these buckets, which has to be empty. */
+  /**
+   * Begins a draft: a snapshot that is staged in the inactive side (storage area) of these buckets. That side has to be
+   * empty.
+   */
   begin(partition: PartitionId, range: BucketRange): void {
     assert(this.isFree(range) && !this.#drafts.has(partition), 'a draft begins on an empty side')
     this.#drafts.set(partition, range)
@@ -78,8 +91,8 @@ export class BucketDoubleBuffer {
   }
 
   /**
-   * In the next disk batch, replaces the data of these buckets with the draft on their other side. Then deletes the old
-   * data. The draft must be durable.
+   * In the next disk batch, replaces the data of these buckets with the draft (the snapshot staged in their inactive
+   * storage area). Then deletes the old data. The draft must be durable.
    * @param kept buckets whose data is not replaced, because they belong to other partitions now
    */
   replace(partition: PartitionId, { first, last }: BucketRange, kept: readonly BucketRange[]): void {
@@ -99,17 +112,21 @@ export class BucketDoubleBuffer {
     this.drop(partition)
   }
 
-  /** Deletes what is on the other side: an abandoned draft, or data that has been replaced. */
+  /**
+   * Deletes what is in the inactive side (storage area) of the partition's buckets: an abandoned snapshot, or the data
+   * that a snapshot has replaced.
+   */
   drop(partition: PartitionId): void {
-    // The current batch may still add records to the draft, or switch the sides. So it is flushed first.
+    // Flush the current disk batch before deleting, because that batch may still add records to the draft, or change
+    // which side is active.
     this.#parts.commit.afterUrgentFlush(() => {
       this.#clear(partition, 0)
     })
   }
 
   /**
-   * Called when the key range with the index `at` is deleted from the other side. Deletes the next range, if there is
-   * one.
+   * Called when the key range with the index `at` has been deleted from the inactive side (storage area) of the
+   * partition's buckets. Deletes the next range, if there is one.
    */
   rangeCleared(partition: PartitionId, at: number): void {
     this.#clear(partition, at + 1)

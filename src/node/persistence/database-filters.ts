@@ -12,8 +12,9 @@ const CAPACITY_FACTOR = 4
 const CAPACITY_MIN = 16_384
 const FILTER_COUNT_MIN = 4
 /**
- * A Bloom filter is built after capacity / this many disk reads of absent keys. So the scan that builds it costs about
- * as much as those reads did, even if the build fails repeatedly.
+ * A database's Bloom filter is built once there has been one disk read of an absent key for every `CAPACITY_PER_MISS`
+ * keys of the filter's capacity. So the scan that builds the filter costs about as much as those reads did, even if the
+ * build fails repeatedly.
  */
 const CAPACITY_PER_MISS = 16
 const PAGE = { countMax: 512, bytesMax: 512 * 1024, reverse: false, headsSuffice: true }
@@ -28,7 +29,7 @@ interface Filter {
   addedCount: number
 }
 
-/** A database, and the counts of its partition. */
+/** A database that is due to get a Bloom filter, with its bucket and the key counts of its partition. */
 interface Candidate {
   readonly database: number
   readonly bucket: Bucket
@@ -41,11 +42,14 @@ interface Candidate {
  */
 export class DatabaseBloomFilters implements WriteBufferObserver {
   readonly #node: { readonly ranges: Pick<RangeReader, 'freeze' | 'read'> }
-  /** The capacity of all filters together. */
+  /** The maximum number of keys that all Bloom filters together may have capacity for. */
   readonly #capacityMax: number
   /** The Bloom filter of each database, oldest first. */
   readonly #filters = new Map<number, Filter>()
-  /** For each database, the reads of absent keys that had no filter, since its last scan began. */
+  /**
+   * For each database, how many disk reads have found no key while it had no Bloom filter. The count is reset at each
+   * attempt to build its filter.
+   */
   readonly #missCounts = new Map<number, number>()
   #candidate: Candidate | undefined
   #isScanning = false
@@ -56,7 +60,10 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
     this.#capacityMax = Math.floor(sizeBytesMax / BYTES_PER_KEY)
   }
 
-  /** True only if there is certainly no such record. @param text `recordText` of the record */
+  /**
+   * Returns true only if the Bloom filter proves that the record does not exist.
+   * @param text the record's `recordText`
+   */
   lacks(bucket: Bucket, text: string): boolean {
     return this.#filterOf(text)?.keys.lacks(bucket, text) === true
   }
@@ -66,7 +73,10 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
     return filter !== undefined && text.startsWith(filter.prefix) ? filter : undefined
   }
 
-  /** To be called when a disk read has found no record. @param counts those of the bucket's partition */
+  /**
+   * Counts a disk read that has found no record. After enough such misses, the database is due to get a Bloom filter.
+   * @param counts the counters of the bucket's partition
+   */
   countMiss(bucket: Bucket, text: string, counts: PartitionCounters): void {
     const database = databaseOfText(text)
     if (database === 0 || this.#filterOf(text) !== undefined) return
@@ -98,7 +108,10 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
     this.#candidate = undefined
   }
 
-  /** Begins to build a filter, if one is due. Not to be called while an entry is being applied. */
+  /**
+   * Begins to build a database's Bloom filter, if enough reads have missed to justify one. Not to be called while a log
+   * entry is being applied.
+   */
   buildNext(): void {
     const candidate = this.#candidate
     this.#candidate = undefined

@@ -7,7 +7,7 @@ import type { SettingEdit } from '../../../protocols/cluster/index.js'
 /** Stands in for a setting's previous value if the node had no configuration file until now. */
 const NO_FILE = 'no file'
 
-/** The keys of `NodeOrigin.configuration` that can change while a cluster exists. */
+/** The settings in the stored configuration (`NodeOrigin.configuration`) that can change while a cluster exists. */
 interface Section {
   readonly nodes: number
   readonly replicas: number
@@ -41,8 +41,8 @@ export function withEdits(
   const edits = SETTING_NAMES.flatMap((setting): SettingEdit[] => {
     const open = before.edits?.find((edit) => edit.setting === setting)
     if (now === undefined || now[setting] === last?.[setting]) return open === undefined ? [] : [open]
-    // If the coordinator never acknowledged the previous edit, it may not have recorded that edit. So that edit's
-    // `before` values are carried over.
+    // If the coordinator never acknowledged the previous edit of this setting, it may not have recorded that edit. So
+    // the values that the previous edit replaced (`before`) are carried over to the new edit.
     const earlier = new Set([...(open?.before ?? []), last?.[setting] ?? NO_FILE])
     earlier.delete(now[setting])
     return [{ setting, before: [...earlier].slice(-SETTING_NAME_COUNT_MAX) }]

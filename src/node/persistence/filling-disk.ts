@@ -1,10 +1,10 @@
 import type { GroupCommit } from './group-commit.js'
 
 /**
- * An open read view of the disk pins the space of overwritten and deleted data. The returned function says whether a
- * view that is opened now has to be abandoned: half of the free space is gone, or the reserve has run out. A view that
- * begins without any free space continues, because little is written then, and it may be the only way to get the data
- * off this disk.
+ * Returns a function that says whether a read view of the disk that is opened now has to be abandoned. An open view
+ * keeps overwritten and deleted data on the disk. It has to be abandoned once half of the free space is gone, or the
+ * reserve has run out. A view that is opened without any free space may continue, because little is written then, and
+ * the view may be the only way to get the data off this disk.
  */
 export function monitorFreeSpace(commit: GroupCommit): () => boolean {
   const { freeBytes, freeSpace } = commit

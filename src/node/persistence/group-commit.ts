@@ -20,7 +20,7 @@ class Batch {
   readonly afterDurable: Array<() => void> = []
   readonly atClose: Array<() => void> = []
   readonly number: BatchNumber
-  /** Bytes of all values. */
+  /** The total size of the values in this batch. */
   bytes = 0
   /** Whether something is waiting for this batch to become durable. If so, the batch is flushed without delay. */
   isUrgent = false
@@ -67,7 +67,7 @@ export class GroupCommit {
   readonly #stamp: (number: BatchNumber) => DiskOperation
   readonly #lazyFlushMs: number
   #gathering: Batch
-  /** Full batches, which take no more records, in the order in which they will be flushed. */
+  /** Batches that are full and take no more records, in the order in which they will be flushed. */
   readonly #closed: Batch[] = []
   #flushing: Batch | undefined
   #durable: BatchNumber
@@ -134,12 +134,12 @@ export class GroupCommit {
     return this.#flushing === undefined && this.#closed.length === 0 && this.#gathering.isEmpty
   }
 
-  /** How much free space the disk has, if the records that wait here are counted as written. */
+  /** How much free space the disk has, if the records that are still waiting to be flushed are counted as written. */
   get freeSpace(): FreeSpace {
     return this.#disk.freeSpace(this.#waitingBytes)
   }
 
-  /** The free bytes on the disk, if the records that wait here are counted as written. */
+  /** The free bytes on the disk, minus the records that are still waiting to be flushed. */
   get freeBytes(): number {
     return this.#disk.freeBytes(this.#waitingBytes)
   }
@@ -152,7 +152,7 @@ export class GroupCommit {
     this.#gathering.put(key, value)
   }
 
-  /** Like `put`, without copying the parts. See `MultipartPut`. */
+  /** Like `put`, for a value that consists of `parts`. The parts are not copied (see `MultipartPut`). */
   putParts(key: Uint8Array, parts: readonly Uint8Array[]): void {
     this.add(parts.length === 1 ? { kind: 'put', key, value: parts[0]! } : new MultipartPut(key, parts))
   }
@@ -167,23 +167,23 @@ export class GroupCommit {
   }
 
   /**
-   * Calls `write` when the gathering batch is closed. `write` can then add the batch's last records. So a large record
-   * that changes often is encoded and written only once per batch.
+   * Calls `write` when the batch that is now gathering records is closed. `write` can then add the batch's last
+   * records. So a large record that changes often is encoded and written only once per batch.
    */
   atClose(write: () => void): void {
     this.#gathering.atClose.push(write)
   }
 
   /**
-   * Calls back in a later turn, once the gathering batch is durable, unless a flush fails. The batch is flushed as soon
-   * as possible.
+   * Calls back in a later turn, once the batch that is now gathering records is durable, unless a flush fails. The
+   * batch is flushed as soon as possible.
    */
   afterUrgentFlush(callback: () => void): void {
     this.#gathering.isUrgent = true
     this.#gathering.afterDurable.push(callback)
   }
 
-  /** Calls back once the gathering batch is durable, but does not make its flush urgent. */
+  /** Calls back once the batch that is now gathering records is durable, but does not make its flush happen sooner. */
   afterNextFlush(callback: () => void): void {
     this.#gathering.afterDurable.push(callback)
   }

@@ -6,7 +6,10 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
 import type { LogRecordSpan } from './raft-log-store.js'
 
-/** The widest gap in a log, in entries, that is attributed to damaged records. */
+/**
+ * The widest gap in a log, in entries, that is assumed to come from damaged records and is filled with empty entries. A
+ * salvaged log ends before a wider gap.
+ */
 const GAP_COUNT_MAX = 2 ** 20
 
 /** The records of one partition on a node's disk when the process starts. */
@@ -21,7 +24,7 @@ export interface PartitionBoot {
    */
   readonly slice: Slice | undefined
   readonly sessions: readonly Session[]
-  /** See `ReplicaStateRecord.skippedBuckets`. */
+  /** The buckets in which an unfinished recovery has skipped a write (`ReplicaStateRecord.skippedBuckets`). */
   readonly skippedBuckets?: readonly Bucket[]
   /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
   readonly map: ClusterMap | undefined
@@ -35,7 +38,10 @@ export interface PartitionBoot {
    * may run.
    */
   readonly failure: string | undefined
-  /** See `InstallingRecord.hasRemains`. */
+  /**
+   * Whether the buckets still have records of an unreadable replica, from which other members may repair theirs
+   * (`InstallingRecord.hasRemains`).
+   */
   readonly hasRemains?: true
   /** The reason, if the log's beginning was dropped because of damage. The new start is not on the disk yet. */
   readonly droppedLog?: string
@@ -46,7 +52,7 @@ export interface PartitionBoot {
 /** A log record as it was read at startup. */
 export interface FoundLogRecord {
   readonly first: LogIndex
-  /** Empty if the record is damaged. */
+  /** The log entries in the record. Empty if the record is damaged. */
   readonly entries: readonly LogEntry[]
   readonly bytes: number
   readonly damage?: {
@@ -66,7 +72,7 @@ export interface Salvage {
   readonly boot: PartitionBoot
   /** The position up to which the log has no missing entries. */
   readonly intact: LogPosition
-  /** Damaged records that have to be deleted. */
+  /** The storage keys of damaged records that have to be deleted. */
   readonly staleKeys: readonly Uint8Array[]
 }
 
@@ -74,17 +80,25 @@ export interface Salvage {
 export interface DamagedBoot {
   /** The log's records, in key order. */
   readonly logRecords: readonly FoundLogRecord[]
-  /** The damaged record that has to be replaced next. Undefined if that would not let the replica run. */
+  /** The damaged log record that has to be repaired next. Undefined if repairing it would not let the replica run. */
   readonly wanted: FoundLogRecord | undefined
-  /** The boot state once `wanted` is replaced by this record. It fails again if there is more damage. */
+  /**
+   * Returns the boot state that results if the damaged log record `wanted` is replaced by `record`. The result still
+   * has a `failure` if there is more damage.
+   */
   withRepairedRecord(record: Uint8Array): PartitionBoot
-  /** Undefined if the state itself cannot be trusted. */
+  /**
+   * What a recovery from quorum loss can still use of the replica. Undefined if the replica's stored state cannot be
+   * trusted.
+   */
   readonly salvage: Salvage | undefined
 }
 
 /**
- * Rebuilds a damaged log for a recovery: starts it at `applied`, and fills unreadable gaps with empty entries.
- * @param found a boot state with the readable entries; its other fields may misdescribe the log
+ * Rebuilds a damaged log for the recovery from a lost quorum. The new log starts at `applied`, and unreadable gaps are
+ * filled with empty entries.
+ * @param found the replica's state as read at startup. It has the readable entries; its other fields may not match the
+ * log
  */
 export function buildSalvage(found: PartitionBoot, applied: LogPosition, staleKeys: readonly Uint8Array[]): Salvage {
   const entries: LogEntry[] = []

@@ -126,7 +126,10 @@ export class RaftLogStore {
     this.#logStart = logStart
   }
 
-  /** Puts the records of the vote and of the log's start into the next disk batch, as they were stored last. */
+  /**
+   * Writes the hard state (term and vote) and the log's start again with the next disk batch, with the values that were
+   * stored last.
+   */
   storeAgain(): void {
     const [partition, key] = [this.#partition, hardStateKey(this.#partition)]
     if (this.#hardState !== undefined) this.#commit.put(key, withChecksum(key, encodeHardState(this.#hardState)))
@@ -135,8 +138,8 @@ export class RaftLogStore {
   }
 
   /**
-   * Returns the function with which the group reads durable entries. It logs a record that is missing, damaged or
-   * unreadable.
+   * Returns the function with which the Raft group reads durable log entries from the disk. That function logs a
+   * warning if a record is missing, damaged or unreadable.
    */
   reader({ disk, log }: { readonly disk: DiskReader; readonly log: Logger }): LogReader {
     return (from) => {
@@ -197,7 +200,8 @@ export class RaftLogStore {
   compactable(bytesMax: number): LogIndex | undefined {
     if (this.#bytes <= bytesMax) return undefined
     let bytes = 0
-    // Search from the end, because the part that is kept for a slave can be far longer than `bytesMax`.
+    // Search from the end, which is faster: the older part of the log that is kept for a lagging slave can be far
+    // longer than `bytesMax`.
     return this.#spans.findLast((span) => (bytes += costOf(span)) > bytesMax)?.last
   }
 
@@ -215,6 +219,7 @@ export class RaftLogStore {
   }
 
   /**
+   * Removes the log entries from the index `from` on.
    * @param overridden whether the caller now stores a record that begins at `from`; otherwise an empty record marks the
    * truncation
    */

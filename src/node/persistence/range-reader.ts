@@ -23,9 +23,12 @@ import type {
 } from '../../ports/index.js'
 import type { BucketDoubleBuffer } from './bucket-double-buffer.js'
 
-/** How many jobs the disk works on together. Each may hold `RANGE_READS_BYTES_MAX`, and a few reads more. */
+/**
+ * How many range read jobs run on the disk concurrently. Each may hold `RANGE_READS_BYTES_MAX` in memory, plus the
+ * results of a few more reads.
+ */
 const RUNNING_MAX = 4
-/** How many jobs may wait for the disk. Further jobs fail. */
+/** How many range read jobs may wait for the disk. Further jobs fail. */
 const WAITING_MAX = 4096
 
 /**
@@ -37,7 +40,7 @@ export interface BucketRead extends RangeRead {
 }
 
 export interface BucketRecord {
-  /** The record key. */
+  /** The key of the record, without the bucket's prefix (`src/core/kv/record-keys.ts`). */
   readonly key: Uint8Array
   /** The record's value and metadata. If the read has `headsSuffice`, a large value may be left empty. */
   readonly stored: StoredValue
@@ -119,7 +122,10 @@ export class RangeReader {
     this.#parts = parts
   }
 
-  /** Takes a point-in-time view of these buckets' applied state. @throws {DiskError} */
+  /**
+   * Takes a point-in-time view of these buckets' applied state.
+   * @throws {DiskError}
+   */
   freeze({ first, last }: BucketRange): FrozenState {
     const { disk, sides, writeBuffer } = this.#parts
     const isBack = [...sides.now]

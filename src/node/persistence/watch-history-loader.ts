@@ -4,17 +4,17 @@ import type { HistoryLabel, MetaKey } from '../../core/disk-format/index.js'
 import type { WatchedRange } from '../../../protocols/kv/index.js'
 
 /**
- * Loads the metadata of the watch history at startup. Damage does no harm: other nodes have the same history, or
- * watches are reset.
+ * Loads the metadata of the watch history (the stored recent changes of keys) at startup. Damaged records are
+ * tolerated: other nodes have the same history, and otherwise the affected watches are reset.
  */
 export class WatchHistoryLoader {
   watched: readonly WatchedRange[] = []
   /**
-   * The labels of the chunks, oldest first. `ChangeHistory` takes them out, so that they do not stay in memory as long as the
-   * process runs.
+   * The labels of the history's chunks, oldest first. A label says which changes a chunk contains. `ChangeHistory`
+   * empties this list, so that the labels do not stay in memory as long as the process runs.
    */
   readonly labels: HistoryLabel[] = []
-  /** The numbers of the chunks whose labels are damaged, in ascending order. */
+  /** The numbers of the watch history's chunks whose labels (metadata records) are damaged, in ascending order. */
   readonly damaged: number[] = []
 
   load(key: MetaKey, record: Uint8Array): void {

@@ -21,7 +21,10 @@ export class GapNotifier {
     this.#pending.delete(subscriber)
   }
 
-  /** Queues a gap until `flush`, unless the subscriber's first `subscribe` is still in flight. */
+  /**
+   * Queues a notice to the subscriber that it may have missed messages (a gap). The notice is delivered by `flush`.
+   * Does nothing if the subscriber's first `subscribe` is still in flight.
+   */
   report(subscriber: Subscriber, cause: GapCause): void {
     if (this.#versions.has(subscriber) && this.#pending.get(subscriber) !== 'local')
       this.#pending.set(subscriber, cause)
@@ -32,15 +35,18 @@ export class GapNotifier {
   }
 
   /**
-   * Reports a gap (possibly missed messages) to those who subscribed after `knownVersion`, the version of the
-   * subscription table that a peer had.
+   * Tells the subscribers that subscribed after `knownVersion` that they may have missed messages (a gap).
+   * `knownVersion` is the version of this node's subscription table that a peer had, so that peer did not know of them.
    */
   reportNewerThan(knownVersion: number): void {
     if (knownVersion >= this.#versionMax) return
     for (const [subscriber, version] of this.#versions) if (version > knownVersion) this.report(subscriber, 'remote')
   }
 
-  /** To be called at the end of each turn, so that all causes of one turn make one gap. */
+  /**
+   * Delivers the queued gap notices (of possibly missed messages). To be called at the end of each turn, so that a
+   * subscriber gets one notice for all causes of that turn.
+   */
   flush(): void {
     if (this.#pending.size === 0) return
     for (const [subscriber, cause] of this.#pending) subscriber.gap(cause)

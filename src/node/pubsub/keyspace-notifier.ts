@@ -12,12 +12,15 @@ import type { TopicEntry, TopicRegistry } from './topic-registry.js'
 /** A watch that has ended is opened again within this many ms. */
 const RETRY_MS = 250
 /**
- * The watch budget that each notification topic is charged. A watch of the longest key takes 2.5 KiB, so half of the
- * budget is left for clients' watches.
+ * Each keyspace notification topic counts as this many bytes against the memory budget for watches. That is twice the
+ * 2.5 KiB of a watch of the longest key, so half of the budget is left for clients' watches.
  */
 const TOPIC_BYTES = 5 * 1024
 
-/** One watch, and the topics that it serves. Topics on the same keys share it, so their events stay in order. */
+/**
+ * One watch on keys, and the keyspace notification topics that it feeds. Topics on the same keys share a watch, so
+ * their events stay in order.
+ */
 interface Feed {
   readonly target: WatchTarget
   readonly entries: Set<TopicEntry>
@@ -25,7 +28,10 @@ interface Feed {
   reader: WatchReader | undefined
   /** The position at which the last watch ended, and the next one resumes. */
   position: string | undefined
-  /** Whether every change from now on will be delivered, at once or later from the history. */
+  /**
+   * Whether the watch has begun: every later change will be delivered, either at once or by a replay from the watch
+   * history.
+   */
   hasBegun: boolean
   /**
    * Whether subscribers already rely on this watch's events: it has run before, or a `subscribe` has returned without
@@ -101,7 +107,7 @@ export class KeyspaceNotifier {
     this.#serve(entry, keys, hasSubscribers && this.#isOn(keys))
   }
 
-  /** @returns a test of whether the watches that these topics need have begun */
+  /** Returns a function that tells whether the watches that these topics need have begun. */
   createStartedCheck(topics: readonly Topic[]): () => boolean {
     const feeds = this.#findStartingFeeds(topics)
     return () => feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
@@ -199,7 +205,10 @@ export class KeyspaceNotifier {
     this.#node.scheduler.requestTurn()
   }
 
-  /** To be called in every turn. @returns whether a watch may have begun */
+  /**
+   * Reopens the key watches that have ended, if a retry is due. To be called in every turn of the main loop.
+   * @returns whether a watch may have begun
+   */
   endTurn(nowMs: number): boolean {
     if (nowMs < this.nextDeadlineMs) return false
     if (nowMs >= this.#retryAtMs) {

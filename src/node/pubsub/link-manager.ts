@@ -38,8 +38,8 @@ const changeOf = ({ topic, subscribers }: TopicEntry): TopicChange => ({
 })
 
 /**
- * The links to other nodes: which are needed, the route to each, and the subscription tables that they exchange
- * (`DESIGN.md`).
+ * Manages the Pub/Sub links to other nodes: which links are needed, the route of each, and the subscription tables that
+ * the nodes exchange over them (`DESIGN.md`).
  */
 export class LinkManager {
   readonly counts = { published: 0, sent: 0, received: 0, linksGivenUp: 0 }
@@ -89,7 +89,7 @@ export class LinkManager {
     return true
   }
 
-  /** A topic of this node has got or lost a subscriber. */
+  /** Tells the linked nodes that a topic has gained (`by` is 1) or lost (-1) a subscriber on this node. */
   onTopicChanged(entry: TopicEntry, by: 1 | -1): void {
     const [change, isNew, version] = [changeOf(entry), entry.subscribers.size === by, ++this.version]
     this.#broadcast((link) => link.pushChange(change, isNew, version))
@@ -116,7 +116,10 @@ export class LinkManager {
     if (links.length > 0) this.#touch()
   }
 
-  /** See `PubSubApi.reportLoss`. */
+  /**
+   * Tells all subscribers of the cluster that they may have missed messages, because those of a committed write will
+   * not be published (`PubSubApi.reportLoss`).
+   */
   reportLoss(): void {
     this.#hasLostMessages = true
     this.#own.gaps.reportAll('remote')
@@ -149,7 +152,7 @@ export class LinkManager {
     this.#isTouched = true
   }
 
-  /** Takes a frame of an accepted and trusted peer. */
+  /** Handles a Pub/Sub frame from an accepted and trusted peer. */
   step(sender: PeerId, frame: PubSubFrame): void {
     const { cluster, options, outbox } = this.#node
     if (frame.to !== undefined) {
@@ -170,7 +173,8 @@ export class LinkManager {
     if (peer !== sender && !this.#isDirect(peer)) {
       this.#isStale ||= partner.via !== sender
       partner.via = sender
-      // Also open a link to the forwarding member, which reports over it when the peer is gone.
+      // Also open a link to the member that forwards the peer's frames. That member reports over the link when the peer
+      // is gone.
       if (!this.#partners.has(sender)) this.#open(sender)
     }
     if (frame.peerSession !== partner.link.session) partner.link.acknowledge()
@@ -186,7 +190,11 @@ export class LinkManager {
     if (!isEstablished) this.#outages.needsUpdate = true
   }
 
-  /** Pairs the two ends of a link (`DESIGN.md`, "Sessions"). @returns undefined if the frame's end is outdated */
+  /**
+   * Matches the session numbers in a frame with this node's end of the link, and replaces the link if the peer has
+   * begun a new session (`DESIGN.md`, "Sessions").
+   * @returns undefined if the frame is from an older session of the peer
+   */
   #pairSessions(peer: PeerId, { session, peerSession }: PubSubFrame): LinkedPeer | undefined {
     let partner = this.#partners.get(peer) ?? this.#open(peer)
     if (session < partner.link.peerSession) return undefined
@@ -220,7 +228,10 @@ export class LinkManager {
     }
   }
 
-  /** Sends the links' queued items, and checks them when it is time. @returns whether anything may have changed */
+  /**
+   * Sends the links' queued items, and runs the periodic check of the links if it is due.
+   * @returns whether anything may have changed
+   */
   endTurn(nowMs: number): boolean {
     const isCheckDue = nowMs >= this.checkAtMs
     if (!isCheckDue && !this.#isTouched) return false
@@ -280,12 +291,16 @@ export class LinkManager {
     for (const { table } of this.#partners.values()) for (const guest of table.guests) need(guest)
   }
 
-  /** Chooses the route to a peer. @returns false if there is none */
+  /**
+   * Chooses the route to a peer: direct, or through another member.
+   * @returns false if there is none
+   */
   #route(partner: LinkedPeer): boolean {
     const { peer, link, via } = partner
     const { cluster } = this.#node
     partner.via = undefined
-    // Drop a stuck link if this node has no subscriptions. If the peer needs the link, it keeps probing.
+    // Drop a stuck link (the peer confirms nothing) if this node has no subscriptions. If the peer still needs the
+    // link, it keeps sending probes.
     if (this.#own.count === 0 && link.isStuck && (link.peerSession === 0 || !this.#isDirect(via ?? peer))) return false
     if (this.#isDirect(peer)) return true
     // A member needs no open connection, because sending a frame dials it.
@@ -328,7 +343,10 @@ export class LinkManager {
     this.#partners.delete(peer)
   }
 
-  /** Replaces a link with a new one that has empty tables and queues. A stuck peer stays marked as stuck. */
+  /**
+   * Replaces a link with a new one that has empty tables and queues. If the peer was stuck (it confirmed nothing for a
+   * long time), the new link counts as stuck too.
+   */
   #replace(old: LinkedPeer): LinkedPeer {
     this.#close(old)
     const partner = this.#open(old.peer)

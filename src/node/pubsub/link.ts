@@ -4,11 +4,20 @@ import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 
 /** How often links are checked, in ms. Waits are counted in checks, so that a pause of this node blames no peer. */
 export const CHECK_EVERY_MS = 100
-/** A peer that has confirmed nothing for this many checks is stuck. */
+/**
+ * A peer counts as stuck if it has confirmed nothing for this many periodic checks of its link (`CHECK_EVERY_MS`
+ * apart).
+ */
 const STUCK_CHECKS = 20
-/** A peer with unconfirmed items is probed after every third check, and after every tenth once it is stuck. */
+/**
+ * A peer that has not confirmed all items is probed after every third periodic check of the link. Once the peer is
+ * stuck (`STUCK_CHECKS`), it is probed after every tenth.
+ */
 const [PROBE_CHECKS, STUCK_PROBE_CHECKS] = [3, 10]
-/** A full link is aborted after this many checks without progress. At 52 KB/s, the largest item takes that long. */
+/**
+ * A link whose queue is full is aborted after this many periodic checks without progress. At 52 KB/s, the largest item
+ * takes that long to send.
+ */
 const ABORT_CHECKS = 200
 /** With this many unconfirmed changes of the subscription table, later ones are coalesced. */
 const CHANGES_MAX = 1024
@@ -61,7 +70,10 @@ export class ReliableLink {
   #lostRound = 0
   /** The bytes received since the last frame was sent, and so not confirmed yet. */
   #unackedBytes = 0
-  /** Why a frame has to be sent even without items. */
+  /**
+   * Set if a frame has to be sent even without items: a `request` for the peer's confirmation, or a `response` that
+   * confirms the peer's items.
+   */
   #due: 'request' | 'response' | undefined = 'request'
   #idleChecks = 0
 
@@ -83,7 +95,7 @@ export class ReliableLink {
     return this.quietChecks >= PROBE_CHECKS
   }
 
-  /** The generation of the peer's process. Undefined until the other end is known. */
+  /** The generation (start count) of the peer's process. Undefined until the peer's session number is known. */
   get peerGeneration(): number | undefined {
     return this.peerSession === 0 ? undefined : generationOfId(this.peerSession)
   }
@@ -100,12 +112,19 @@ export class ReliableLink {
     return this.#inFlightCount < this.#items.length
   }
 
-  /** Whether the periodic check has work other than heartbeats. */
+  /**
+   * Whether the link needs the periodic check for more than heartbeats: the peer's session is unknown, or items in
+   * either direction are unconfirmed.
+   */
   get needsChecks(): boolean {
     return this.peerSession === 0 || this.#items.length > 0 || this.#unackedBytes > 0
   }
 
-  /** @param version the version of this node's subscription table, if the peer has all of it after this item */
+  /**
+   * Queues an item for the peer.
+   * @param version the version of this node's subscription table that the peer has completely once it has this item, if
+   * any
+   */
   push(item: LinkItem, version?: number): void {
     const count = this.#confirmedCount + this.#items.push(item)
     this.queuedBytes += itemSizeBytes(item)
@@ -151,7 +170,7 @@ export class ReliableLink {
     this.#due ??= 'response'
   }
 
-  /** Drops the queue, which releases the publishers that wait for it. */
+  /** Drops the queued items, which unblocks the publishers that wait for room in the queue. */
   close(): void {
     this.#items.length = this.queuedBytes = 0
   }
@@ -161,11 +180,14 @@ export class ReliableLink {
     this.quietChecks = Math.max(this.quietChecks, STUCK_CHECKS)
   }
 
-  /** Takes a frame of the other end. @returns the items that are next in order */
+  /**
+   * Handles a frame from the peer.
+   * @returns the received items that are next in order
+   */
   take(frame: LinkFrame): readonly LinkItem[] {
     if (frame.receivedCount > this.#confirmedCount) this.#confirm(frame.receivedCount - this.#confirmedCount)
-    // Every frame after a lost one causes a loss report. The round number ensures that only the first causes a
-    // retransmission.
+    // Every frame after a lost one causes a loss report. Each retransmission increments `#round`, and reports with an
+    // older number are ignored. So only the first report causes a retransmission.
     if (frame.lostRound === this.#round) {
       this.#round++
       this.#inFlightCount = this.#inFlightBytes = 0

@@ -11,8 +11,9 @@ const EVENTS = {
   expired: { name: 'expired', flag: 'x' }
 } as const
 /**
- * The event name and flag for a change of each collection type. Redis names the event after the command, but the log
- * has only a command's effects, so here each type has one event.
+ * For each collection type, the event name of its keyspace notification, and the `notify-keyspace-events` letter that
+ * turns it on. Redis names the event after the command, but the log has only a command's effects, so here each type has
+ * one event.
  */
 const COLLECTION_EVENTS = {
   hash: { name: 'hchange', flag: 'h' },

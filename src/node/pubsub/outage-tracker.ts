@@ -12,7 +12,7 @@ const ATTRIBUTION_MS = 5000
 /** A period without an established link to a member. */
 interface Outage {
   readonly sinceMs: number
-  /** The generation of the member's process before the outage. Undefined if there was no link. */
+  /** The generation (start count) of the member's process before the outage. Undefined if there was no link. */
   readonly generation: number | undefined
   /** Whether the fault seems to be at this node. */
   isLocal: boolean
@@ -51,7 +51,10 @@ export class OutageTracker {
     this.needsUpdate = true
   }
 
-  /** To be called at each check of the links, and if `needsUpdate`, while this node has subscribers. */
+  /**
+   * Records which members have become unreachable, and ends the outages of those that are back. While this node has
+   * subscribers, it has to be called at each periodic check of the links, and whenever `needsUpdate` is set.
+   */
   update(nowMs: number): void {
     const { cluster, options } = this.#node
     const peers = (cluster.map?.members ?? []).flatMap(({ peer }) =>

@@ -3,7 +3,10 @@ import type { Topic } from '../../ports/index.js'
 import { SubscriptionTableSize } from './table-size.js'
 import type { TopicEntry, TopicRegistry } from './topic-registry.js'
 
-/** The limit on a peer's connected members without replicas: twice what a member accepts. */
+/**
+ * A guest is a member without replicas that is connected to the peer. At most this many are recorded per peer: twice as
+ * many as a member accepts.
+ */
 const GUESTS_MAX = 1024
 
 /** This node's copy of a peer's subscription table. Its counts are kept in the entries of `TopicRegistry`. */
@@ -26,7 +29,10 @@ export class PeerSubscriptionTable {
     return this.#entries.size > 0
   }
 
-  /** Ignores a topic beyond the limits, which only a faulty peer sends. */
+  /**
+   * Records the peer's subscriber count for a topic; 0 removes the topic. A topic beyond the table's limits is ignored:
+   * only a faulty peer sends one.
+   */
   set(topic: Topic, subscriberCount: number): void {
     const entry = this.#topics.open(topic)
     if (!this.#entries.has(entry)) {

@@ -22,11 +22,12 @@ import { KeyspaceNotifier } from './keyspace-notifier.js'
 import { SubscriptionRegistry } from './subscription-registry.js'
 import { TopicRegistry } from './topic-registry.js'
 
-/** How long a change of subscriptions waits for the other nodes, in ms. */
+/** How long a change of subscriptions waits for the other nodes to confirm it, in ms. */
 const CONFIRM_MS_MAX = 2000
 /**
- * The most pattern matches for counting the receivers of a script's messages; beyond it, patterns are not counted. A
- * script runs without a pause, and this many take about 10 ms.
+ * The maximum number of pattern matches spent on counting the receivers of the messages that one script publishes.
+ * Beyond it, pattern subscribers are not counted. A script blocks the event loop, and this many matches take about 10
+ * ms.
  */
 const SCRIPT_MATCHES_MAX = 200_000
 const QUEUE_FULL: KvErrorDetail = {
@@ -137,7 +138,10 @@ export class PubSub implements PubSubApi {
     this.#node.scheduler.requestTurn()
   }
 
-  /** To be called in every turn, before its frames are sent. */
+  /**
+   * Sends the queued Pub/Sub items, and completes the calls that no longer have to wait for other nodes. To be called
+   * in every turn of the main loop, before the turn's frames are sent.
+   */
   endTurn(nowMs: number): void {
     const mayHaveBegun = this.notifications.endTurn(nowMs)
     const mayHaveChanged = this.links.endTurn(nowMs) || mayHaveBegun
@@ -174,7 +178,10 @@ export class PubSub implements PubSubApi {
     return this.#topics.get(topic)?.subscriberCount ?? 0
   }
 
-  /** See `Host.countReceivers` of src/core/redis. */
+  /**
+   * How many subscribers in the cluster a message has (`Host.countReceivers` of src/core/redis). `index` is the
+   * message's position among those of its step.
+   */
   countReceivers({ isShard, channel }: ProgramMessage, index: number): number {
     const [kind, name] = [isShard ? 'shard' : 'channel', Buffer.from(channel, 'latin1')] as const
     if (index * this.topicCount('pattern') > SCRIPT_MATCHES_MAX) return this.subscriberCount({ kind, name })

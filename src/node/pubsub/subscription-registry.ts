@@ -96,7 +96,10 @@ export class SubscriptionRegistry {
     this.#topics.release(entry)
   }
 
-  /** @returns the number of deliveries */
+  /**
+   * Delivers a publication to this node's subscribers of the topics in `entries`.
+   * @returns the number of deliveries
+   */
   deliver(publication: Publication, entries: readonly TopicEntry[]): number {
     let count = 0
     for (const { subscribers, topic } of entries) {

@@ -28,7 +28,7 @@ export class SubscriptionTableSize {
     if (glob !== undefined) this.#patternWeight += sign * (key.length + SEARCH_WEIGHT * glob.searchedLength)
   }
 
-  /** Which limit is exceeded, if any. */
+  /** Describes the limit that the subscription table exceeds, or is undefined if it exceeds none. */
   get excess(): string | undefined {
     if (this.topicCount > TOPICS_MAX) return `its clients may subscribe to at most ${TOPICS_MAX} channels and patterns`
     if (this.#nameBytes > NAME_BYTES_MAX)

@@ -3,11 +3,11 @@ import { computeChecksum, encodeWithChecksum } from '../../core/disk-format/inde
 import { writeLogEntries } from '../../../protocols/replication/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 
-/** Versions of a record are compared in blocks of this many bytes. */
+/** The members' copies of a damaged log record are compared in blocks of this many bytes. */
 const BLOCK_BYTES = 256
 /**
- * Limits on the number and total size of the block combinations to try. Each matches the checksum by chance once in
- * 2^32.
+ * Limits on the number and total size of the candidate records that are assembled from blocks of different copies. Each
+ * candidate has a chance of 1 in 2^32 to match the checksum by accident.
  */
 const COMBINATIONS = { countMax: 256, bytesMax: 256 * 1024 * 1024 }
 
@@ -30,7 +30,10 @@ function recordOfSize(key: Uint8Array, entries: readonly LogEntry[], sizeBytes: 
   return undefined
 }
 
-/** A run of blocks in which the versions differ, with one representative of each distinct content. */
+/**
+ * Consecutive blocks in which the members' versions of a log record differ. `choices` has one version for each distinct
+ * content of these blocks.
+ */
 interface Difference {
   readonly from: number
   to: number

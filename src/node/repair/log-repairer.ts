@@ -13,7 +13,7 @@ import type { ReceivedLog } from './log-remains.js'
 
 /** The time between two attempts doubles from the first to the second value, in ms. */
 const RETRY_MS = { min: 1000, max: 8000 }
-/** The size limits of a reply. A single entry may exceed them. */
+/** The size limits of a reply that sends log entries to another member for a repair. A single entry may exceed them. */
 const REPLY = { bytesMax: 1024 * 1024, countMax: 1024 }
 
 interface Attempt {
@@ -68,7 +68,10 @@ export class LogRepairer {
     if (peer !== undefined) this.#node.outbox.kv(peer, { kind: 'entries-request', partition, index })
   }
 
-  /** Handles a message of a peer. Only members get responses, and only theirs are used. */
+  /**
+   * Handles a peer's request for log entries, or its reply to such a request. Messages from peers that are not members
+   * are ignored.
+   */
   step(from: PeerId, message: LogRepairMessage): void {
     const { cluster, replicas, outbox } = this.#node
     const { partition } = message
@@ -125,7 +128,8 @@ export class LogRepairer {
     const key = logKey(partition, attempt.first)
     const record = restoreLogRecord(key, remains, attempt.logs.values())
     if (record === undefined) {
-      // An entry takes at least four bytes besides its payload.
+      // Request more entries only if those received so far may be too few to fill the damaged record. An entry takes at
+      // least four bytes besides its payload.
       if (known.reduce((sum, { payload }) => sum + payload.length + 4, 0) < remains.length)
         this.#request(member, partition, toLogIndex(attempt.first + known.length))
       return

@@ -55,7 +55,8 @@ function createPlaceholder(
   const entry = parseExpiryKey(key)
   if (entry === undefined)
     return encodeHole(storageKey, withExpiry({ revision, sizeBytes: 0, checksum: 0 }, expiresAtMs))
-  // Rebuild a lost expiry index entry: it holds only the size of the record that it points to.
+  // The lost record is an entry of the expiry index. It can be rebuilt, because it holds only the size of the record
+  // that it points to.
   const name = { bucket, key: entry.record }
   const other = copyInMemory(node, name) ?? readCopy(node, name, true)
   const head =

@@ -18,11 +18,11 @@ import type { RecordName } from '../context/record-repairs.js'
 
 /** What is left of a damaged record. */
 export interface Remains {
-  /** The record's head. Undefined if no part of the record can be trusted. */
+  /** The record's header: its metadata, without the value. Undefined if no part of the record can be trusted. */
   readonly head: RecordHeader | undefined
   /**
-   * For a record whose head is lost: its stored checksum, and the checksum computed from its stored bytes. One of them
-   * may be the original.
+   * For a record whose header is lost: its stored checksum, and the checksum computed from its stored bytes. One of the
+   * two may be the checksum of the undamaged record.
    */
   readonly checksums: readonly number[]
   /** Set if the record is a hole (the placeholder of a lost value). */
@@ -38,7 +38,7 @@ export type StoredCopy =
   /** The read failure is not limited to this record. With `isTransient` it is transient, so the next read may work. */
   | { readonly kind: 'failed'; readonly reason: string; readonly isTransient: boolean }
 
-/** Undefined if `decode` throws a `DecodeError`. */
+/** Returns the result of `decode`, or undefined if it throws a `DecodeError`. */
 function unlessUndecodable<Result>(decode: () => Result): Result | undefined {
   try {
     return decode()
@@ -130,7 +130,8 @@ export function restoreRecord(
     if (head === undefined) {
       if (checksums.includes(storedChecksum(copy))) return Buffer.from(copy)
     } else if (stored.revision === head.revision) {
-      // Re-encode with the local head's expiry. The copy's may differ, because a change of expiry keeps the revision.
+      // Re-encode the copy with the expiry from the local record's header. The copy may have another expiry, because
+      // changing the expiry does not change the revision.
       const record = encodeValueRecord(
         storageKey,
         storedValue(stored.value, head.revision, head.expiresAtMs, head.typeTag)

@@ -23,7 +23,10 @@ import type { Remains } from './record-copies.js'
 import { LostRecordRegistry } from './lost-record-registry.js'
 import { createPlaceholders } from './placeholders.js'
 
-/** The maximum number of record repairs without a waiter. For further damaged records, only the buckets are marked. */
+/**
+ * The maximum number of open repairs for records that no reader waits for. Further damaged records are not tracked:
+ * only their buckets are marked (`overflowed`), so that a scrub finds them again.
+ */
 const OPEN_MAX = 4096
 /**
  * The time between two repair steps, in ms. A step begins attempts for up to `REPAIR_RECORD_COUNT_MAX` records or
@@ -35,7 +38,10 @@ const STEP_BYTES = MIB
  * No attempt begins while this many bytes are requested, or buffered in responses. This is half of a stream's queue.
  */
 const AWAITED_BYTES_MAX = 8 * MIB
-/** A node sends about this many bytes in one reply, and four times as many per step interval. */
+/**
+ * A reply to a repair request has at most about this many bytes. A node sends at most four times as many per
+ * `STEP_EVERY_MS`.
+ */
 const REPLY_BYTES = 2 * MIB
 /**
  * The time between two attempts to repair a record doubles from `min` to `max`, in ms. A new reader of the record cuts
@@ -51,19 +57,29 @@ const UNDECIDED_RETRY_MS = 50
 const WAIT_MS = { present: 2000, frozen: 5000 }
 /** For this many ms after the members have responded, a lost record is not requested again. */
 const LOST_FRESH_MS = 5000
-/** For this many ms, a member in the middle of a split or merge keeps a record from counting as lost. */
+/**
+ * A member's response to a repair request is `unclear` if a split or merge is in progress there. For this many ms after
+ * a repair begins, such a response keeps the record from being declared lost.
+ */
 const UNCLEAR_MS = 10_000
-/** At most one message of a kind is logged in this many ms. A missing file has thousands of values. */
+/**
+ * At most one message of each kind is logged in this many ms, because one missing file can mean thousands of damaged
+ * values.
+ */
 const LOG_EVERY_MS = 10_000
 
 /**
- * A reader that waits for a repair. With `remains`, it needs the record as it was in a point-in-time view. Otherwise it
- * reads the current record again, unless that is lost.
+ * A reader that waits for the repair of a record. If `remains` (what is left of the damaged record) is set, the reader
+ * uses a point-in-time view, and needs that version of the record. Otherwise it reads the current record again after
+ * the repair, unless the record is lost.
  */
 interface Waiter {
   readonly remains: Remains | undefined
   readonly done: (fetched: FetchResult) => void
-  /** The deadline. Set in the next step, because the time of a call between turns is not known. */
+  /**
+   * When the reader stops waiting. Set in the next repair step, because a reader may call between turns of the main
+   * loop, when the current time is not known.
+   */
   untilMs: number | undefined
 }
 
@@ -73,7 +89,7 @@ interface Job extends RecordName {
   readonly reason: string
   readonly finder: DamageSource
   waiters: Waiter[]
-  /** Whether the replica has stopped at an entry that needs this record. */
+  /** Whether the replica has stopped applying its log, because the next entry needs this damaged record. */
   blocksReplay: boolean
   /** The damage as of the last disk read. Undefined if the current record needs no repair. */
   damage: PresentDamage | undefined
@@ -82,7 +98,10 @@ interface Job extends RecordName {
   dueMs: number
   attempt: Attempt | undefined
   attemptCount: number
-  /** A response that can be evaluated once this replica has caught up with its sender, by member. */
+  /**
+   * For each member that is ahead of this replica in the log, its response. The response is evaluated once this replica
+   * has caught up with that member.
+   */
   readonly ahead: Map<MemberId, ReplicaRecord>
 }
 
@@ -95,12 +114,12 @@ interface Attempt {
   /** The members that have responded, and may have or get a good copy. */
   readonly undecided: Set<MemberId>
   /**
-   * A hole (placeholder of a lost value) that a member has sent. It supplies the head that the local record has lost.
+   * A hole (placeholder of a lost value) that a member has sent. It supplies the header that the local record has lost.
    */
   hole: Uint8Array | undefined
   /**
-   * Intact copies from members that could not be checked, because the local record has lost its head. One may match the
-   * head in `hole`.
+   * Intact copies from members that could not be checked, because the local record has lost its header. One of them may
+   * match the header that a member has sent in `hole`.
    */
   readonly unmatched: Uint8Array[]
 }
@@ -249,7 +268,10 @@ export class RecordRepairer implements RecordRepairs {
     this.overflowed.add(job.bucket)
   }
 
-  /** Begins the attempts of one step, first for the records that something waits for. */
+  /**
+   * Begins repair attempts for as many of the `due` jobs as the rate limit allows. Records that a reader waits for come
+   * first.
+   */
   #begin(due: readonly Job[], nowMs: number): void {
     const id = this.#nextId++
     const requests = new Map<PeerId, RecordName[]>()
@@ -373,7 +395,10 @@ export class RecordRepairer implements RecordRepairs {
     return queried.map((member) => cluster.peerOf(member)!)
   }
 
-  /** Handles a message of a peer. Only members get responses, and only theirs are believed. */
+  /**
+   * Handles a peer's request for copies of records, or its reply to such a request. Messages from peers that are not
+   * members are ignored.
+   */
   step(from: PeerId, message: RepairMessage, nowMs: number): void {
     const member = this.#node.cluster.memberOf(from)
     if (member === undefined) return
@@ -444,7 +469,10 @@ export class RecordRepairer implements RecordRepairs {
     this.#conclude(job)
   }
 
-  /** Restores the record from a matching copy, if any. @returns whether no further request is needed */
+  /**
+   * Restores the record from a copy that matches it, if `copies` has one.
+   * @returns whether no further request is needed
+   */
   #take(job: Job, copies: ReadonlyArray<Uint8Array | undefined>): boolean {
     const storageKey = this.#storageKey(job)
     const present = job.damage && restoreRecord(storageKey, job.damage.remains, copies)
@@ -465,8 +493,9 @@ export class RecordRepairer implements RecordRepairs {
     if (attempt === undefined || attempt.silent.size > 0) return
     if (!attempt.isComplete) return this.#expedite(job)
     if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
-    // If the damaged record blocks log replay on a group's only voter, no master can resync it. So write a hole
-    // (placeholder) without waiting, which lets the voter apply a later set or delete of the key.
+    // If the damaged record blocks log replay on a group's only voter, no master can resync that replica. So write a
+    // hole (a placeholder for the lost value) without waiting, which lets the voter apply a later set or delete of the
+    // key.
     const isHeadless = damage.remains.head === undefined && damage.remains.hole === undefined
     const needsHole =
       job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canResync(damage.replica.group)
@@ -498,7 +527,7 @@ export class RecordRepairer implements RecordRepairs {
     }
   }
 
-  /** Creates placeholders for lost records that have no head, one bucket at a time. */
+  /** Creates placeholders for lost records whose headers are lost too, one bucket at a time. */
   #createPlaceholders(): void {
     if (this.#isCreatingPlaceholders) return
     const waiting = [...this.#jobs.values()].filter(({ stage }) => stage === 'needs-stand-in')
@@ -578,7 +607,10 @@ export class RecordRepairer implements RecordRepairs {
     this.#notifyWaiters(job, resultFor)
   }
 
-  /** Calls back the waiters for which there is a result. They may call this class again. */
+  /**
+   * Calls and removes each waiting reader for which `resultFor` returns a result. The callbacks may re-enter this
+   * class.
+   */
   #notifyWaiters(job: Job, resultFor: (waiter: Waiter) => FetchResult | undefined): void {
     const results = job.waiters.map((waiter) => ({ waiter, result: resultFor(waiter) }))
     job.waiters = results.flatMap(({ waiter, result }) => (result === undefined ? [waiter] : []))

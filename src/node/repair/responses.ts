@@ -73,7 +73,10 @@ export interface PresentDamage {
  */
 export type ResponseClass = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
 
-/** Classifies a response whose bytes do not match the remains of the damaged record. */
+/**
+ * Decides what a member's response means for a repair (`ResponseClass`). Used if the member's copy does not match what
+ * is left of the damaged record.
+ */
 export function classifyResponse(
   storageKey: Uint8Array,
   member: MemberId,
@@ -84,8 +87,8 @@ export function classifyResponse(
   const { replica, sinceIndex, remains } = damage
   const { group } = replica
   const hasRecord = record !== undefined && isIntactRecord(storageKey, record)
-  // Whether the member had lost the record too, and has since overwritten its hole. A stopped replica here then does
-  // the same, instead of waiting for that member.
+  // Whether the member had lost the record too, and has since overwritten its hole (the placeholder of the lost value).
+  // If the local replica has stopped applying its log, it then writes a hole too, instead of waiting for that member.
   const wasLost = older !== undefined && isHole(older)
   if (position?.partition === replica.partition) {
     const isInLog = group.termAt(position.index) === position.term
@@ -93,8 +96,8 @@ export function classifyResponse(
     if (position.index > group.appliedIndex) return 'ahead'
     if (isInLog) return position.index >= sinceIndex ? 'same' : 'later'
     const follower = group.followers.find((each) => each.member === member)
-    // Wait for a slave that has stored the entries up to `sinceIndex`, but not applied them yet. It learns of a commit
-    // after its master, whose log may be compacted by then.
+    // Wait for a slave that has stored the entries up to `sinceIndex`, but not applied them yet. A slave learns of a
+    // commit later than its master does, and the master's log may be compacted by then.
     if (
       position.index < sinceIndex &&
       follower !== undefined &&
@@ -102,8 +105,9 @@ export function classifyResponse(
       !follower.isReceivingSnapshot
     )
       return 'later'
-    // The member's position cannot be verified if the local log is compacted past it, so wait for a newer response. Do
-    // not wait if the member needs this master's snapshot: the snapshot is blocked by this repair.
+    // If the local log is compacted past the member's log position, that position cannot be verified, so wait for a
+    // newer response. But do not wait if the member is waiting for this master's snapshot, which is itself blocked by
+    // this repair.
     const isStuck = !hasRecord && follower?.isReceivingSnapshot === true
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'

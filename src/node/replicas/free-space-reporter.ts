@@ -17,7 +17,7 @@ export class FreeSpaceReporter {
     this.#log = log
   }
 
-  /** To be called for a replica that has just started. */
+  /** Tells a replica that has just started if the disk is low on space. */
   started(replica: Replica, nowMs: number): void {
     if (this.#freeSpace !== 'ample') replica.setFreeSpace(this.#freeSpace, nowMs)
   }

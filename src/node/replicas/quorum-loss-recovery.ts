@@ -58,8 +58,8 @@ export class QuorumLossRecovery {
     // buckets must take theirs first.
     for (const placed of pending.reverse())
       if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
-    // The replicas that gave up buckets match no state that their groups ever had. So they are deleted, and this node
-    // gets snapshots instead.
+    // The replicas that gave up buckets to a recovered partition now have a state that their groups never had. So they
+    // are deleted, and this node gets snapshots instead.
     for (const donor of this.#donors)
       if (this.#parts.replicas.get(donor.partition) === donor) this.#parts.replicas.retire(donor, donor.group.lastIndex)
     this.#donors = []
@@ -161,7 +161,8 @@ export class QuorumLossRecovery {
       ({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first
     )
     const isTaking = others.some((placed) => this.#self !== undefined && this.isPending(placed, this.#self))
-    // Retry the recovery: it may take these keys now, as this replica is due to be deleted or replaced.
+    // A pending recovery needs this replica's keys. Retry it now, because the replica is about to be deleted or
+    // replaced.
     if (isTaking) replicas.startAgain()
     return isTaking || others.some(({ replicas: desired }) => !events.isMajorityPresent(rolesOf(desired).voters))
   }
@@ -182,7 +183,9 @@ export class QuorumLossRecovery {
     return `the replica of partition ${replica.partition} here may have the last keys of partitions that were split off`
   }
 
-  /** Applies and stores the rest of a replica's log. @returns whether its state is still complete, and can be read */
+  /**
+   * Applies and stores the rest of a replica's log. @returns whether the replica's state is still complete and readable
+   */
   #settle(replica: Replica): boolean {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
     if (machine !== undefined) machine.isLastReplica = true
@@ -234,9 +237,9 @@ export class QuorumLossRecovery {
   }
 
   /**
-   * The replicas of other partitions here that have some of these buckets, from left to right. Returns undefined if a
-   * bucket is not available yet: either its data is being deleted, or it belongs to a replica that is still in use and
-   * has not applied the split.
+   * The local replicas of other partitions that hold some of the buckets which the recovered partition `taker` needs,
+   * lowest buckets first. Returns undefined if a bucket is not available yet: either its data is being deleted, or it
+   * belongs to a replica that is still in use and has not applied the split.
    */
   #sources(map: ClusterMap, taker: PartitionId, range: BucketRange): readonly Replica[] | undefined {
     const { replicas, buckets } = this.#parts
@@ -262,7 +265,10 @@ export class QuorumLossRecovery {
     return found
   }
 
-  /** Takes the keys in these buckets from a replica. A replica whose first bucket is among them is deleted. */
+  /**
+   * Takes the keys in these buckets from `source`, for a recovered partition. `source` is deleted if its first bucket
+   * is among them.
+   */
   #take(source: Replica, { first, last }: BucketRange): KvState {
     const { replicas } = this.#parts
     const machine = replicas.queue(source.partition)?.machine

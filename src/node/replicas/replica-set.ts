@@ -322,7 +322,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     )
   }
 
-  /** Replaces a replica that `isDamaged` by one with the same stored state and this log. */
+  /** Replaces a replica that `isDamaged` by a new one with the same stored state and the log in `boot`. */
   reopen(replica: Replica, boot: PartitionBoot): void {
     const { map } = this
     const { partition, machine } = replica
@@ -355,8 +355,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       // Keep a replica whose log contradicts its master's. It may have the last copy of acknowledged writes, so the
       // operator has to decide.
       if (replica.group.isContradicted) continue
-      // Keep a merged-away replica while the absorbing replica needs its state to apply the merge. If that one is
-      // waiting for a snapshot instead, the snapshot will replace this state too.
+      // Keep a merged-away replica while the absorbing replica needs its state to apply the merge. If the absorbing
+      // replica is waiting for a snapshot instead, that snapshot will replace both states.
       const placed = partitionAt(map, machine.slice.range.first)
       const absorbing = this.#byPartition.get(placed.id)
       if (absorbing !== undefined && absorbing.failure === undefined) {
@@ -451,7 +451,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#splitAndMerge.freeBuckets(replica.partition, range)
   }
 
-  /** See `SplitMergeHandler.keepSplitOff`. */
+  /**
+   * Keeps the keys after bucket `last` as outdated replicas of the partitions that were split off. See
+   * `SplitMergeHandler.keepSplitOff`.
+   */
   keepSplitOff(replica: Replica, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
     return this.#splitAndMerge.keepSplitOff(replica.partition, last, keys)
   }
@@ -516,8 +519,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const self = this.#self
     assert(self !== undefined, 'replicas run on members')
     const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
-    // The voters are unknown if the partition was merged away and these records are damaged. A dummy voter then keeps
-    // this replica a non-voter.
+    // `initialVoters` is unknown if the partition was merged into another one and its stored configuration is damaged.
+    // A dummy voter is then listed, so that this replica is a non-voter.
     const configuration = boot.group.configuration ?? {
       index: toLogIndex(0),
       voters: initialVoters ?? [toMemberId(self + 1)],

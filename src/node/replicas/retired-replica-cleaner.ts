@@ -74,7 +74,7 @@ export class RetiredReplicaCleaner {
     })
   }
 
-  /** This node has a new replica of the partition. */
+  /** Forgets the partition's retired replica, because this node has a new replica of the partition. */
   onRecreated(partition: PartitionId): void {
     this.#kept.delete(partition)
   }
@@ -86,7 +86,7 @@ export class RetiredReplicaCleaner {
     this.#node.commit.delete(hardStateKey(partition))
   }
 
-  /** The partitions of retired replicas whose data is completely deleted. */
+  /** The partitions whose retired replicas are settled: their data is completely deleted. */
   get settled(): readonly PartitionId[] {
     return [...this.#kept.keys()].filter((partition) => !this.#clearing.has(partition))
   }

@@ -49,11 +49,11 @@ export interface ReplicaRegistry {
    * decides
    */
   openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void
-  /** Replaces a replica that `isDamaged` by one with the same stored state and this log. */
+  /** Replaces a replica that `isDamaged` by a new one with the same stored state and the log in `boot`. */
   reopen(replica: Replica, boot: PartitionBoot): void
-  /** See `ReplicaSet.retire`. */
+  /** Deletes a replica that its group has removed. See `ReplicaSet.retire`. */
   retire(replica: Replica, retiredIndex: LogIndex): void
-  /** See `ReplicaOwner.startAgain`. */
+  /** Retries postponed replica starts and recoveries in the next turn. See `ReplicaOwner.startAgain`. */
   startAgain(): void
   /** Removes a replica from the set once it has ended. */
   remove(replica: Replica): void
@@ -197,9 +197,9 @@ export class SplitMergeHandler implements Neighbours {
   }
 
   /**
-   * Returns why a snapshot with these buckets cannot be installed for the replica `old`, or undefined if it can.
-   * It cannot be installed if, on this node, some of the buckets belong to another partition, and the cluster may still
-   * be using that partition. Nor can it while the receiver has keys beyond them that cannot be kept yet.
+   * Returns why a snapshot with these buckets cannot be installed for the replica `old`, or undefined if it can. There
+   * are two reasons. Some of the buckets may belong to another partition on this node that the cluster may still be
+   * using. Or `old` has keys beyond `range`, which cannot be handed to the split-off partitions yet.
    */
   bucketConflict(old: Replica, range: BucketRange): string | undefined {
     const { map } = this.#parts.replicas
@@ -240,8 +240,9 @@ export class SplitMergeHandler implements Neighbours {
 
   /**
    * Hands a replica's buckets after `last` to the partitions that begin there, as if it had applied the splits that it
-   * has missed. Each part becomes an old replica, which stays until a snapshot replaces it, or until its group says
-   * that this node is no member. It may have the last good copy of a value, and a recovery can fall back on it.
+   * has missed. Each of these partitions gets an outdated replica, which stays until a snapshot replaces it, or until
+   * its group says that this node is no member. It may have the last good copy of a value, and a recovery can fall back
+   * on it.
    * @param keys `Replica.storedKeys` before its state was abandoned
    * @returns the buckets of these replicas
    */
@@ -292,7 +293,10 @@ export class SplitMergeHandler implements Neighbours {
     return 'done'
   }
 
-  /** Starts a replica that has these keys and no log, and waits for a snapshot. @returns its buckets */
+  /**
+   * Starts an outdated replica of partition `id` with the keys of `state` and no log. It waits for a snapshot.
+   * @returns the replica's buckets
+   */
   #keep(id: PartitionId, state: KvState, keys: StoredKeys): BucketRange {
     const { range } = state.slice
     const { replicas, retired, commit } = this.#parts

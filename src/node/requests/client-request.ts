@@ -31,7 +31,7 @@ export type GatewayResponse = KvResponse | CommandResponse | QueryResponse | Pro
 /** Requests with one bucket and timeout that are sent as one write (`DESIGN.md`, "Batched programs"). */
 export interface BatchedPrograms {
   readonly members: readonly ClientRequest[]
-  /** Builds the combined write of the requests that are not done. */
+  /** Builds one write from the programs of all `members` that are not done yet. */
   build(): LoggedWrite
 }
 
@@ -52,7 +52,7 @@ export interface RequestOwner {
 export interface Tracer {
   /** The trace from the remote replica's response to the current attempt. */
   remote: ReplicaTrace | undefined
-  /** An attempt begins, if there is a replica to try. */
+  /** Called before each attempt to route the request, even if there turns out to be no replica to try. */
   onAttempt(): void
   onHopEnded(request: ClientRequest, failure: string | undefined): void
   onFinished(request: ClientRequest, failure: string | undefined): void
@@ -95,7 +95,10 @@ export class ClientRequest implements PendingRead, PendingWrite {
   requester: Requester | undefined
   /** The epoch of the map by which `requester` was last checked. */
   epoch = 0
-  /** See `Command.beganMs`. It may only change while no attempt can have reached a log. */
+  /**
+   * When this node accepted the write, as Unix time in ms (see `Command.beganMs`). It may only change while no attempt
+   * can have reached a log.
+   */
   beganMs: number | undefined
   readonly #gateway: RequestOwner
   /**
@@ -108,7 +111,10 @@ export class ClientRequest implements PendingRead, PendingWrite {
   target: PeerId | undefined
   /** The stream on which the request was sent. */
   channel: RequestChannel = 'kv'
-  /** The stream on which `target` has first replied that the request is not pending there, if it has. */
+  /**
+   * The stream on which `target` first replied to an inquiry with "this request is not pending here". Undefined if there
+   * was no such reply.
+   */
   absentOn: RequestChannel | undefined
   sentAtMs = 0
   /** The time at which the forwarded request is overdue (`ForwardedRequestTracker.forEachOverdue`). */
@@ -124,10 +130,12 @@ export class ClientRequest implements PendingRead, PendingWrite {
    * `Unrouted.isHeldBack`.
    */
   isHeldBack = false
-  /** See `BatchedRequest`. 0 if the request was routed without a batch. */
+  /**
+   * The number of the batch in which the request was routed, or 0 if it was routed without one. See `BatchedRequest`.
+   */
   batch = 0
   batchedAtMs = 0
-  /** For a read on this node's replica: the master that confirms it. */
+  /** For a read served by this node's replica: the master that provides the read index. */
   readMaster: MemberId | undefined
   attempts = 0
   redirects = 0
@@ -187,7 +195,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
     return this.batch > 0
   }
 
-  /** Whether the request is the wait of a blocking command, which only a master takes. */
+  /** Whether the request is a blocking command's wait for an element. Only a master accepts such a request. */
   get isWait(): boolean {
     return this.query?.kind === 'wait'
   }

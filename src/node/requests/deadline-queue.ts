@@ -26,7 +26,7 @@ export class DeadlineQueue<Item extends Timed<Item>> {
     list.last = item
   }
 
-  /** Does nothing if the item was removed before. */
+  /** Removes an item from the queue. Does nothing if it was removed before. */
   remove(item: Item): void {
     const { earlier, later } = item
     const list = this.#lists.get(item.timeoutMs)

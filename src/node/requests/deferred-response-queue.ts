@@ -6,7 +6,7 @@ import type { CompletedRequest, MeteredRequest, RequestMeter } from './request-m
  * start first.
  */
 export class DeferredResponseQueue {
-  /** The arrival time from which the latency of this turn's requests is measured. */
+  /** When this turn's first input arrived. The latency of the turn's requests is measured from this time. */
   arrivedMs = 0
   readonly #meter: RequestMeter
   #responses: Array<CompletedRequest & { readonly callback: (response: never) => void }> = []

@@ -12,33 +12,37 @@ import type { ClientRequest } from './client-request.js'
  */
 const INQUIRE_AFTER_MS = 400
 /**
- * Milliseconds between two rounds of inquiries. They are repeated, because they and their replies can be dropped like
- * any frame.
+ * The interval in ms at which this node queries peers whether its long-pending requests are still there. These inquiries
+ * are repeated, because they and their replies can be dropped like any frame.
  */
 const INQUIRE_EVERY_MS = 200
-/** A peer is silent if it has replied to no inquiry for this many ms, which is more than two rounds. */
+/**
+ * A peer counts as silent if it has replied to no inquiry about pending requests for this many ms. That is more than
+ * twice `INQUIRE_EVERY_MS`.
+ */
 const SILENT_AFTER_MS = 500
 /** A forwarded request without a response for this many ms is overdue. */
 const RESEND_AFTER_MS = 1000
 /** An overdue request that keeps waiting is checked again after this many ms. */
 const STAY_MS = 100
 /**
- * A read without a response is checked at intervals of this many ms. So the second check is the first one that can send
- * it again.
+ * The interval in ms at which a forwarded read without a response is checked. The first check only notes how many bytes
+ * have arrived from the peer, so the second is the first that can resend the read.
  */
 const READ_CHECK_MS = RESEND_AFTER_MS / 2
 /**
- * A scan may wait for other scans and for the disk. So each attempt waits this many ms longer than the one before, and
- * is not retried needlessly.
+ * A forwarded scan may be slow because it waits for other scans and for the disk. To avoid needless retries, each
+ * attempt waits this many ms longer for its response than the one before.
  */
 const SCAN_BACKOFF_MS = 1000
 /**
- * Caps a scan's backoff, because rejected attempts count too, and there are hundreds while a partition has no master.
+ * Caps the extra time that a forwarded scan waits before it is resent. That time grows with each attempt, and while a
+ * partition has no master there are hundreds of rejected attempts.
  */
 const SCAN_BACKOFF_MS_MAX = 5000
 /**
- * The most bytes that can arrive before a response with a large value is complete: its sender's queue, and the frame
- * that was being sent.
+ * The most bytes of large values that can arrive from a peer before a given response is complete: the peer's whole send
+ * queue, plus the frame that it was sending.
  */
 const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.values.frameBytesMax
 /**
@@ -108,14 +112,14 @@ export class ForwardedRequestTracker {
     return this.#requests.get(id)
   }
 
-  /** A copy of the list, so that requests may be removed while the caller goes through it. */
+  /** A copy of the list of forwarded requests, so that the caller may remove requests while it iterates. */
   all(): ClientRequest[] {
     return [...this.#requests.values()]
   }
 
   /**
-   * Whether a request may be sent to the peer now. If not, it has to wait until other large writes have completed.
-   * Blocks may wait long at their master, so they get only half of the bytes.
+   * Whether a request may be sent to the peer now. If not, it has to wait until other large writes have completed. Bulk
+   * writes (blocks) may wait long at their master, so they may use only half of `BYTES_MAX`.
    */
   admits({ bytes, write }: ClientRequest, peer: PeerId): boolean {
     if (write?.op === 'block') return (this.#bytes.get(peer) ?? 0) < BYTES_MAX / 2

@@ -81,7 +81,10 @@ export class Gateway implements RequestOwner {
   readonly #deadlines = new DeadlineQueue<ClientRequest>()
   readonly #writes = new OpenRequestRingBuffer<ClientRequest>()
   readonly #forwarded: ForwardedRequestTracker
-  /** Each client's quota of waiting requests. One call of a client may make many: a batch, a scan or a count. */
+  /**
+   * Each client's quota of waiting requests. A single API call, such as a batch, a scan or a count, may make many
+   * requests.
+   */
   readonly #shares: ResourceBudget
   /** For each partition without a replica here, the peer that last served a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
@@ -260,7 +263,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Admits a program like `command`, but does not route it before `release` or `sendBatch`.
+   * Accepts a program (a sequence of Redis commands) as `command` would, but holds it for batching. It is not routed
+   * before `release` or `sendBatch`.
    * @returns undefined if it was rejected
    */
   hold(
@@ -315,9 +319,9 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Before each attempt: rechecks the permissions of the batched requests, and removes the writes of those that have
-   * ended.
-   * @returns false if none is left
+   * Called before each attempt to send a batch. Rechecks the permissions of its requests, and leaves out those that
+   * have ended.
+   * @returns false if no request is left
    */
   #pruneBatch(request: ClientRequest, batch: BatchedPrograms): boolean {
     const liveCount = batch.members.filter(
@@ -328,7 +332,11 @@ export class Gateway implements RequestOwner {
     return liveCount > 0
   }
 
-  /** @param callback is only called with a failure, or with the kind of response that fits the request (`matchesRequest`) */
+  /**
+   * Creates a request and queues it for routing, or rejects it and returns undefined.
+   * @param callback is only called with a failure, or with the kind of response that fits the request
+   * (`matchesRequest`)
+   */
   #admit(
     content: RequestContent,
     { timeoutMs, tracer, requester }: RequestOptions,
@@ -365,8 +373,8 @@ export class Gateway implements RequestOwner {
 
   /**
    * The start time (`Command.beganMs`) for a new write: the cluster time, or later if a master has rejected a write as
-   * too old. Any value is safe. But once a session with too high a value is dropped, other nodes' writes look too old
-   * and need a retry. So the cluster time is used only when it is known.
+   * too old to deduplicate. Any value is safe. But once a session with too high a start time is dropped, other nodes'
+   * writes look too old and need a retry. So the cluster time is used only when it is known, and not a guess.
    */
   #beganMs(nowMs: number): number {
     const { time } = this.#node
@@ -419,8 +427,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Ends an idle request if its client has disconnected (`Requester.hasLeft`), unless it is recent and has not failed
-   * yet.
+   * Aborts a request that waits to be routed if its client has disconnected (`Requester.hasLeft`). A request that is
+   * recent and has not failed yet is kept.
    * @param hasFailed whether it has found no master, or an attempt has got no response
    */
   #dropIfLeft(request: ClientRequest, hasFailed: boolean): void {
@@ -534,6 +542,7 @@ export class Gateway implements RequestOwner {
   }
 
   /**
+   * Sends a request to another node.
    * @param isDetour whether the peer should pass a write on to the master
    * @returns false if the request has to wait because too many bytes are in flight to the peer
    */
@@ -631,7 +640,7 @@ export class Gateway implements RequestOwner {
     this.#unreached.add(peer)
   }
 
-  /** A peer's response to a forwarded request. */
+  /** Handles a peer's response to a forwarded request. */
   response(from: PeerId, response: KvResponseMessage): void {
     const request = this.#forwarded.get(response.id)
     // The request was completed in the meantime, or was never sent to this peer.

@@ -4,13 +4,16 @@ import { bucketOf } from '../../core/placement/index.js'
 import { ACTIVITY_KEY_COUNT_MAX, ACTIVITY_LOAD_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { BucketLoad, ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
 
-/** The window consists of this many periods. When a new one begins, the oldest is forgotten. */
+/**
+ * The two-minute window of the statistics consists of this many periods. When a new one begins, the oldest is dropped.
+ */
 const PERIOD_COUNT = 4
 const PERIOD_MS = 30_000
 export const WINDOW_MS = PERIOD_COUNT * PERIOD_MS
 /**
- * A period counts at most this many keys. When its table is full, the colder half is dropped, so a key stays if it is
- * sampled twice among 256 others: one with 1 % of the requests soon is. With the largest keys, all tables take 2 MiB.
+ * The most keys that are counted in one period. When the table is full, its colder half is dropped. So a key stays if
+ * it is sampled twice among 256 others, which soon happens to a key with 1 % of the requests. With keys of the maximum
+ * size, the tables of all periods take 2 MiB.
  */
 const COUNTED_KEYS_MAX = 512
 

@@ -15,7 +15,7 @@ export class LocalReadBatch {
   readonly request: NearbyRequest
   readonly buckets: Bucket[] = []
   readonly values: NearbyValue[] = []
-  /** The bytes of the values that were read. */
+  /** The total size of the values that this batch has read, in bytes. */
   readBytes = 0
   readonly #callback: (values: readonly NearbyValue[]) => void
   readonly #gateway: Gateway
@@ -64,7 +64,7 @@ class PartitionRead implements PendingRead {
   readonly key = NO_KEY
   readonly bucket: Bucket
   readonly deadlineMs: number
-  /** The indexes of this partition's keys in the request. */
+  /** The indexes of this partition's keys in the request's list of keys. */
   readonly places: number[]
   readonly #reads: LocalReadBatch
 
@@ -98,7 +98,7 @@ class PartitionRead implements PendingRead {
     reads.ended(readCount)
   }
 
-  /** Only called if the keys cannot be read here. */
+  /** Gives up the read of this partition's keys. Only called if they cannot be read on this node. */
   settle(): void {
     this.#reads.ended(0)
   }

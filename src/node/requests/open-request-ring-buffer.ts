@@ -17,19 +17,19 @@ const SIZE_MAX = 65_536
  */
 export class OpenRequestRingBuffer<Item extends { readonly sequence: number }> {
   #ring: Array<Item | undefined> = new Array<Item | undefined>(INITIAL_SIZE)
-  /** The open items that are too old for the ring, oldest first. */
+  /** The open items that are too old to fit into the ring any more, by sequence number, oldest first. */
   readonly #overtaken = new Map<number, Item>()
-  /** The lowest number in the ring. */
+  /** The lowest sequence number in the ring. */
   #first = 1
   #floor = 1
   #next = 1
 
-  /** The number that the next item must have. */
+  /** The sequence number that the next opened item must have. */
   get next(): number {
     return this.#next
   }
 
-  /** The lowest open number, or `next` if none is open. */
+  /** The lowest sequence number that is still open, or `next` if none is. */
   get floor(): number {
     return this.#floor
   }

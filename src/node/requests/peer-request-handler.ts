@@ -20,7 +20,7 @@ import type { PendingRead, RequestResult, PendingWrite } from '../replicas/propo
  */
 const REMOTE_REQUESTS_FACTOR = 4
 
-/** The keys of the numeric cursors that this node has made. `ScanCursorTable` implements it. */
+/** Resolves the numeric `SCAN` cursors that this node has issued to their keys. `ScanCursorTable` implements it. */
 interface CursorLookup {
   keyOf(query: PlaceQuery): Uint8Array | undefined
 }
@@ -75,8 +75,9 @@ export class PeerRequestHandler {
   }
 
   /**
-   * Tells a peer which of these requests are not pending here. Their responses may be on either stream, so a non-empty
-   * reply is sent on both, behind any such responses.
+   * Replies to a peer's inquiry with those of its request ids that are not pending here. The responses to these requests
+   * may still be in flight on the `kv` or the `values` stream. So a non-empty reply is sent on both streams, and
+   * arrives after any such response.
    */
   inquiry(from: PeerId, ids: readonly number[]): void {
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const
@@ -168,8 +169,8 @@ export class PeerRequestHandler {
   }
 
   #relay(request: KvRequestMessage, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
-    // Relay with the lower epoch: the sender's write permission was checked against this node's map, which may lack its
-    // revocation.
+    // Relay the write with the older of the two nodes' map epochs. The sender's permission to write was checked against
+    // this node's map, which may not show yet that the sender was revoked.
     const epoch = toEpoch(Math.min(request.epoch, this.#node.cluster.epoch))
     const attempt = (id: number): void => {
       this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id, epoch } })
@@ -179,7 +180,10 @@ export class PeerRequestHandler {
     this.#relayed.open({ peer: master, deadlineMs, attempt, abort, settle }, this.#node.turn.nowMs)
   }
 
-  /** The response with its trace. The result of a relayed write already has that of the master. */
+  /**
+   * Builds the response to a traced request, with this replica's trace. A relayed write keeps the master's trace
+   * instead.
+   */
   #withTrace(request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
     const response = toResponse(request.id, result)
     const bucket = requestBucket(request)

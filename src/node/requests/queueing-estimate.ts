@@ -2,7 +2,7 @@ import type { PartitionId } from '../../base/index.js'
 
 /** The weight of a new sample in the moving average. */
 const SAMPLE_WEIGHT = 1 / 128
-/** The lowest latencies are measured anew after this many ms, because masters move. */
+/** Each partition's baseline (its lowest latency) is measured anew after this many ms, because masters move. */
 const BASE_LIFETIME_MS = 10_000
 
 /**

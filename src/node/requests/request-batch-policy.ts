@@ -6,7 +6,10 @@ import { RoutingBatcher } from './routing-batcher.js'
 /** After this many consecutive requests to the same master, all requests are assumed to go there. */
 const STREAK_LENGTH_MIN = 256
 
-/** Detects that all requests involve the same master. They then share frames without being batched. */
+/**
+ * Detects that all recent requests went to the same master. Batching is then unnecessary, because they share network
+ * frames anyway.
+ */
 class SingleMasterDetector {
   #master: PeerId | MemberId | undefined
   #length = STREAK_LENGTH_MIN
@@ -30,7 +33,7 @@ export class RequestBatchPolicy {
   readonly #readStreak = new SingleMasterDetector()
   readonly #writeStreak = new SingleMasterDetector()
 
-  /** @param commitDelayMsMax see `NodeTuning`; 0 turns batches off */
+  /** @param commitDelayMsMax how long a request may be delayed for batching (see `NodeTuning`); 0 turns batching off */
   constructor(commitDelayMsMax: number) {
     this.#isEnabled = commitDelayMsMax > 0
     this.#writes = new RoutingBatcher(commitDelayMsMax)
@@ -40,12 +43,12 @@ export class RequestBatchPolicy {
     return this.#reads.waitingCount + this.#writes.waitingCount
   }
 
-  /** See `RoutingBatcher.nextDeadlineMs`. */
+  /** When `take` has to be called at the latest, or Infinity. See `RoutingBatcher.nextDeadlineMs`. */
   get nextDeadlineMs(): number {
     return Math.min(this.#reads.nextDeadlineMs, this.#writes.nextDeadlineMs)
   }
 
-  /** @returns false if the caller has to route the request without a batch */
+  /** Queues a request for the next batch. @returns false if the caller has to route it without a batch */
   add(request: ClientRequest, nowMs: number): boolean {
     if (!this.#isEnabled) return false
     if (isPointRead(request) && !this.#readStreak.isLong) this.#reads.add(request, nowMs)
@@ -55,14 +58,14 @@ export class RequestBatchPolicy {
   }
 
   /**
-   * Whether writes are batched: not if they all go to one master. It stays true while writes wait, so that later ones
-   * do not overtake them.
+   * Whether writes are batched. They are not if they all go to one master. But it stays true while writes wait for
+   * their batch, so that later ones do not overtake them.
    */
   get #batchesWrites(): boolean {
     return !this.#writeStreak.isLong || this.#writes.waitingCount > 0
   }
 
-  /** See `RoutingBatcher.take`. */
+  /** Moves the requests whose batches are ready to `due`. See `RoutingBatcher.take`. */
   take(due: ClientRequest[], nowMs: number): void {
     this.#reads.take(due, nowMs)
     this.#writes.take(due, nowMs)

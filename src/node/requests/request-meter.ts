@@ -23,12 +23,12 @@ import { HotKeyTracker } from './hot-key-tracker.js'
 /** Rates cover the current second and this many before it. */
 const RATE_SECONDS = 3
 /**
- * About this many keys are sampled in a second, or all if there are fewer. In a busy node, whose caches hold other
- * things, a sample costs some µs.
+ * About this many requests per second have their keys sampled, or all if there are fewer. On a busy node, a sample
+ * costs some µs because of CPU cache misses.
  */
 const SAMPLES_PER_SECOND = 250
 
-/** A client's request, as the node has received it. */
+/** The kinds of client request that `RequestMeter` counts, in the form in which the node receives them. */
 export type MeteredRequest =
   | Extract<NodeInput, { readonly kind: 'get' | 'get-nearby' | 'write' }>
   | Extract<StoreCall, { readonly respond: unknown }>
@@ -39,7 +39,7 @@ export interface CompletedRequest {
   readonly response: unknown
 }
 
-/** The requests of one kind since the start. */
+/** The counts and latencies of one kind of request since startup. */
 class RequestTally {
   readonly kind: RequestKind
   readonly isWrite: boolean
@@ -93,12 +93,12 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
   counts.slice(0, counts.findLastIndex((count) => count > 0) + 1)
 
 /**
- * Measures the requests of this node's clients, from all front ends (`DESIGN.md`, "Measuring requests"). It sees the
- * responses of a turn together. A request costs a few additions, and only a sampled one or the slowest of its turn has
- * its key examined.
+ * Measures the requests of this node's clients, from all front ends (`DESIGN.md`, "Measuring requests"). The responses
+ * of a turn are counted together, at a cost of a few additions each. Keys are examined only for sampled requests, and
+ * for the slowest request of the turn.
  */
 export class RequestMeter {
-  /** The keys of all blocks completed since startup, counted by outcome. */
+  /** The keys of all bulk writes (blocks) completed since startup, counted by outcome. */
   readonly blockKeys = { written: 0, kept: 0, expired: 0, deleted: 0 }
   readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new RequestTally(kind)])) as Readonly<
     Record<RequestKind, RequestTally>
@@ -112,7 +112,7 @@ export class RequestMeter {
   /** The current sampling interval in keys, and the number of keys left until the next sample. */
   #gap = 1
   #untilSample = 1
-  /** The latency, histogram index and outcome of the response that is being counted. */
+  /** The latency (`#ms`), histogram index (`#place`) and outcome (`#outcome`) of the response that is being counted. */
   #ms = 0
   #place = 0
   #outcome = OK
@@ -154,7 +154,7 @@ export class RequestMeter {
     slowest.key = undefined
   }
 
-  /** The part of `activity` that is cheap to get. */
+  /** The recent request counts, failures and latencies: the part of `activity` that is cheap to compute. */
   rates(nowMs: number): Pick<NodeActivity, 'ratesMs' | 'failures' | 'reads' | 'writes'> {
     this.#advance(nowMs)
     const sum = new PerSecondStats(0)
@@ -227,8 +227,8 @@ export class RequestMeter {
   }
 
   /**
-   * Counts a block write. Blocks are throttled, so their latency is left out of the recent figures, which say how
-   * clients are served.
+   * Counts a bulk write (block). Bulk writes are throttled on purpose, so their latency is left out of the recent
+   * rates, which should show how ordinary requests are served.
    */
   #block(response: BlockResponse): void {
     const { outcomes, latencyMs } = this.#tallies.block
@@ -238,7 +238,10 @@ export class RequestMeter {
       for (const name of ['written', 'kept', 'expired', 'deleted'] as const) this.blockKeys[name] += response[name]
   }
 
-  /** Counts local reads. A key that was left out is retried on the regular path, and counted then. */
+  /**
+   * Counts the keys read by `NodeApi.getNearby`. A key that it left out is retried on the regular path, and counted
+   * then.
+   */
   #nearby({ database, keys }: NearbyRequest, values: readonly NearbyValue[]): void {
     let count = 0
     for (let at = 0; at < values.length; at++) {

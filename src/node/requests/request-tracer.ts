@@ -6,13 +6,13 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica/replica.js'
 import type { ClientRequest, Tracer } from './client-request.js'
 
-/** Of a request that is routed again and again, only this many of the last hops are kept. */
+/** A trace keeps only this many of a request's last hops, however often the request is rerouted. */
 const HOP_COUNT_MAX = 8
 
 /** Builds a replica's trace when it responds to a request that has been at its node for `ms`. */
 export function buildTrace({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms: number): ReplicaTrace {
   const { term, leader, commitIndex, durableIndex, followers, configuration } = group
-  // An acknowledged write is committed, so a log that reaches the commit index has it.
+  // Count the voters that have the write. It is committed, so every log that reaches the commit index has it.
   const holders =
     followers.filter(({ isLearner, matchIndex }) => !isLearner && matchIndex >= commitIndex).length +
     (group.isVoter && durableIndex >= commitIndex ? 1 : 0)

@@ -1,23 +1,28 @@
 import type { PartitionId } from '../../base/index.js'
 import { QueueingEstimate } from './queueing-estimate.js'
 
-/** The minimum number of concurrent requests for batching. With fewer, the wait costs more than a batch saves. */
+/**
+ * Requests are batched only if at least this many are in progress. With fewer, the wait costs more than a batch saves.
+ */
 const CONCURRENCY_MIN = 4
 /** A batch of this size is routed at once: its fixed cost is negligible, and large batches should overlap. */
 const BATCH_SIZE_MAX = 256
 /**
- * The fraction of a batch's responses, or of the expected new requests, to wait for. It is below 1 because some
- * partitions are slow and some clients do not return.
+ * The fraction of a batch's responses, or of the expected new requests, that the next batch waits for. It is below 1
+ * because some partitions are slow, and some clients send no further request.
  */
 const MOST = 0.9
 /** A request waits for the previous batch for at most this multiple of the mean queueing time. */
 const QUEUEING_FACTOR = 3
-/** The longest wait in ms, however loaded the cluster is. */
+/** The longest that a request waits for its batch to be routed, in ms, however loaded the cluster is. */
 export const BATCH_WAIT_MS_MAX = 150
 
 export interface BatchedRequest {
   readonly partition: PartitionId
-  /** Set by `RoutingBatcher`: the number of the request's batch, from 1, and when that was routed. */
+  /**
+   * Set by `RoutingBatcher`: `batch` is the number of the request's batch, from 1, and `batchedAtMs` is when the batch
+   * was routed.
+   */
   batch: number
   batchedAtMs: number
 }
@@ -34,7 +39,7 @@ export class RoutingBatcher<Request extends BatchedRequest> {
   #batch = 0
   #batchSize = 0
   #finishedCount = 0
-  /** When most of the newest batch had finished, or Infinity while it is in flight. */
+  /** When the fraction `MOST` of the newest batch's requests had finished, or Infinity until then. */
   #finishedAtMs = -Infinity
   /** The highest number of requests that were waiting or unfinished together since the newest batch was routed. */
   #concurrency = 0
@@ -77,7 +82,10 @@ export class RoutingBatcher<Request extends BatchedRequest> {
     if (++this.#finishedCount >= MOST * this.#batchSize) this.#finishedAtMs = nowMs
   }
 
-  /** Moves the waiting requests to `due`, unless they should wait for more. To be called in every turn. */
+  /**
+   * Moves the waiting requests to `due` as one batch, unless it is worth waiting for more requests. To be called in
+   * every turn.
+   */
   take(due: Request[], nowMs: number): void {
     const waiting = this.#waiting
     const isHeld = waiting.length === 0 || this.#isWorthWaiting(nowMs)

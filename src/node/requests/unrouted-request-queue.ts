@@ -17,7 +17,7 @@ const SHARE_MAX = 7 / 8
 /** A request that waits to be routed. */
 export interface Unrouted {
   readonly partition: PartitionId
-  /** Size of the value to be written. */
+  /** Size of the values that the request writes, in bytes. */
   readonly bytes: number
   /** The request is not routed before this time. */
   readonly retryAtMs: number
@@ -40,7 +40,7 @@ export class UnroutedRequestQueue<Request extends Unrouted> {
   /** The earliest `retryAtMs` or `detourAtMs` that a request is waiting for, or Infinity if there is none. */
   #dueMs = Infinity
 
-  /** @param bytesMax `NodeTuning.unroutedBytesMax` */
+  /** @param bytesMax the limit on the size of the values in all waiting requests (`NodeTuning.unroutedBytesMax`) */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
@@ -84,7 +84,8 @@ export class UnroutedRequestQueue<Request extends Unrouted> {
   }
 
   /**
-   * Whether a new request for this partition has to be rejected.
+   * Whether a new request for this partition has to be rejected, because too many requests are already waiting for a
+   * master.
    * @param requestsMax how many requests the node accepts at once
    */
   rejects(partition: PartitionId, requestsMax: number): boolean {

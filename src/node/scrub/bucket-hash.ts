@@ -8,7 +8,10 @@ import type { BucketRecord } from '../persistence/range-reader.js'
  * expiry(8). The sizes make the encoding unambiguous.
  */
 const HEAD_BYTES = 25
-/** Small records are gathered here, because a call of the hasher costs as much as a kilobyte. Empty between calls. */
+/**
+ * A scratch buffer that concatenates small records, because each call of the hasher costs as much as hashing a
+ * kilobyte. It holds nothing between calls of `hashRecords`.
+ */
 const gathered = Buffer.allocUnsafeSlow(32 * 1024)
 
 /** Adds records to a bucket's hash. The hash is independent of their storage location and of how they are batched. */

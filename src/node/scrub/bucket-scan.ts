@@ -12,12 +12,15 @@ import { COST, SMALL_BUCKET_COST, STEP_COST } from './throttle.js'
 import type { SteppedScan } from './throttle.js'
 import { MISCOUNTED, NO_VOTE } from './verdict.js'
 
-/** All record keys (`src/core/kv/record-keys.ts`). */
+/** The key range that covers all records of a bucket (`src/core/kv/record-keys.ts`). */
 const WHOLE_BUCKET: KeyRange = { from: new Uint8Array(0), to: Uint8Array.of(0xff, 0xff) }
 const STEP_RECORDS_MAX = STEP_COST / COST.record
 const STEP_BUCKETS_MAX = STEP_COST / COST.read
 
-/** What was wrong in a bucket, from the mildest to the worst. */
+/**
+ * The faults that a scan can find in a bucket, from the mildest to the worst. `lost`: no member has a good copy of a
+ * record. `open`: a damaged record is not repaired yet. `unreadable`: the bucket cannot be read.
+ */
 const FAULTS = ['none', 'repaired', 'lost', 'open', 'unreadable'] as const
 type Fault = (typeof FAULTS)[number]
 
@@ -31,12 +34,15 @@ const FAULT_BY_FETCHED = {
 /** The scan result for one bucket. */
 export interface BucketScanResult {
   readonly bucket: Bucket
-  /** The number of keys that the replica had counted. */
+  /** The bucket's key count according to the replica's metadata. The scan checks it against the records. */
   readonly keyCount: number
-  /** The replica's other metadata for the bucket, as text for the hash. */
+  /**
+   * The replica's metadata for the bucket other than `keyCount`, such as its databases' generations. This text goes
+   * into the bucket's hash.
+   */
   facts: string
   fault: Fault
-  /** Why the bucket is `unreadable` or `MISCOUNTED`. */
+  /** The explanation, if `fault` is `unreadable` or `vote` is `MISCOUNTED`. */
   reason: string
   /**
    * What this replica submits when the replicas are compared: the bucket's hash, `MISCOUNTED`, or `NO_VOTE` if there is
@@ -47,7 +53,7 @@ export interface BucketScanResult {
 
 /** The callbacks of a `BucketScan`. `Scrubber` implements this interface. */
 export interface BucketScanOwner {
-  /** Some bytes of keys and values were read. */
+  /** Called with the size of the keys and values that the scan has just read. */
   read(sizeBytes: number): void
   /** Called when `RecordRepairer` has a result for a damaged record. */
   onDamage(bucket: Bucket, record: Uint8Array, reason: string, fault: Fault): void
@@ -70,7 +76,10 @@ export class BucketScan implements SteppedScan {
   readonly #owner: BucketScanOwner
   readonly #frozen: FrozenState
   readonly #sliceVersion: number
-  /** The bucket that is being read: its place in `readings`, what is left of it, and what was found so far. */
+  /**
+   * The progress in the bucket that is being read: `#at` is its index in `readings`, `#rest` its unread key range, and
+   * the next two fields cover the records read so far.
+   */
   #at = 0
   #rest = WHOLE_BUCKET
   #hasher: Hasher
@@ -79,7 +88,7 @@ export class BucketScan implements SteppedScan {
   #singlyUntil = 0
   #owedCost: number = COST.entry
 
-  /** @throws {DiskError} */
+  /** Opens a point-in-time view of the buckets in `range`. @throws {DiskError} */
   constructor(
     node: NodeContext,
     owner: BucketScanOwner,
@@ -154,7 +163,9 @@ export class BucketScan implements SteppedScan {
     )
   }
 
-  /** The rest of one bucket, or as many small buckets as fit into a step. */
+  /**
+   * The disk reads for the next step: the rest of the current bucket, or as many small buckets as fit into `STEP_COST`.
+   */
   #nextReads(): BucketRead[] {
     const { storedBytes, keyCount: allCount } = this.queue.machine
     const keyCost = COST.record + storedBytes / Math.max(1, allCount)
@@ -226,9 +237,9 @@ const sizeOf = (records: readonly BucketRecord[]): number =>
   records.reduce((sum, { key, stored }) => sum + key.length + stored.value.length, 0)
 
 /**
- * Creates each bucket's initial scan result, with the metadata to hash. That metadata determines later results, so
- * replicas that differ in it would diverge. Partition-wide metadata goes with the first bucket. Sizes are left out,
- * because a split only estimates them.
+ * Creates each bucket's initial scan result, with the metadata to hash. That metadata affects the results of later
+ * commands, so replicas that differ in it would diverge. Partition-wide metadata is hashed with the first bucket. Sizes
+ * are left out, because after a split they are only estimates.
  */
 function createBucketResults({ counts, revision }: KvMachine, { first, last }: BucketRange): BucketScanResult[] {
   const readings = Array.from({ length: last - first + 1 }, (_, at): BucketScanResult => {

@@ -39,8 +39,8 @@ interface Comparison {
 }
 
 /**
- * The master's side of a consistency check: logs comparisons, collects the replicas' hashes, and sends each replica its
- * result.
+ * The master's side of comparing replicas: appends the log entry that starts a comparison, collects the replicas'
+ * hashes, and sends each replica its result.
  */
 export class ConsistencyChecker {
   readonly #node: ClusterContext
@@ -93,9 +93,9 @@ export class ConsistencyChecker {
   }
 
   /**
-   * Records a replica's hashes (its vote). A verdict stays valid after a leadership change, so a former master still
-   * sends it.
-   * @returns the response for the member, and for those whose verdicts may have waited for this vote
+   * Records a replica's bucket hashes (its vote) for a comparison. The result (the verdict) stays valid after a
+   * leadership change, so a former master still sends it.
+   * @returns the verdicts to send: to `member`, and to the members whose verdicts may have waited for this vote
    */
   vote(member: MemberId, vote: Omit<CompareVote, 'kind'>, nowMs: number): Array<[MemberId, CompareVerdict]> {
     const { partition, term, index } = vote

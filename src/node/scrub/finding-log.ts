@@ -25,12 +25,12 @@ export class ScrubFindingLog {
     this.#ledger = ledger
   }
 
-  /** Replaces an earlier finding about the same thing. */
+  /** Adds a finding, and replaces any earlier one of the same kind about the same record or bucket. */
   add({ kind, state, bucket, record, reason }: ScrubFinding): void {
     const name = nameOf(kind, bucket, record) + (bucket === undefined ? reason : '')
     this.#found.delete(name)
     if (state === 'lost') return // `RecordRepairer` tracks lost records
-    // The key is copied, because it is a view of all that was read with it.
+    // Copy the key: it is a view into a larger read buffer, which it would keep in memory.
     const key = record && Uint8Array.from(record.subarray(0, SCRUB_RECORD_SIZE_BYTES_MAX))
     const finding = { kind, state, bucket, record: key, reason: reason.slice(0, REASON_LENGTH_MAX) }
     this.#found.set(name, { finding, atMs: this.#node.turn.nowMs })

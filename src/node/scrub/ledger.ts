@@ -3,7 +3,7 @@ import type { BucketRange } from '../../base/index.js'
 import { decodeScrubMarks, encodeScrubMarks, SCRUB_MARK_COUNT, scrubKey } from '../../core/disk-format/index.js'
 import type { NodeContext } from '../context/node-context.js'
 
-/** The ledger index for all records that belong to no bucket. */
+/** The pseudo-bucket under which the ledger tracks the node's own metadata: all records that belong to no bucket. */
 export const OWN_RECORDS = BUCKET_COUNT
 
 /** Bucket flag: the bucket has damage that no later scan has found repaired. */
@@ -12,12 +12,15 @@ export const DAMAGED = 1
 export const DIFFERS = 2
 /** Bucket flag, set with `DIFFERS`: a majority of the replicas agrees on another hash. */
 export const OUTVOTED = 4
-/** Bucket flag: the bucket was last read without a majority to compare it with. */
+/** Bucket flag: at the bucket's last scrub, too few replicas sent a hash for a majority to confirm it. */
 export const UNCOMPARED = 8
 /** Bucket flag: the bucket has not been scrubbed since it arrived on this node. */
 export const UNREAD = 16
 
-/** Progress is stored at most this often, in ms. A restart repeats what was read since. */
+/**
+ * The scrub's progress is stored at most this often, in ms. After a restart, the buckets that were read since then are
+ * read again.
+ */
 const STORE_EVERY_MS = 5000
 
 /**
@@ -62,7 +65,7 @@ export class ScrubLedger {
     return !Number.isNaN(this.#readMs[at])
   }
 
-  /** Whether the bucket has one of these flags. */
+  /** Whether the bucket `at` has any of these flags. */
   has(at: number, flags: number): boolean {
     return (this.#flags[at]! & flags) !== 0
   }
@@ -74,7 +77,7 @@ export class ScrubLedger {
     return found
   }
 
-  /** Sets the flags in `mask` as they are in `flags`. */
+  /** Sets the flags of bucket `at` that `mask` selects to their values in `flags`. Other flags stay as they are. */
   set(at: number, mask: number, flags: number): void {
     const before = this.#flags[at]!
     const after = (before & ~mask) | flags
@@ -90,7 +93,7 @@ export class ScrubLedger {
     if (this.#node.options.tuning.scrubIntervalMs > 0) this.storeSoon()
   }
 
-  /** Records that a bucket was scrubbed. @param beganMs when the scanned state was frozen */
+  /** Records that the bucket `at` was scrubbed. @param beganMs when the scan's point-in-time view was taken */
   recordRead(at: number, beganMs: number): void {
     if (!(this.readMs(at) > beganMs)) this.#readMs[at] = beganMs
     this.set(at, UNREAD, 0)
@@ -108,12 +111,12 @@ export class ScrubLedger {
     this.#storeAtMs = Math.min(this.#storeAtMs, isUrgent ? -Infinity : this.#storedMs + STORE_EVERY_MS)
   }
 
-  /** Puts the record into the next disk batch, if that is due. */
+  /** Puts the ledger into the next disk batch, if it is time to store it. */
   tick(nowMs: number): void {
     if (nowMs >= this.#storeAtMs) this.store()
   }
 
-  /** Puts the record into the next disk batch, if it has changed. */
+  /** Puts the ledger into the next disk batch, if it has changed. */
   store(): void {
     if (this.#storeAtMs === Infinity) return
     const { commit, time, turn } = this.#node

@@ -9,7 +9,10 @@ import type { SteppedScan } from './throttle.js'
 /** The callbacks of a `MetadataScan`. `Scrubber` implements this interface. */
 export interface MetadataScanOwner {
   read(sizeBytes: number): void
-  /** @param key a storage key, or undefined if a whole range cannot be read */
+  /**
+   * Called for each damaged metadata record.
+   * @param key the record's storage key, or undefined if a whole range cannot be read
+   */
   onMetadataDamage(key: Uint8Array | undefined, reason: string): void
 }
 

@@ -14,13 +14,19 @@ import { encodeHashes, NO_VOTE } from './verdict.js'
 import { BucketScan } from './bucket-scan.js'
 import type { BucketScanResult, BucketScanOwner } from './bucket-scan.js'
 
-/** How often a replica sends its vote, or says that it is still reading, in ms. */
+/**
+ * During a comparison, how often a replica sends the master its hashes (its vote), or says that it is still reading, in
+ * ms.
+ */
 const VOTE_EVERY_MS = 1000
-/** A replica that has read its buckets stops waiting for the verdict after this many ms without a response. */
+/**
+ * A replica that has hashed its buckets stops waiting for the result of the comparison after this many ms without a
+ * response from the master.
+ */
 const RESPONSE_MS_MAX = 4000
 /**
- * A node with this many passes takes no part in further comparisons, because each keeps a read view open. Its buckets
- * stay due, so it requests their comparison later.
+ * A node with this many scrub passes in progress takes no part in further comparisons, because each pass keeps a read
+ * view (disk snapshot) open. The skipped buckets stay due, so the node requests their comparison later.
  */
 const PASSES_MAX = 16
 
@@ -28,13 +34,16 @@ const PASSES_MAX = 16
 export interface PassListener extends Omit<BucketScanOwner, 'onScanned'> {
   /** Called when a scan has read all its buckets. */
   onScanned(scan: BucketScan): void
-  /** @param verdict the result of the comparison, or undefined for a local scan without one */
+  /**
+   * Called with the final result of a scan.
+   * @param verdict the result of the comparison with the other replicas, or undefined if there was no comparison
+   */
   onVerdict(scan: BucketScan, verdict: CompareVerdict | undefined): void
-  /** A pass is over, with or without a result. */
+  /** Called when a scrub pass is over, with or without a result. */
   onPassEnded(): void
 }
 
-/** A bucket scan, and the comparison that it is for, if any. */
+/** One scrub pass: a scan of some buckets and, if its hashes are compared with other replicas, that comparison. */
 interface Pass {
   readonly scan: BucketScan
   readonly comparison: (ComparisonId & { readonly master: MemberId }) | undefined
@@ -98,7 +107,7 @@ export class ScrubPassRunner implements BucketScanOwner {
   }
 
   /**
-   * Reads buckets of a replica without a comparison.
+   * Scrubs buckets of a replica without comparing them with other replicas.
    * @param done gets undefined if the scan was interrupted
    * @returns false if the disk cannot be read now. `done` is not called then
    */

@@ -9,11 +9,14 @@ import type { ScrubLedger } from './ledger.js'
 import { COST } from './throttle.js'
 import type { ScrubPassRunner } from './pass-runner.js'
 
-/** One pass covers about this much work, or one bucket. With more, read views stay open for longer. */
+/**
+ * The approximate work of one scrub pass, in the units of `COST`. A pass covers at least one bucket. With a higher
+ * value, the passes' read views (disk snapshots) stay open for longer.
+ */
 const PASS_COST = 4 * 1024 * 1024
 /**
- * A node starts no scrub pass while this many are in progress. With two, it scans for one while the other awaits its
- * verdict.
+ * A node starts no scrub pass while this many are in progress. With two, one pass can read the disk while the other
+ * waits for the result of its comparison.
  */
 const PASSES_WANTED = 2
 /**
@@ -28,14 +31,20 @@ const COMPARISON_TIMEOUT_MS = 5000
 /** A replica whose request for a comparison timed out waits this many ms before it retries with the same master. */
 const ALONE_MS = 60_000
 
-/** A replica that waits for a comparison. */
+/**
+ * A replica's wait for a comparison of hashes that it requests from its master: in which term, since when, and when it
+ * last queried.
+ */
 interface Wait {
   readonly term: number
   readonly sinceMs: number
   requestedMs: number
 }
 
-/** Decides which buckets of this node are read next, and whether with the other replicas or alone. */
+/**
+ * Decides which buckets of this node are scrubbed next, and whether they are compared with the other replicas or only
+ * read locally.
+ */
 export class ScrubPlanner {
   /** While `gokeydb scrub` runs: every bucket that was last read before this time is due. */
   urgentSinceMs: number | undefined
@@ -54,7 +63,7 @@ export class ScrubPlanner {
     return this.#waits.size > 0
   }
 
-  /** A comparison has begun in this replica. */
+  /** Called when a comparison of the replicas has begun in this partition. Ends the wait for it. */
   onComparisonStarted(queue: RequestQueue): void {
     this.#waits.delete(queue)
   }
@@ -70,8 +79,8 @@ export class ScrubPlanner {
   }
 
   /**
-   * Returns a function that tells what a bucket needs now: to be `read`, with a comparison if possible, or only to be
-   * `compared`.
+   * Returns a function that tells what scrubbing the bucket `at` needs now: to be `read` (and compared with the other
+   * replicas if possible), only to be `compared`, or nothing.
    */
   needs(): (at: number, queue: RequestQueue) => 'read' | 'compared' | undefined {
     const { repairs, turn } = this.#node
@@ -87,7 +96,7 @@ export class ScrubPlanner {
     }
   }
 
-  /** Begins what is due, the buckets that have waited longest first. */
+  /** Starts scrub passes for the buckets that are due, beginning with those that have waited longest. */
   plan(nowMs: number): void {
     const { scans } = this.#passes
     let room = PASSES_WANTED - scans.length
@@ -113,8 +122,8 @@ export class ScrubPlanner {
   }
 
   /**
-   * Starts to scrub the range, by requesting a comparison or reading it alone.
-   * @returns false if the replica just keeps waiting
+   * Starts to scrub a range of buckets: requests a comparison with the other replicas, or reads the range without one.
+   * @returns false if nothing was started, and the replica keeps waiting for a comparison
    */
   #begin(queue: RequestQueue, range: BucketRange, mayReadAlone: boolean, nowMs: number): boolean {
     const { replica, machine } = queue
@@ -132,15 +141,18 @@ export class ScrubPlanner {
       return mayReadAlone && this.#passes.readAlone(queue, range, false)
     if (replica.master === undefined || nowMs < wait.requestedMs + 2 * REQUEST_PENDING_MS) return false
     wait.requestedMs = nowMs
-    // An outvoted replica requests a comparison of the whole partition: only that can tell from which member it may
-    // resync.
+    // A replica that differs from the majority requests a comparison of the whole partition. Only a complete comparison
+    // shows which members have a good state to resync from.
     const isOutvoted = this.#ledger.has(range.first, OUTVOTED)
     const fullRange = { first: machine.counts.first, last: machine.counts.last }
     this.#passes.requestComparison(queue, isOutvoted ? { range: fullRange, isExpedited: true } : { range, isExpedited })
     return true
   }
 
-  /** Whether a replica's request for a comparison has timed out, so that it scrubs without one. */
+  /**
+   * Whether a replica has to scrub on its own, because its request to compare hashes with the other replicas has timed
+   * out.
+   */
   isAlone(queue: RequestQueue): boolean {
     return this.#node.turn.nowMs >= (this.#waits.get(queue)?.sinceMs ?? Infinity) + COMPARISON_TIMEOUT_MS
   }
@@ -150,7 +162,10 @@ export class ScrubPlanner {
 export const bytesIn = ({ storedBytes, keyCount, counts }: KvMachine, at: number): number =>
   (storedBytes * counts.keyCountIn(toBucket(at))) / Math.max(1, keyCount)
 
-/** The buckets from `first` on that are due, as far as they fit into one pass. */
+/**
+ * The bucket range for the next scrub pass: the buckets from `first` on that are due, up to a cost of about
+ * `PASS_COST`.
+ */
 function rangeFrom(first: number, machine: KvMachine, isDue: (at: number) => boolean): BucketRange {
   const costOf = (at: number): number =>
     COST.read + bytesIn(machine, at) + machine.counts.keyCountIn(toBucket(at)) * COST.record

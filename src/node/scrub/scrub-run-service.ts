@@ -10,7 +10,7 @@ import { createIdGenerator } from '../calls/pending-call-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Scrubber } from './scrubber.js'
 
-/** How long one call waits for the members' replies, and how often it retries, in ms. */
+/** How long one poll for the progress of a scrub waits for the members, and how often it retries, in ms. */
 const POLL_MS_MAX = 1000
 const RETRY_EVERY_MS = 400
 
@@ -37,7 +37,10 @@ export class ScrubRunService {
     })
   }
 
-  /** Begins a run, or continues `given`. Responds within a second with the progress of each member. */
+  /**
+   * Begins a cluster-wide scrub run, or continues the run with the id `given`. Responds within a second with the
+   * progress of each member.
+   */
   request(given: number | undefined, nowMs: number, callback: (response: ScrubResponse) => void): void {
     const { cluster, time, health } = this.#node
     const { map, selfMember } = cluster
@@ -82,7 +85,10 @@ function findingReport(map: ClusterMap, { record, bucket, ...finding }: ScrubFin
   return { ...finding, bucket, partition: partitionAt(map, bucket).position, ...keyOf(record) }
 }
 
-/** The client's key that a record belongs to, if any. A record of a tree knows only its database. */
+/**
+ * The client's database and key that a stored record belongs to, if any. For a node of a collection's B+tree, only the
+ * database is known.
+ */
 function keyOf(record: Uint8Array | undefined): Pick<ScrubFindingReport, 'database' | 'key'> {
   try {
     const parsed = record === undefined ? undefined : parseRecordKey(record)

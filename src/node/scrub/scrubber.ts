@@ -26,9 +26,12 @@ const LOOK_EVERY_MS = 1000
 const DAMAGE_RETRY_MS = 10_000
 /** After how many ms a comparison that could not decide is repeated, if the period is not shorter. */
 const COMPARE_RETRY_MS = 10 * 60_000
-/** An outvoted replica waits this many ms for a master that may resync it. Then it has the replicas compared again. */
+/**
+ * A replica whose data differs from the majority's waits this many ms for a master with good data to resync from. Then
+ * it has the replicas compared again.
+ */
 const RESYNC_WAIT_MS = 30_000
-/** A new run is coalesced with an unfinished one whose client has polled within this many ms. */
+/** A new `gokeydb scrub` joins an unfinished run if that run's client has polled within this many ms. */
 const COALESCE_MS = 5000
 const RUNS_MAX = 16
 
@@ -41,16 +44,16 @@ const RUNS_MAX = 16
  */
 export type Verified = 'intact' | 'lost' | 'damaged' | 'interrupted'
 
-/** What the scrubber needs of the parts above it. `EventRouter` implements this interface. */
+/** The callback through which the scrubber has damaged metadata repaired. `EventRouter` implements this interface. */
 export interface ScrubHost {
   /**
-   * Writes a damaged record outside the buckets again from memory, or drops it.
+   * Rewrites a damaged metadata record (one outside the buckets) from memory, or drops it.
    * @returns false if neither is possible
    */
   repair(key: Uint8Array, reason: string): boolean
 }
 
-/** An outvoted replica, and the members from which it may resync. */
+/** A planned resync of a replica whose data differs from the majority's. `sources` are the members with good data. */
 interface PendingResync {
   readonly scan: BucketScan
   readonly sources: readonly MemberId[]
@@ -72,11 +75,11 @@ export class Scrubber implements PassListener, MetadataScanOwner {
    * The buckets whose damage was repaired, and which are being read a second time, to get a hash for the comparison.
    */
   readonly #rereading = new Set<Bucket>()
-  /** For the last runs of `gokeydb scrub`: when each began. */
+  /** The start time of each recent run of `gokeydb scrub`, by run id. */
   readonly #runs = new Map<number, number>()
   #requestedMs = -Infinity
   #metadataScan: MetadataScan | undefined
-  /** The damage outside the buckets that the last scan could not repair. */
+  /** A description of the damaged metadata (records outside the buckets) that the last scan could not repair. */
   #ownDamage: string | undefined
   /** Like `#ownDamage`, for the scan in progress. */
   #newOwnDamage: string | undefined
@@ -96,8 +99,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   }
 
   /**
-   * Reads this node's replica of a partition as it is now, at the rate of `gokeydb scrub`, and has its damage repaired.
-   * `done` is called once, in a later turn.
+   * Scrubs this node's replica of a partition as it is now, at the higher rate that `gokeydb scrub` uses, and has any
+   * damage repaired. `done` is called once, in a later turn.
    */
   verify(partition: PartitionId, done: (outcome: Verified) => void): void {
     const queue = this.#node.replicas.queue(partition)
@@ -182,7 +185,10 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     this.#throttle.isExpedited = sinceMs !== undefined
   }
 
-  /** The remaining work of a run on this node, including new comparisons of the buckets that it has found faulty. */
+  /**
+   * The work that is left on this node for the `gokeydb scrub` run that began at `sinceMs`. It includes comparing again
+   * the buckets that the run has found faulty.
+   */
   #left(sinceMs: number): Pick<ScrubProgress, 'totalBytes' | 'leftBytes' | 'leftCount' | 'waitingCount'> {
     const needs = this.#planner.needs()
     const isUnread = (at: number): boolean => !(this.#ledger.readMs(at) >= sinceMs) || this.#ledger.has(at, UNREAD)
@@ -205,7 +211,10 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     return { ...left, totalBytes: Math.round(left.totalBytes), leftBytes: Math.max(0, Math.round(left.leftBytes)) }
   }
 
-  /** A replica of this node is applying the entry of a comparison. */
+  /**
+   * Starts the scan for a comparison of the replicas. Called while a local replica applies the log entry that requests
+   * the comparison.
+   */
   compare(partition: PartitionId, position: AppliedPosition, comparing: Comparing): void {
     const queue = this.#node.replicas.queue(partition)
     if (queue === undefined) return
@@ -213,7 +222,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     this.#passes.compare(queue, position, comparing)
   }
 
-  /** Puts the progress into the next disk batch, because the node is stopping. */
+  /** Puts the scrub's progress into the next disk batch. Called when the node is stopping. */
   store(): void {
     this.#ledger.store()
   }
@@ -265,7 +274,10 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     this.#throttle.hasClients = this.#node.replicas.queues.backgroundThrottle.hasClients
   }
 
-  /** Notes the replicas that have arrived or gone, and the damage that others have found. */
+  /**
+   * Updates the ledger with the replicas that were added to or removed from this node, and with the damage that
+   * `RecordRepairer` knows of.
+   */
   #updateLedger(): void {
     const { replicas, repairs } = this.#node
     const ledger = this.#ledger
@@ -359,8 +371,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   }
 
   /**
-   * Resyncs an outvoted replica as soon as its master is one of the sources. An outvoted master transfers leadership
-   * first.
+   * Replaces the state of a replica that differs from the majority, as soon as its master is one of the `sources`
+   * (members with good data). If the replica is the master itself, it transfers leadership first.
    */
   #resync(replica: Replica, { scan, sources, untilMs }: PendingResync, nowMs: number): void {
     const { master } = replica
@@ -401,7 +413,10 @@ export class Scrubber implements PassListener, MetadataScanOwner {
 
 const BUCKETS: readonly Bucket[] = Array.from({ length: BUCKET_COUNT }, (_, at) => toBucket(at))
 
-/** The outcome of a bucket that was read without a comparison. The only voter is its own majority. */
+/**
+ * The outcome for a bucket that was scrubbed without a comparison. It counts as `agreed` only if this replica is the
+ * sole voter, and so is a majority by itself.
+ */
 function outcomeAlone(vote: string, { voterCount, group }: Replica): number {
   if (vote === MISCOUNTED) return OUTCOME.undecided
   return vote !== NO_VOTE && voterCount === 1 && group.isVoter ? OUTCOME.agreed : OUTCOME.uncompared

@@ -10,7 +10,10 @@ export const COST = { record: KIB, read: 16 * KIB, entry: 256 * KIB } as const
  * under load has to skip many old versions of its keys.
  */
 export const SMALL_BUCKET_COST = 48 * KIB
-/** The work of one step, which is done in one turn. A larger value blocks the main loop for longer. */
+/**
+ * The work of one scrub step, in the units of `COST`. A step runs in one turn, so a larger value blocks the main loop
+ * for longer.
+ */
 export const STEP_COST = 256 * KIB
 /**
  * The rate limits, as multiples of `NodeTuning.scrubBytesPerSecond`. Urgent work on a node without clients has no
@@ -24,13 +27,13 @@ export interface SteppedScan {
   readonly isExpedited: boolean
   /** False once the scan has ended or was aborted. */
   readonly isOpen: boolean
-  /** Calls `done` once, in a later turn, with what the step has cost. */
+  /** Scans the next portion of the data. Calls `done` once, in a later turn, with the cost of that work. */
   step(done: (cost: number) => void): void
 }
 
 /** Throttles the scrub: runs the steps of a node's scans one at a time, round-robin, urgent scans first. */
 export class ScrubThrottle {
-  /** Whether all scans count as urgent. */
+  /** Whether all scans count as urgent, and so run at the higher rate. */
   isExpedited = false
   hasClients = false
   #scans: SteppedScan[] = []

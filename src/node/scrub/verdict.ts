@@ -16,7 +16,10 @@ export const OUTCOME = {
   undecided: 3
 } as const
 
-/** For each replica that has responded, one hash in hex for each bucket. */
+/**
+ * The hashes that replicas have submitted for a comparison: for each replica that has responded, one hash in hex per
+ * bucket.
+ */
 export type Votes = ReadonlyMap<MemberId, readonly string[]>
 
 export const encodeHashes = (hashes: readonly string[]): Buffer => Buffer.from(hashes.join(''), 'hex')
@@ -30,8 +33,8 @@ const isHash = (vote: string | undefined): vote is string =>
   vote !== undefined && vote !== NO_VOTE && vote !== MISCOUNTED
 
 /**
- * The outcome of each bucket for a member that has voted. A majority is counted over all `voters`, including silent
- * ones.
+ * Compares the bucket hashes of `member` with those of the other replicas, and returns an `OUTCOME` for each bucket. A
+ * majority is counted over all `voters`, including those that sent no hashes.
  */
 export function computeOutcomes(member: MemberId, votes: Votes, voters: readonly MemberId[]): number[] {
   return (votes.get(member) ?? []).map((own, at) => {

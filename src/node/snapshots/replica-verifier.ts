@@ -4,8 +4,8 @@ import type { Replica } from '../replicas/replica/replica.js'
 import type { Scrubber } from '../scrub/scrubber.js'
 
 /**
- * For this many ms after a master has verified its own replica, another replica may be deleted. That covers the steps
- * that waited for the result. A later deletion needs a new verification.
+ * For this many ms after a master has verified its own replica, another replica may be deleted. That is long enough for
+ * the deletions that were waiting for the result. A later deletion needs a new verification.
  */
 const VALID_MS = 2000
 /** A replica that was not intact is read again after this many ms, once its repairs have ended. */
@@ -23,8 +23,9 @@ interface Verification {
 }
 
 /**
- * Lets a master make sure that its own replica is intact, before another replica is deleted (`DESIGN.md`, "The last intact replica"). Reading the replica repairs it, from the other replica if need be. A lost value does not count as
- * damage: the other replica does not have it either.
+ * Lets a master make sure that its own replica is intact, before another replica is deleted (`DESIGN.md`, "The last
+ * intact replica"). Damage that the verification finds is repaired, from the other replica if need be. A lost value
+ * does not count as damage: the other replica does not have it either.
  */
 export class ReplicaVerifier {
   readonly #node: ClusterContext
@@ -51,7 +52,7 @@ export class ReplicaVerifier {
     if (last !== undefined) last.isOutdated = true
   }
 
-  /** Called when a snapshot begins. @returns the function to call once the member has all of it */
+  /** Called when a snapshot for `to` begins. @returns the function to call once that member has received all of it */
   beginSnapshot(replica: Replica, to: MemberId): () => void {
     const { term } = replica.group
     const sent = this.#sent.get(replica) ?? new Map<MemberId, Term>()
@@ -60,7 +61,7 @@ export class ReplicaVerifier {
   }
 
   /**
-   * Whether this master has sent the member a complete snapshot in this term, and since the last deletion became due.
+   * Whether this master has sent the member a complete snapshot in this term, which began after the last `invalidate`.
    */
   hasSent(replica: Replica, to: MemberId): boolean {
     return this.#sent.get(replica)?.get(to) === replica.group.term

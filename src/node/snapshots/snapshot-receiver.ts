@@ -35,7 +35,7 @@ const MORE_FREE_SPACE = 5 / 4
 const REPLACED_SHARE = 3 / 4
 
 /**
- * A small state is accepted even if the disk is full. Its size limit is this factor times
+ * A small snapshot is accepted even if the disk is full. Its size limit is this factor times
  * `NodeTuning.smallPartitionBytes`, by default 1 MiB.
  */
 const ALWAYS_FITS_FACTOR = 16
@@ -76,7 +76,7 @@ interface Install {
   /** Free bytes when the snapshot began. */
   freeBytes: number
   recordCount: number
-  /** The records that have come without their values. */
+  /** The snapshot's records that arrived without their values, because the values are lost. */
   readonly holes: RecordName[]
   arrivedBytes: number
   /** Bytes of records that are not durable yet. */
@@ -184,7 +184,7 @@ export class SnapshotReceiver {
     const install = this.#installs.get(stream)
     if (install === undefined || install.phase === 'finishing') return
     const reason = error ?? 'it ended early'
-    // The sender has closed its end, and waits for a response.
+    // The sender closed the stream cleanly but too early, and waits for a response. Send it the error.
     if (error === undefined) this.#node.effects.emit({ kind: 'snapshot-close', stream, error: reason })
     if (install.phase === 'clearing') install.phase = 'abandoned'
     else this.#forget(install, reason)
@@ -412,7 +412,7 @@ export class SnapshotReceiver {
       return
     }
     const completion = { kind: 'old-range-cleared', stream: install.stream, at } as const
-    // urgent: until the new state is complete, the partition has one replica fewer.
+    // Delete without pauses (`isAwaited`): until the new state is complete, the partition has one replica fewer.
     this.#node.effects.emit({ kind: 'clear-range', range, completion, isAwaited: () => true })
   }
 
@@ -420,7 +420,8 @@ export class SnapshotReceiver {
     const { commit, sides } = this.#node
     let bytes = 0
     // Copy the records out of a frame that has large values. The disk keeps keys and small values in memory until a
-    // checkpoint, and counts only those. As views, they would keep the large values in memory too.
+    // checkpoint, and accounts only for their size. As views of the frame, they would keep its large values in memory
+    // too.
     const hasLarge = frame.records.some(({ value }) => value.length >= LARGE_VALUE_BYTES)
     for (const { key, value } of hasLarge
       ? frame.records.map((record) => ({ key: toLongLivedBytes(record.key), value: toLongLivedBytes(record.value) }))
@@ -460,7 +461,8 @@ export class SnapshotReceiver {
     try {
       const old = install.draft === undefined ? undefined : disk.get(sides.keyOf(key, false))
       const stored = old && decodeValueRecord(key, old)
-      // Combine the old value with the snapshot's header, because the expiry may have changed without a new revision.
+      // Use the old value with the record header from the snapshot, because the expiry may have changed without a new
+      // revision.
       const record =
         stored?.revision === head.revision ? encodeValueRecord(key, { ...head, value: stored.value }) : undefined
       if (record !== undefined && decodeRecordHeader(key, record).checksum === head.checksum) return record
@@ -501,7 +503,10 @@ export class SnapshotReceiver {
     })
   }
 
-  /** Called when all records are on the disk: completes the new state, and removes the marker. */
+  /**
+   * Called when all records of the snapshot are on the disk: completes the new state, and removes the on-disk marker
+   * that says that it is incomplete.
+   */
   #serve(install: Install, header: SnapshotHeader, replica: Replica, nowMs: number): void {
     const { commit, effects } = this.#node
     if (replica.failure !== undefined)

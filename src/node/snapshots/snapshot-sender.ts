@@ -219,8 +219,8 @@ export class SnapshotSender {
     if (this.#scrubber.withholds(replica, to)) {
       replica.snapshotSent(to, false, turn.nowMs)
       // A scrub found that this master's data differs from the majority's, so transfer leadership to a follower that
-      // has caught up. The scrubber's comparison cannot pick a resync source while a replica of the majority has no
-      // state.
+      // has caught up. The scrubber cannot do that itself now: it cannot pick a member with good data while a replica
+      // of the majority has no state.
       replica.group.followers.some(
         ({ member, isCaughtUp }) => isCaughtUp && member !== to && replica.transfer(member, turn.nowMs)
       )

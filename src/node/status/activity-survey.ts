@@ -15,13 +15,13 @@ import { selectMembersToSurvey } from './survey.js'
  * second gets a new one each time.
  */
 export const ROUND_EVERY_MS = 900
-/** How long a round waits for replies, in ms. A later reply is used in the next round. */
+/** How long one query of all members (a round) waits for replies, in ms. A later reply is used in the next round. */
 export const ROUND_MS_MAX = 400
 /** A member's last reply is reused for this many ms if a newer one is missing. */
 export const REPLY_AGE_MS_MAX = 2500
-/** Cached replies are dropped this many ms after the last round began. */
+/** The members' cached replies are dropped this many ms after they were last queried. */
 const FORGET_AFTER_MS = 30_000
-/** The most clients that wait for a round. Further ones are served at once, with what is known. */
+/** The most callers that may wait for the members' replies. Further ones are served at once, with what is known. */
 const CLIENTS_MAX = 256
 
 /**
@@ -36,13 +36,13 @@ export class ActivitySurvey {
   readonly #rpc: BroadcastRpc<'activity'>
   readonly #replies = new Map<MemberId, { readonly activity: NodeActivity; readonly atMs: number }>()
   /**
-   * Members that have not responded to their last request. They are queried again but not waited for, so a dead or
-   * older member delays only one round.
+   * Members that have not responded to the last query. They are queried again but not waited for, so a member that is
+   * dead or runs an older version delays only one round of queries.
    */
   readonly #silent = new Set<MemberId>()
   #clients: ActivityCallback[] = []
   #report: ActivityReport | undefined
-  /** The id of the last round. */
+  /** The id of the last query that was sent to all members. */
   #id: number | undefined
   #beganMs = -Infinity
 
@@ -64,12 +64,15 @@ export class ActivitySurvey {
     })
   }
 
-  /** The number of clients that wait. */
+  /** The number of callers that wait for an activity report. */
   get count(): number {
     return this.#clients.length
   }
 
-  /** @param callback called once, after `ROUND_MS_MAX` at the latest */
+  /**
+   * Requests a report on the client traffic of the whole cluster.
+   * @param callback called once, after `ROUND_MS_MAX` at the latest
+   */
   request(nowMs: number, callback: ActivityCallback): void {
     const { map } = this.#node.cluster
     if (map === undefined) return callback(undefined)

@@ -9,12 +9,12 @@ import { createIdGenerator } from '../calls/pending-call-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { selectMembersToSurvey } from './survey.js'
 
-/** A round begins at most this often, in ms, so that no client can fill the links between nodes. */
+/** The members are queried at most this often, in ms, so that no client can saturate the links between nodes. */
 const ROUND_EVERY_MS = 50
-/** How long a round waits for replies, and how often it retries, in ms. */
+/** How long one query of all members (a round) waits for replies, and how often it retries, in ms. */
 const ROUND_MS_MAX = 1000
 const RETRY_EVERY_MS = 250
-/** The replies of one round have this many bytes together. Each member gets an equal share. */
+/** The size limit for the replies of all members to one query, in bytes. Each member gets an equal share. */
 const ROUND_BYTES_MAX = 4 * 1024 * 1024
 
 type ClientsCallback = (report: NamedClientsReport) => void
@@ -26,12 +26,12 @@ type ClientsCallback = (report: NamedClientsReport) => void
 export class ClientSurvey {
   readonly #node: ClusterContext
   readonly #rpc: BroadcastRpc<'clients'>
-  /** The callers that wait for the next round. A Redis connection has at most one. */
+  /** The callers that wait for the next query of all members. A Redis connection has at most one. */
   #waiting: ClientsCallback[] = []
-  /** The earliest start of the next round. Infinity while a round is in progress. */
+  /** The earliest time for the next query of all members. Infinity while one is in progress. */
   #nextRoundMs = -Infinity
 
-  /** @param own `NodePorts.namedClients` */
+  /** @param own lists this node's own Redis connections that have a name (`NodePorts.namedClients`) */
   constructor(node: ClusterContext, calls: RpcDispatcher, own: () => Iterable<NamedClient> = () => []) {
     this.#node = node
     this.#rpc = new BroadcastRpc(node, calls, 'clients', {
@@ -49,7 +49,10 @@ export class ClientSurvey {
     return this.#waiting.length === 0 ? Infinity : this.#nextRoundMs
   }
 
-  /** @param callback receives the members' replies from a round that begins after this call */
+  /**
+   * Requests the other members' named Redis connections.
+   * @param callback receives the replies to a query that is sent after this call
+   */
   request(nowMs: number, callback: ClientsCallback): void {
     this.#waiting.push(callback)
     this.tick(nowMs)

@@ -43,8 +43,8 @@ export class ClusterStateCache {
       ...(withoutReplicas.length === 0 ? {} : { withoutReplicas: withoutReplicas.sort() }),
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
-        // Until its first report, a partition that was just split off is presumed to be on its initial voters: the plan
-        // may already want it elsewhere.
+        // Until its master has reported, a partition that was just split off is presumed to be on its initial voters.
+        // The desired placement would mislead, because the plan may already want the partition elsewhere.
         return {
           id,
           buckets: range,
@@ -65,9 +65,7 @@ export class ClusterStateCache {
     return this.#state
   }
 
-  /**
-   * Compares all that `groupStates` reads with what it was the last time, without allocating anything for a partition.
-   */
+  /** Whether any input of `groupStates` has changed since the last call. The check allocates nothing per partition. */
   #hasChanged({ replicas, rebalancer: { reports } }: NodeView, map: ClusterMap, members: string): boolean {
     const inputs = this.#inputs
     let count = 0
@@ -136,13 +134,13 @@ function memberStates(
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** Whether the running plan has made this partition. */
+/** Whether this partition was split off by the scaling plan that is running. */
 const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean =>
   plan?.state === 'running' && range.first % (BUCKET_COUNT / plan.from.partitionCount) !== 0
 
 /**
- * Whether a learner has all data. A desired voter is promoted as soon as it has caught up, so it counts only after its
- * promotion.
+ * Whether a learner has all of the partition's data. A learner that should become a voter never counts: it is promoted
+ * as soon as it has caught up.
  */
 export const isCaughtUpLearner = (
   member: MemberId,
@@ -153,7 +151,11 @@ export const isCaughtUpLearner = (
     ? rolesOf(desired).learners.includes(member)
     : hasData(report, member) && !rolesOf(desired).voters.includes(member)
 
-/** @param presumed the members that are taken to hold the replicas if neither a replica nor a report is available */
+/**
+ * Returns the state of a partition's Raft group.
+ * @param presumed the members that are assumed to hold the replicas if this node has neither a replica nor a report
+ * from the master
+ */
 type GroupStates = (partition: PartitionId, desired: readonly MemberId[], presumed: readonly MemberId[]) => GroupState
 
 /**
@@ -178,7 +180,8 @@ function groupStates(
       replica.group.term >= (report?.term ?? 0)
         ? replica
         : undefined
-    // If the other replicas still reach the master, only this replica is isolated.
+    // If this replica knows no master and the master reports it as unavailable, only this replica is isolated. The
+    // partition still has that master.
     const isLedElsewhere =
       own?.master === undefined && selfMember !== undefined && report?.unavailable?.includes(selfMember) === true
     const master = own === undefined || isLedElsewhere ? report?.master : own.master

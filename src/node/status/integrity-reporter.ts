@@ -8,7 +8,7 @@ import type { PlacementReporter } from '../coordinator/placement-reporter.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Scrubber } from '../scrub/scrubber.js'
 
-/** While a replica here is not intact, the other members are told this often, in ms. */
+/** While a replica on this node has a fault, the fault is reported to the other members this often, in ms. */
 const REPORT_EVERY_MS = 1000
 const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
 const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
@@ -16,7 +16,10 @@ const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
 export const hasFaults = ({ damaged, lost, differing }: ReplicaFaults): boolean =>
   damaged.length + lost.length + differing.length > 0
 
-/** Sums up what the scrubber and the repairs know about this node's replicas, and tells the others of their faults. */
+/**
+ * Summarizes what the scrubber and `RecordRepairer` know about this node's replicas, and reports faulty replicas to the
+ * other members.
+ */
 export class IntegrityReporter {
   /** No timer is needed: a node runs a turn at least once a second. */
   readonly nextDeadlineMs = Infinity
@@ -49,7 +52,9 @@ export class IntegrityReporter {
     this.#reports.sendFaults(faults)
   }
 
-  /** The faults in the buckets of this node. */
+  /**
+   * The partitions whose replicas on this node have damaged records or lost values, or differ from the other replicas.
+   */
   faults(): ReplicaFaults {
     const { map } = this.#node.cluster
     const partitionsOf = (buckets: Iterable<number>): PartitionId[] =>
@@ -66,8 +71,8 @@ export class IntegrityReporter {
   }
 
   /**
-   * Like `faults`, but this node's voting replicas that wait for a resync also count as damaged. Other nodes hear of
-   * those from the masters, which learn of them a moment later than this node.
+   * Like `faults`, but this node's voting replicas that wait for a resync also count as damaged. Other nodes learn of
+   * such replicas from the masters' reports, a moment later than this node.
    */
   faultsWithResyncs(): ReplicaFaults {
     const { cluster, replicas } = this.#node
@@ -111,8 +116,8 @@ export class IntegrityReporter {
     const damaged = new Set(scrub.damagedBuckets)
     for (const { bucket } of lost) damaged.delete(bucket)
     for (const bucket of repairs.openIn(ALL_BUCKETS)) damaged.add(bucket)
-    // Count all local buckets as damaged if a file is missing, which may have had values of any bucket, or if the node
-    // might fail to start again.
+    // Count all local buckets as damaged if a file is missing, since it may have had values of any bucket. Do the same
+    // if metadata is damaged, since the node might then fail to start again.
     if (disk.hasUnreportedDamage === true || this.#scrubber.hasOwnDamage)
       for (let bucket = 0; bucket < BUCKET_COUNT; bucket++)
         if (replicas.queueAt(toBucket(bucket)) !== undefined) damaged.add(bucket)

@@ -14,7 +14,10 @@ const CHECK_EVERY_MS = 1000
  * the result must not depend on how often clients request it.
  */
 export class MasterlessTimer {
-  /** Undefined while this node can reach a master, and -Infinity if it never could. */
+  /**
+   * Since when this node has been unable to reach any master. Undefined while it can reach one, and -Infinity if it
+   * never could.
+   */
   #sinceMs: number | undefined = -Infinity
   #checkAtMs = 0
 

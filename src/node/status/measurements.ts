@@ -79,7 +79,7 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
       treeBytes: trees.reduce((sum, { treeBytes }) => sum + treeBytes, 0),
       garbageCount: trees.reduce((sum, { garbageCount }) => sum + garbageCount, 0),
       unappliedEntries: Math.max(0, commitIndex - appliedIndex),
-      // A slave that has not responded to a new master yet counts as 0. Otherwise its lag would be the whole log.
+      // The lag of a slave that has not responded to a new master yet counts as 0. Otherwise it would be the whole log.
       lagEntries: Math.max(0, ...voters.map(({ matchIndex }) => (matchIndex === 0 ? 0 : commitIndex - matchIndex))),
       slavesBehind: voters.filter(({ isCaughtUp }) => !isCaughtUp).length,
       slavesFilling: followers.filter(({ isReceivingSnapshot }) => isReceivingSnapshot).length

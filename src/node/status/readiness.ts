@@ -151,9 +151,10 @@ export function checkAdmission(view: NodeView): { readonly ok: boolean; readonly
 }
 
 /**
- * Counts this node's replicas that have not caught up. A replica has caught up once it has applied all that was
- * committed at some time in the life of this process, and votes if it is meant to. Its repairs must be done too, since
- * they need the other nodes. Lost values and differences do not count: no wait would end them.
+ * Counts this node's replicas that have not caught up. A replica has caught up once it has applied everything that was
+ * committed at some moment since this process started, and is a voter if it should be one. Its repairs must be done
+ * too, since they need the other nodes. Lost values and data that differs from other replicas do not count, because
+ * waiting would not fix them.
  */
 function behindCount({ cluster: { map, selfMember }, replicas, integrity }: NodeView): number {
   if (map === undefined || selfMember === undefined) return 0

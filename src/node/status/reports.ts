@@ -27,7 +27,7 @@ import type { MastersView, ToleranceView } from '../coordinator/tolerance.js'
 import type { ReplicaTransferProgress } from './transfer-progress.js'
 import type { IntegrityReporter } from './integrity-reporter.js'
 
-/** Everything that a report may use. */
+/** The components and state of a node from which its status reports are built. */
 export interface NodeView {
   readonly options: NodeOptions
   readonly boot: BootState

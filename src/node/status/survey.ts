@@ -33,7 +33,7 @@ export type SurveySubject = 'members' | 'partitions' | 'masters' | 'liveness'
 /** A node's response to a survey. */
 export type SurveyResponse = RpcReply<'survey'>
 
-/** Describes this node. `LocalApi` implements it. */
+/** Provides this node's response to a survey. `LocalApi` implements it. */
 export interface SurveySource {
   surveyResponse(wantsReported: boolean): SurveyResponse
 }
@@ -54,11 +54,11 @@ export class SurveyResults {
   /** The members that were queried and have not responded. */
   readonly silent = new Set<MemberId>()
   readonly conditions = new Map<MemberId, NodeCondition>()
-  /** For the partitions that replies have reported on, the members that wait for their data. */
+  /** For each partition that a reply has reported on, the members that are still receiving a replica. */
   readonly arriving = new Map<PartitionId, readonly MemberId[]>()
   readonly #claims: Map<PartitionId, MasterClaim | undefined>
 
-  /** Only claims about the partitions of `map` are kept. */
+  /** @param map the partitions whose masters are recorded. Replies about other partitions are ignored */
   constructor(map: ClusterMap | undefined) {
     this.#claims = new Map(map?.partitions.map(({ id }) => [id, undefined]))
   }
@@ -99,7 +99,7 @@ export class MemberSurveyor {
   readonly #reports: PlacementReporter
   readonly #source: SurveySource
   readonly #rpc: BroadcastRpc<'survey'>
-  /** The clients that wait for each running survey. */
+  /** For each running survey, the callbacks that wait for its results. */
   readonly #running = new Map<SurveySubject, Array<(findings: SurveyResults) => void>>()
 
   constructor(node: ClusterContext, calls: RpcDispatcher, reports: PlacementReporter, source: SurveySource) {
@@ -116,7 +116,7 @@ export class MemberSurveyor {
     })
   }
 
-  /** The number of clients that wait. */
+  /** The number of callers that wait for a survey. */
   get count(): number {
     let count = 0
     for (const clients of this.#running.values()) count += clients.length

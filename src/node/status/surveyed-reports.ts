@@ -77,7 +77,7 @@ function ownCondition(view: NodeView): NodeCondition {
   }
 }
 
-/** The reports of `memberReports`, with what each member has said about itself. */
+/** Like `memberReports`, but with what each member has said about itself in a survey. */
 export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyResults): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
   // `cannotReach` lists only running members. A member counts as running if it responded to this survey, or responds to
@@ -109,7 +109,7 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyRe
   })
 }
 
-/** The reports of `partitionReports`, with the masters that the survey has found. */
+/** Like `partitionReports`, but with the masters that a survey of the other members has found. */
 export function surveyedPartitions(view: NodeView, findings: SurveyResults): SurveyedPartition[] {
   const { map } = view.cluster
   if (map === undefined) return []
@@ -157,7 +157,7 @@ function ownClaims({ cluster, replicas, rebalancer, gateway }: NodeView, partiti
   if (report !== undefined) claims.push({ master: report.master, term: report.term })
   const hint = gateway.masterHint(partition)
   const hinted = hint === undefined ? undefined : cluster.memberOf(hint)
-  // The hint has no term, so any other claim replaces it.
+  // The gateway's hint has no term. Give it term 0, so that any other claim wins.
   if (hinted !== undefined) claims.push({ master: hinted, term: toTerm(0) })
   return claims
 }

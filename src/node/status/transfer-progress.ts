@@ -45,7 +45,8 @@ export class ReplicaTransferProgress {
     for (const { range, replicas: desired } of map.partitions) {
       if (!desired.includes(self)) continue
       placed++
-      // Look the replica up by bucket, because a pending split transfers no data.
+      // Look the replica up by bucket, not by partition id: if a local replica has yet to split these buckets off,
+      // their data is already here.
       const replica = replicas.queueAt(range.first)?.replica
       if (replica?.serves === true && replica.group.isMember && !replica.isReceiving) done++
     }

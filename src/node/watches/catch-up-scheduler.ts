@@ -12,7 +12,10 @@ import { rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch, WatchOwner } from './watch.js'
 
-/** One pull or page read may be in flight per this many bytes of the readers' queue budget. The other watches wait. */
+/**
+ * Limits the concurrency of catching up: one read (of changes, or of a page of keys) may be in flight per this many
+ * bytes of the readers' queue budget. The other watches wait.
+ */
 const READ_BYTES = 4 * 1024 * 1024
 /**
  * The separate concurrency limit for history pulls that have already tried all nodes without success. They wait up to
@@ -30,7 +33,7 @@ interface CatchUp {
   readonly watch: Watch
   readonly position: Position
   readonly index: TargetIndex<Watch>
-  /** Reads the current state after a reset. Undefined at other times. */
+  /** Reads the existing keys while the watch is being reset. Undefined at other times. */
   state: CurrentStateReader | undefined
   /**
    * The position at which a reset is complete and the watch gets its `current` event. Set once the state is read: keys
@@ -38,7 +41,7 @@ interface CatchUp {
    */
   currentAt: Position | undefined
   pull: ChangeHistoryPull | undefined
-  /** A bucket whose earlier changes have to come before the span that was last pulled. */
+  /** A bucket that has to catch up first: it lacks changes from before those that were last fetched. */
   laggingBucket: Bucket | undefined
 }
 
@@ -52,9 +55,9 @@ export interface CatchUpSchedulerParts {
 }
 
 /**
- * Advances the watches that are not at the position of the live feed. Each pulls what it lacks, as fast as its reader
- * consumes. It also takes the feed's changes for the partitions in which it has caught up, so that it catches up in one
- * after the other. At equal positions, it joins the feed.
+ * Advances the watches that are behind the live feed. Each watch pulls the changes that it lacks, as fast as its reader
+ * consumes them. In partitions where it has caught up, it takes the feed's changes, so it catches up one partition at a
+ * time. It joins the feed once their positions are equal.
  */
 export class CatchUpScheduler {
   readonly #parts: CatchUpSchedulerParts
@@ -65,13 +68,16 @@ export class CatchUpScheduler {
    */
   readonly #crowdedBytes: number
   readonly #all = new Map<Watch, CatchUp>()
-  /** The watches that may be able to advance, and those that only wait for a permit to read. */
+  /**
+   * `#due`: the watches that may be able to advance. `#queued`: those that only wait because too many reads are in
+   * flight.
+   */
   readonly #due = new Set<CatchUp>()
   readonly #queued = new Set<CatchUp>()
   /** The watches with a pull or page read in flight, including those removed since they requested the page. */
   readonly #reading = new Set<CatchUp>()
 
-  /** @param queuesBytesMax `NodeTuning.watchQueuesBytesMax` */
+  /** @param queuesBytesMax the limit on the events queued for all readers (`NodeTuning.watchQueuesBytesMax`) */
   constructor(parts: CatchUpSchedulerParts, queuesBytesMax: number) {
     this.#parts = parts
     this.#readsMax = Math.max(1, Math.floor(queuesBytesMax / READ_BYTES))
@@ -79,8 +85,8 @@ export class CatchUpScheduler {
   }
 
   /**
-   * The watch continues from `position`, of which it makes a copy.
-   * @param state the state to deliver first, after a reset
+   * Makes a watch catch up from `position`, which is copied.
+   * @param state after a reset: reads the existing keys, which are delivered first
    */
   add(watch: Watch, position: Position, state?: CurrentStateReader): void {
     watch.stage = state === undefined ? 'catching-up' : 'resetting'
@@ -115,13 +121,13 @@ export class CatchUpScheduler {
     return this.#all.get(watch)?.position
   }
 
-  /** The watch's reader has taken events. */
+  /** Lets a watch continue to catch up, once its reader can take events again. */
   onResumed(watch: Watch): void {
     const catchUp = this.#all.get(watch)
     if (catchUp !== undefined) this.#due.add(catchUp)
   }
 
-  /** The live feed has advanced by this span. */
+  /** Offers the live feed's newest changes to the watches that are catching up. */
   onFeedSpan(span: ChangeSpan): void {
     for (const catchUp of this.#all.values()) {
       if (catchUp.state !== undefined || !hasCapacity(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range))
@@ -132,8 +138,8 @@ export class CatchUpScheduler {
   }
 
   /**
-   * Delivers a span of changes, unless the watch lacks earlier changes in one of its buckets. @returns that bucket, if
-   * any
+   * Delivers a span of changes to a watch, unless the watch lacks earlier changes in one of the span's buckets.
+   * @returns the bucket that lacks earlier changes, if any
    */
   #take(catchUp: CatchUp, span: ChangeSpan): Bucket | undefined {
     const { position, watch } = catchUp
@@ -144,7 +150,7 @@ export class CatchUpScheduler {
     return undefined
   }
 
-  /** To be called in every turn. */
+  /** Advances the watches that are catching up, and starts their next reads. To be called in every turn. */
   step(): void {
     for (const catchUp of this.#due) {
       this.#due.delete(catchUp)
@@ -164,8 +170,8 @@ export class CatchUpScheduler {
   }
 
   /**
-   * Whether to read more for a watch. Data for a paused reader is queued against the node's limit, which only pays if
-   * changes can be coalesced.
+   * Whether to fetch more changes for a watch. Changes for a paused reader count against the node's queue limit, so
+   * reading ahead is only worthwhile if they can be coalesced (`latestOnly`).
    */
   #wantsMore({ watch, state }: CatchUp): boolean {
     return watch.latestOnly && state === undefined
@@ -206,8 +212,8 @@ export class CatchUpScheduler {
   }
 
   /**
-   * Pulls for the bucket with the lowest revision among those that are behind the feed. If there is none, the feed will
-   * bring what is missing.
+   * Fetches the changes that a watch lacks, starting with the bucket that has the lowest revision among those behind
+   * the live feed. If no bucket is behind, the feed will deliver what is missing.
    */
   #pull(catchUp: CatchUp): void {
     const { feed, pulls, owner } = this.#parts
@@ -262,7 +268,10 @@ export class CatchUpScheduler {
     })
   }
 
-  /** Marks a watch's pull or page read as finished. @returns false if the result is no longer needed */
+  /**
+   * Marks a watch's read (of changes, or of a page of keys) as finished. @returns false if the result is no longer
+   * needed
+   */
   #endRead(catchUp: CatchUp): boolean {
     this.#reading.delete(catchUp)
     if (this.#all.get(catchUp.watch) !== catchUp) return false

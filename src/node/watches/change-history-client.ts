@@ -7,29 +7,29 @@ import type { Gateway } from '../requests/gateway.js'
 import { MASTERLESS_MS, PULL_WAIT_MS } from './change-history-server.js'
 import { hasBucket } from './ranges.js'
 
-/** A pull fails if no replica with a live master was found for this many ms. */
+/** A request for a watch's next changes (a pull) fails if it finds no replica with a live master for this many ms. */
 export const PULL_TIMEOUT_MS = 5000
 /**
- * A node is skipped if its response is this many ms later than the pull's maximum wait, unless a large response is
- * arriving.
+ * A pull moves on to the next node if the response is this many ms later than the long poll's limit (`PULL_WAIT_MS`),
+ * unless a large response is arriving.
  */
 const RESPONSE_MS_MAX = 1500
 /**
- * While large values arrive from a node, its response is awaited for up to this many ms. They may also be those of
- * other requests.
+ * A pull waits up to this many ms for a node's response as long as large values keep arriving from that node. These
+ * values may also belong to other requests.
  */
 const LARGE_RESPONSE_MS_MAX = 30_000
 /**
- * Milliseconds between two rounds in which all nodes are queried. Pulls are checked for timeouts as often while one of
- * them finds no replica with a master.
+ * How long a pull pauses before it queries all nodes again, in ms. While any pull finds no replica with a master, this
+ * is also the interval between timeout checks.
  */
 const RETRY_MS = 100
 /**
- * Milliseconds between a pull's rounds of queries once two rounds have not found the changes, and only an unresponsive
- * node may have them. Hundreds of pulls may wait like that.
+ * How long a pull pauses before it queries all nodes again, in ms, once two such rounds have not found the changes and
+ * only an unresponsive node may have them. Hundreds of pulls may be in that state.
  */
 const DOUBTFUL_RETRY_MS = 500
-/** Pulls are checked for timeouts this often while all are healthy, in ms. */
+/** The interval in ms between checks for timed-out pulls, as long as every pull finds a replica with a master. */
 const CHECK_EVERY_MS = 500
 /**
  * Beside a partition's replicas, at most this many other nodes are queried. One of them may have had a replica that was
@@ -50,17 +50,20 @@ export interface PullTarget {
   readonly range: BucketRange
 }
 
-/** One search for the next changes of a bucket. It queries one node after the other. */
+/**
+ * A pull: one attempt to fetch a bucket's next changes for watches. It queries one node after the other until one has
+ * them.
+ */
 export class ChangeHistoryPull {
   readonly wanted: PullTarget
   readonly done: (result: PullResult) => void
-  /** The id of the request in flight, or 0 between two rounds. */
+  /** The id of the request in flight, or 0 while the pull pauses before it queries all nodes again. */
   id = 0
   peer: PeerId | undefined
   sentMs = 0
   dueMs = 0
   arrivedBytes = 0
-  /** The nodes that were queried in this round. */
+  /** The nodes that this pull has queried in its current round over all nodes. */
   queried: PeerId[] = []
   /**
    * Whether a replica has reported that it no longer has the requested changes. `wasForgotten` is the same flag as of
@@ -68,7 +71,10 @@ export class ChangeHistoryPull {
    */
   isForgotten = false
   wasForgotten = false
-  /** Whether a node has not responded in this round. It may have the changes. */
+  /**
+   * Whether a node has failed to respond in the pull's current round over all nodes. That node may still have the
+   * changes.
+   */
   isAnySilent = false
   /** Since when no replica with a master has responded, or Infinity if the last response came from one. */
   unavailableSinceMs = Infinity
@@ -92,11 +98,14 @@ export class ChangeHistoryClient {
   readonly #self: PeerId
   readonly #all = new Set<ChangeHistoryPull>()
   readonly #byId = new Map<number, ChangeHistoryPull>()
-  /** By bucket: the other node that last responded for it. */
+  /** For each bucket, the remote node that last served its changes. The next pull tries that node first. */
   readonly #sources = new Map<Bucket, PeerId>()
   #checkAtMs = Infinity
   #nowMs = 0
-  /** `recoveryCountOf` of the map to which the revisions of all pulls belong. */
+  /**
+   * The recovery count (`recoveryCountOf`) for which the revisions of all pulls are valid. A quorum-loss recovery
+   * raises it.
+   */
   recoveryCount = 0
 
   constructor(
@@ -120,7 +129,10 @@ export class ChangeHistoryClient {
     return this.#checkAtMs
   }
 
-  /** Calls `done` once, in a later call of `onResponse` or `tick`, unless the pull is cancelled. */
+  /**
+   * Starts to fetch the next changes of a bucket. Calls `done` once, in a later call of `onResponse` or `tick`, unless
+   * the pull is cancelled.
+   */
   start(wanted: PullTarget, done: (result: PullResult) => void): ChangeHistoryPull {
     const pull = new ChangeHistoryPull(wanted, done)
     this.#all.add(pull)
@@ -161,8 +173,8 @@ export class ChangeHistoryClient {
       this.#skipPeer(pull, 'elsewhere')
       return
     }
-    // After an idle period, this node is queried first again: it may have got a replica, or its replica may have caught
-    // up.
+    // If the pull ended without changes, query this node first next time: it may have got a replica, or its replica may
+    // have caught up.
     if (from === this.#self || (span.upTo === after && pull.unavailableSinceMs === Infinity))
       this.#sources.delete(bucket)
     else this.#sources.set(bucket, from)
@@ -202,7 +214,7 @@ export class ChangeHistoryClient {
     }
   }
 
-  /** The next node to query in this round, or undefined if the round is over. */
+  /** The next node that a pull should query, or undefined if it has tried all of them in this round. */
   #next({ wanted, queried, isForgotten }: ChangeHistoryPull): PeerId | undefined {
     const { cluster, transport } = this.#node
     if (!queried.includes(this.#self)) return this.#self
@@ -219,7 +231,10 @@ export class ChangeHistoryClient {
     pull.done(result)
   }
 
-  /** To be called in every turn, before the other methods. */
+  /**
+   * Updates the time, and handles the timeouts and retries of pulls. To be called in every turn, before the other
+   * methods.
+   */
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (nowMs < this.#checkAtMs) return

@@ -37,7 +37,10 @@ interface WaitingPull {
   readonly dueMs: number
 }
 
-/** Records what this node's replicas apply, and serves the pulls of all nodes, this one included. */
+/**
+ * Records the changes that this node's replicas apply, and serves requests for them (pulls) from the watches of all
+ * nodes, including this one.
+ */
 export class ChangeHistoryServer {
   readonly #node: ClusterContext
   readonly #history: ChangeHistory
@@ -45,7 +48,7 @@ export class ChangeHistoryServer {
   /** Sends a response to a node, which may be this one. */
   readonly #transmit: (to: PeerId, response: PullResponse) => void
   readonly #masterlessMs: number
-  /** Pulls that are examined in this turn, and pulls that wait for a change. */
+  /** Requests for changes (pulls): `#ready` ones are examined in this turn, and `#waiting` ones wait for a change. */
   #ready: WaitingPull[] = []
   #waiting: WaitingPull[] = []
   readonly #countByPeer = new Map<PeerId, number>()
@@ -78,7 +81,7 @@ export class ChangeHistoryServer {
     this.#wake(span.range)
   }
 
-  /** Re-evaluates all waiting pulls in this turn. */
+  /** Makes this turn check every waiting request for changes (pull) again. */
   wakeAll(): void {
     if (this.#waiting.length > 0) this.#checkAtMs = 0
   }
@@ -101,7 +104,10 @@ export class ChangeHistoryServer {
     this.#ready.push({ from, request, dueMs: request.mayWait ? nowMs + PULL_WAIT_MS - CHECK_EVERY_MS : nowMs })
   }
 
-  /** Serves the pulls that are ready. To be called in every turn, after entries have been applied. */
+  /**
+   * Responds to the requests for changes (pulls) that can be served now. To be called in every turn, after entries
+   * have been applied.
+   */
   respond(nowMs: number): void {
     if (nowMs >= this.#checkAtMs) {
       this.#ready = this.#ready.concat(this.#waiting)
@@ -137,7 +143,10 @@ export class ChangeHistoryServer {
     )
   }
 
-  /** The response to a pull, or undefined if it has to wait. */
+  /**
+   * Looks up the changes that a pull requests. Returns them or a rejection, or undefined if the pull has to keep
+   * waiting.
+   */
   #find(
     { request: { recoveryCount, bucket, after, range }, dueMs }: WaitingPull,
     nowMs: number

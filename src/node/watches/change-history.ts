@@ -18,13 +18,13 @@ import type { WatchHistoryLoader } from '../persistence/watch-history-loader.js'
 import { hasBucket, isSameRange } from './ranges.js'
 
 /**
- * A chunk is closed once its changes have this many bytes, and a response to a pull takes no further chunk. Decoding
- * that much takes about 1 ms.
+ * A chunk of the history is closed once its changes have this many bytes. A response to a pull is not extended beyond
+ * this size either. Decoding that much takes about 1 ms.
  */
 const CHUNK_BYTES = 256 * KIB
 /**
- * A chunk counts as at least this many bytes. That bounds the number of labels, which are all in memory: 65,536 with
- * the default `historyBytes`.
+ * Each chunk counts as at least this many bytes of the history's size. That limits the number of chunks, whose labels
+ * (descriptors) are all kept in memory: 65,536 with the default `historyBytes`.
  */
 const CHUNK_BYTES_MIN = 4 * KIB
 /**
@@ -45,21 +45,21 @@ interface OpenChunk {
 }
 
 interface Chunk extends HistoryLabel {
-  /** The parts of the record with the changes, as long as it is not on the disk. */
+  /** The chunk's encoded changes, in parts. Only set until they are on the disk. */
   record?: readonly Uint8Array[] | undefined
 }
 
 /**
- * The changes that this node's replicas have applied, as a list of chunks. Each chunk is a `ChangeSpan`, and stays true
- * whatever happens to the replica afterwards. So chunks may overlap, there may be gaps, and splits, snapshots, moves
- * and restarts need no care. Only a recovery voids them.
+ * The changes that this node's replicas have applied, as a list of chunks, for watches. Each chunk is a `ChangeSpan`,
+ * and stays valid whatever happens to the replica afterwards. So chunks may overlap, there may be gaps, and splits,
+ * snapshots, moves and restarts need no special handling. Only a quorum-loss recovery invalidates them.
  */
 export class ChangeHistory {
   readonly #node: NodeContext
   readonly #bytesMax: number
   /**
-   * The most bytes in open chunks. Also the size of the whole history while the disk is short of free space, since
-   * nothing is written then.
+   * The most bytes in open chunks, which are not on the disk yet. While the disk is short of free space, nothing is
+   * written, so this limits the whole history.
    */
   readonly #memoryBytesMax: number
   readonly #open = new Map<PartitionId, OpenChunk>()
@@ -94,8 +94,8 @@ export class ChangeHistory {
   }
 
   /**
-   * Forgets everything if the cluster has had another recovery, which may have lost changes, and will then use their
-   * revisions again.
+   * Drops the whole history if `recoveryCount` has changed. A quorum-loss recovery may have lost changes, whose
+   * revisions will then be used again.
    */
   follow(recoveryCount: number): void {
     if (recoveryCount === this.#recoveryCount) return
@@ -228,7 +228,10 @@ export class ChangeHistory {
     }
   }
 
-  /** Appends the chunks that continue a span, so that a watch does not need a round trip for each small one. */
+  /**
+   * Extends `span` with the later chunks that continue it, searching from index `from`. This saves a watch a round trip
+   * for each small chunk.
+   */
   #extend(span: ChangeSpan, from: number): ChangeSpan {
     const changes = [...span.changes]
     let { upTo } = span
@@ -270,7 +273,7 @@ export class ChangeHistory {
 
 const chargedBytes = ({ sizeBytes }: HistoryLabel): number => Math.max(CHUNK_BYTES_MIN, sizeBytes)
 
-/** The part of a span that follows a revision. */
+/** Returns the span without its changes up to the revision `after`. */
 function rest({ range, upTo, changes }: ChangeSpan, after: Revision): ChangeSpan {
   return { range, after, upTo, changes: changes.slice(changes.findLastIndex(({ revision }) => revision <= after) + 1) }
 }

@@ -6,15 +6,15 @@ import { PULL_TIMEOUT_MS } from './change-history-client.js'
 import type { Target } from './targets.js'
 import type { Watch } from './watch.js'
 
-/** Keys in one page, which becomes one event. */
+/** The most keys that are read in one page. Each page becomes one event. */
 const PAGE_KEYS_MAX = 250
 
 export type StatePage = { readonly kind: 'page'; readonly changes: readonly KeyChange[] } | Failed
 
 /**
- * Reads the keys of a watch after a reset, page by page. Pages are read at different times, so keys that were written
- * after `start` are left out: their changes follow. That way a reader never sees a key's revision go back, and no
- * change twice.
+ * Reads a watch's existing keys after a reset, page by page. Pages are read at different times, so keys that were
+ * written after the position `start` are left out: they are delivered later, as changes. That way a reader never sees a
+ * key's revision go back, or a change twice.
  */
 export class CurrentStateReader {
   readonly #store: Pick<StoreApi, 'scan' | 'transact'>

@@ -10,7 +10,7 @@ import { SharedEvent } from './reader-queue.js'
 import type { TargetIndex } from './targets.js'
 import type { Watch } from './watch.js'
 
-/** Some watches, and the position that they have in common. */
+/** Watches that are at the same position, and so get new changes together. */
 export interface Audience {
   readonly position: Position
   readonly index: TargetIndex<Watch>
@@ -46,7 +46,7 @@ export function deliver(
   audience.position.raise(range, upTo)
 }
 
-/** The watches that have yet to get a change. */
+/** The watches of the audience that this change concerns, and that have not received it yet. */
 function watchesOf(change: Change, { position, index }: Audience): Array<Iterable<Watch>> {
   const buckets = bucketsOf(change)
   const lowest = change.kind === 'cleared' ? position.lowest(buckets) : change.bucket
@@ -82,7 +82,8 @@ function changesByWatch(
 }
 
 /**
- * The parts of an event that the watches of one scope share: its position, and the shared events with all its changes.
+ * The parts of an event that watches with the same buckets share: the encoded position, and the complete event without
+ * and with previous values.
  */
 interface Shared {
   readonly position: string | undefined
@@ -130,8 +131,8 @@ class SharedEventFactory {
   }
 
   /**
-   * Returns the parts of the event that the watches of one scope share. A resetting watch gets no position, which
-   * affects no others because it is alone in its audience.
+   * Returns the parts of the event that all watches with the same buckets (`scope`) share. A resetting watch gets no
+   * position. That affects no other watch, because it is alone in its `Audience`.
    */
   #shared({ scope, stage }: Watch): Shared {
     let shared = this.#byScope.get(scope)

@@ -6,7 +6,7 @@ import type { Failed } from '../../ports/index.js'
 import { Position, UNKNOWN } from './position.js'
 import type { BucketSet } from './position.js'
 
-/** The buckets of a partition, and its newest revision. */
+/** The result of reading a partition's head: its buckets and its newest revision, or a failure. */
 export type HeadResponse = Extract<QueryResult, { readonly kind: 'head' }> | Failed
 
 export type HeadCallback = (head: Position | KvErrorDetail) => void
@@ -14,24 +14,27 @@ export type HeadCallback = (head: Position | KvErrorDetail) => void
 interface Round {
   readonly position: Position
   readonly callbacks: readonly HeadCallback[]
-  /** For each bucket that has a revision: how many buckets its partition had at that read. */
+  /** For each bucket whose revision has been read: how many buckets its partition had at that time. */
   readonly widths: Map<Bucket, number>
   openCount: number
   failure: KvErrorDetail | undefined
 }
 
 /**
- * Finds the current revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but
- * only reads that begin after their request.
+ * Finds the current revisions of a watch's buckets, by a linearizable read in each partition. Several watches can share
+ * a read, but a watch never uses a read that began before its own request.
  */
 export class HeadRevisionReader {
   readonly #read: (bucket: Bucket, done: (response: HeadResponse) => void) => void
-  /** At most one round is in progress for a scope. Watches that arrive meanwhile wait for the next one. */
+  /**
+   * The reads in progress, at most one round of them for each set of buckets. Watches that arrive meanwhile wait for
+   * the next round.
+   */
   readonly #rounds = new Map<BucketSet, Round>()
   readonly #waiting = new Map<BucketSet, HeadCallback[]>()
   #isDue = false
 
-  /** @param read reads the head of a bucket's partition, and calls back in a later turn */
+  /** @param read reads the newest revision of a bucket's partition, and calls back in a later turn */
   constructor(read: (bucket: Bucket, done: (response: HeadResponse) => void) => void) {
     this.#read = read
   }
@@ -43,7 +46,7 @@ export class HeadRevisionReader {
     this.#isDue = true
   }
 
-  /** Begins the reads that are needed. To be called in every turn. */
+  /** Starts a read in each partition whose newest revision a watch is waiting for. To be called in every turn. */
   send(map: ClusterMap): void {
     if (!this.#isDue) return
     this.#isDue = false
@@ -78,9 +81,10 @@ export class HeadRevisionReader {
   }
 
   /**
-   * Records a partition's newest revision for its buckets. During a split or merge, two responses may cover a bucket.
-   * Both are recent enough. The one with more buckets wins. Otherwise the position could be before a clear in some
-   * buckets and after it in others, and replaying the clear would make the reader drop newer keys.
+   * Records a partition's newest revision for its buckets. During a split or merge, two responses may cover the same
+   * bucket. Both are recent enough, and the one that covers more buckets wins. Otherwise the watch could start before a
+   * database clear in some buckets and after it in others. Replaying the clear would then make the reader drop newer
+   * keys.
    */
   #onResponse(round: Round, response: HeadResponse): void {
     const { position, widths } = round
@@ -99,7 +103,8 @@ export class HeadRevisionReader {
     }
     if (--round.openCount > 0) return
     this.#isDue = true
-    // Some buckets are still unknown if the map has not shown a split yet.
+    // A bucket's revision is still unknown if a partition has split and the map does not show that yet. The next `send`
+    // reads it.
     if (round.failure === undefined && scope.buckets.some((bucket) => position.at(bucket) === UNKNOWN)) return
     this.#rounds.delete(scope)
     for (const done of round.callbacks) done(round.failure ?? position)

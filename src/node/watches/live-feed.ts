@@ -10,7 +10,7 @@ import { contains, rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch } from './watch.js'
 
-/** Buckets that are believed to be one partition, and the pull that waits for their next changes. */
+/** A range of buckets that the live feed fetches with one pull, because they are believed to be one partition. */
 interface Lane {
   readonly range: BucketRange
   pull: ChangeHistoryPull | undefined
@@ -23,8 +23,8 @@ export interface LiveFeedOwner {
   /** The next changes have arrived. The owner has to deliver them, which advances the feed's position. */
   onSpan(span: ChangeSpan): void
   /**
-   * The feed cannot continue in these buckets. The owner has to make all their watches leave.
-   * @param detail undefined if the changes are gone
+   * The feed cannot continue in these buckets. The owner has to take all watches of these buckets off the feed.
+   * @param detail the error, or undefined if no node has the changes any more
    */
   onInterrupted(range: BucketRange, detail: KvErrorDetail | undefined): void
 }
@@ -81,7 +81,7 @@ export class LiveFeed {
     )
   }
 
-  /** Forgets the pulls that are in flight. */
+  /** Abandons all pulls in flight. The next `plan` starts new ones. */
   restart(): void {
     for (const lane of this.#lanes) this.#close(lane)
     this.#isPlanned = false
@@ -115,7 +115,10 @@ export class LiveFeed {
     this.#lanes.delete(lane)
   }
 
-  /** Opens a lane, unless the range is empty or not followed. */
+  /**
+   * Starts to pull the changes of these buckets, as a new `Lane`. Does nothing if the range is empty or nobody watches
+   * it.
+   */
   #open(first: number, last: number): void {
     if (first > last) return
     const lane: Lane = { range: rangeOf(first, last), pull: undefined }
@@ -136,7 +139,7 @@ export class LiveFeed {
   }
 
   /**
-   * Closes a lane whose pull has failed.
+   * Closes a lane (a bucket range with its own pull of changes) whose pull has failed.
    * @param range the buckets whose watches are interrupted; undefined if the failure no longer matters, because another
    * lane has brought the changes
    */
@@ -148,8 +151,8 @@ export class LiveFeed {
 
   #onPulled(lane: Lane, span: ChangeSpan, isOwn: boolean): void {
     if (span.upTo > span.after) {
-      // After a merge, the other half may have earlier changes left. They come first, or the merged partition's changes
-      // would be out of order.
+      // After a merge, one of the two former partitions may still have undelivered earlier changes. They have to come
+      // first, or the merged partition's changes would be out of order.
       const laggingBucket = this.position.lowest(span.range)
       if (laggingBucket !== undefined && this.position.at(laggingBucket) < span.after) {
         this.#pull(lane, laggingBucket, rangeOf(laggingBucket, laggingBucket))

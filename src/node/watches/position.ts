@@ -5,16 +5,22 @@ import { crc32 } from '../../core/disk-format/index.js'
 
 /** A position longer than this many bytes is sent only with `mark` events. */
 const SHORT_LENGTH_MAX = 512
-/** The maximum length of a position: a range for each bucket, of at most ten bytes, in base64. */
+/**
+ * The maximum length of an encoded position. In the worst case each bucket is a range of its own, of at most ten bytes
+ * before base64 encoding.
+ */
 const TEXT_LENGTH_MAX = 14_000
-/** An error shows this many characters of a position. */
+/** An error message quotes at most this many characters of an invalid position. */
 const SHOWN_LENGTH_MAX = 60
 /** The sentinel for a bucket whose revision is not known. */
 export const UNKNOWN = -1
 
-/** A set of buckets. Watches with the same buckets share one, and so the texts of their positions. */
+/**
+ * The buckets that a watch covers. Watches with the same buckets share one instance, so that they can also share
+ * encoded positions.
+ */
 export class BucketSet {
-  /** In ascending order. */
+  /** The buckets, in ascending order. */
   readonly buckets: readonly Bucket[]
   /** 0 if the buckets are contiguous, otherwise a hash of the bucket list. */
   readonly gapsHash: number
@@ -45,7 +51,7 @@ export class BucketSet {
 
 export const EVERY_BUCKET = new BucketSet(Array.from({ length: BUCKET_COUNT }, (_, bucket) => toBucket(bucket)))
 
-/** A revision, or `UNKNOWN`, for each bucket of a scope. */
+/** A watch's progress: for each bucket in `scope`, the revision that it has reached, or `UNKNOWN`. */
 export class Position {
   readonly scope: BucketSet
   readonly #revisions: number[]
@@ -106,10 +112,10 @@ const clusterTag = (clusterId: ClusterId): number => Number.parseInt(clusterId.s
 const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
 
 /**
- * A position as text: base64url of varints. After the timeline and `gapsHash` come, for each range of buckets with one
- * revision, its distance from the range before, its size less one, and the revision. A range continues across the gaps
- * of the scope. A checksum detects a typo or truncation. The count of recoveries comes first because it is small, so
- * that the text begins with a letter, and not with a `-` as flags do.
+ * Encodes a watch's position as base64url of varints. The timeline and `gapsHash` come first. Then, for each range of
+ * buckets with the same revision: its distance from the previous range, its size less one, and the revision. A range
+ * may span buckets that are not in `scope`. A checksum detects a typo or truncation. The recovery count is the very
+ * first number because it is small: the text then begins with a letter, not with a `-` like a command-line flag.
  */
 export const encodePosition = (position: Position, scope: BucketSet, timeline: Timeline): string =>
   toText(writePosition(position, scope, timeline, Infinity))
@@ -154,8 +160,8 @@ function toText(writer: Writer): string {
 }
 
 /**
- * Reads `WatchRequest.since`.
- * @returns `void` if a recovery has happened since, so that the position means nothing any more
+ * Parses the position from which a client wants to resume a watch (`WatchRequest.since`).
+ * @returns `void` if the position predates a quorum-loss recovery, and so is no longer valid
  */
 export function decodePosition(text: string, scope: BucketSet, timeline: Timeline): Position | 'void' | KvErrorDetail {
   const reject = (reason: string): KvErrorDetail => ({

@@ -5,7 +5,7 @@ import type { KeyChange, WatchEvent, WatchReader } from '../../ports/index.js'
 const OBJECT_BYTES = 256
 const PLACE_BYTES = 16
 
-/** An event for one reader or for many. If it has to wait in several queues, it is in memory once. */
+/** A watch event for one or many readers. All queues in which it waits share the same copy. */
 export class SharedEvent {
   event: WatchEvent
   /** The event's size in memory. 0 until the event is first queued. */
@@ -17,8 +17,8 @@ export class SharedEvent {
   }
 
   /**
-   * Copies keys and values. They are views of log entries, frames and chunks, and would keep these much larger buffers
-   * in memory.
+   * Copies the event's keys and values into one compact buffer. Until then they are views of log entries, frames and
+   * history chunks, and would keep these much larger buffers in memory.
    */
   pack(): void {
     const { event } = this
@@ -48,7 +48,10 @@ export class SharedEvent {
   }
 }
 
-/** The memory that all queues of a node take, in bytes, and the readers for which events wait. */
+/**
+ * Shared by all event queues of a node: the memory that they take together, in bytes, and the readers that have queued
+ * events.
+ */
 export interface QueuedBytes {
   total: number
   readonly readers: Set<WatchReader>
@@ -108,7 +111,7 @@ export class ReaderQueue {
     this.#isBlocked = !this.reader.event(event)
   }
 
-  /** The reader can take events again. */
+  /** Resumes delivery, once the reader can take events again. */
   resume(): void {
     this.#isBlocked = false
     let count = 0
@@ -128,8 +131,8 @@ export class ReaderQueue {
   }
 
   /**
-   * Drops the changes that a later one of the same key replaces. Does nothing if little was added since the last time,
-   * to bound its cost.
+   * Keeps only the newest queued change of each key. To bound its cost, it does nothing if little was queued since it
+   * last ran.
    */
   keepLatest(): void {
     if (4 * this.#newBytes < this.#bytes) return

@@ -14,9 +14,9 @@ export const ALL_KEYS: WatchTarget = { database: -1, kind: 'prefix', key: new Ui
 export interface Target {
   readonly database: number
   readonly kind: 'key' | 'prefix'
-  /** The key or prefix, one character for each byte. */
+  /** The key or prefix as a string, with one character for each byte. */
   readonly text: string
-  /** The bucket of all its keys, or undefined if they are spread over all buckets. */
+  /** The bucket of all keys that match this target, or undefined if they are spread over all buckets. */
   readonly bucket: Bucket | undefined
 }
 
@@ -74,7 +74,10 @@ class KeyPrefixIndex<Item> {
   readonly items = new Set<Item>()
 }
 
-/** Finds the items whose targets match a key, with one lookup for the key and one for each length that a prefix has. */
+/**
+ * Finds the items (such as watches) whose watched keys or prefixes match a key. That takes one lookup for the exact
+ * key, and one for each distinct prefix length.
+ */
 export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
   readonly #databases = new Map<number, KeyPrefixIndex<Item>>()
 
@@ -108,7 +111,7 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
     }
   }
 
-  /** Each key and prefix once, without `ALL_KEYS`. */
+  /** Yields each watched key and prefix once, except for `ALL_KEYS`. */
   *targets(): Generator<Omit<Target, 'bucket'>> {
     for (const kind of ['prefix', 'key'] as const)
       for (const [database, index] of this.#databases)
@@ -120,7 +123,7 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
     return this.#databases.get(database)?.items ?? []
   }
 
-  /** The items that watch this key, in sets that have no item in common. */
+  /** The items that watch this key, as disjoint sets. */
   matching(database: number, key: Uint8Array): Array<ReadonlySet<Item>> {
     const index = this.#databases.get(database)
     const everywhere = this.#databases.get(ALL_KEYS.database)?.items

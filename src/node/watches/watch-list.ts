@@ -19,7 +19,7 @@ export interface WatchGroup {
   markAtMs: number
 }
 
-/** All watches of a node, by reader and by scope. */
+/** All watches of a node, indexed by their reader and by the set of buckets that they cover. */
 export class WatchList {
   readonly queued: QueuedBytes = { total: 0, readers: new Set() }
   readonly #byReader = new Map<WatchReader, Watch>()
@@ -27,7 +27,7 @@ export class WatchList {
   readonly #bytes: ResourceBudget
   readonly #own = ownHolder()
 
-  /** @param bytesMax `NodeTuning.watchesBytesMax` */
+  /** @param bytesMax the memory limit for all watches, without their queued events (`NodeTuning.watchesBytesMax`) */
   constructor(bytesMax: number) {
     this.#bytes = new ResourceBudget(RESOURCES.watchBytes, limitWithin(bytesMax))
   }

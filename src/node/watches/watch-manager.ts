@@ -98,8 +98,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * To be called before the first watch, and after each recovery. That may have lost changes which were delivered, so
-   * all watches are reset.
+   * Sets the timeline to which revisions belong, and resets all watches. To be called before the first watch, and after
+   * each quorum-loss recovery, which may have lost changes that watches have already delivered.
    */
   follow(timeline: Timeline): void {
     this.#timeline = timeline
@@ -107,7 +107,10 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
     for (const watch of this.#list.all()) this.reset(watch)
   }
 
-  /** @param skipsState see `Watch.skipsState` */
+  /**
+   * Starts a watch.
+   * @param skipsState whether a reset skips the existing keys (`Watch.skipsState`)
+   */
   start(request: WatchRequest, reader: WatchReader, nowMs: number, skipsState = false): void {
     const watch = this.#list.add(request, reader, nowMs + MARK_EVERY_MS)
     if (!(watch instanceof Watch)) {
@@ -131,7 +134,10 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
       })
   }
 
-  /** Calls back once the current revisions of the watch's buckets are known, and the live feed follows them. */
+  /**
+   * Reads the newest revisions of the watch's buckets (their head), makes the live feed follow these buckets, and then
+   * calls `next`.
+   */
   #withHead(watch: Watch, next: (head: Position) => void): void {
     const startCount = ++watch.startCount
     this.#heads.request(watch.scope, (head) => {
@@ -244,8 +250,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * Keeps the queues of slow readers within their limits. A watch with `latestOnly` leaves the live feed instead, and
-   * catches up later.
+   * Ends the watches whose readers are too slow for the queue limits. A watch with `latestOnly` whose own queue is too
+   * long leaves the live feed instead, and catches up later.
    */
   #enforceQueueLimits(): void {
     const { queued } = this.#list
@@ -273,7 +279,10 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
     }
   }
 
-  /** To be called in every turn, after the other methods. */
+  /**
+   * Enforces the queue limits, advances the watches, and sends the `mark` (progress) events that are due. To be called
+   * in every turn, after the other methods.
+   */
   step(map: ClusterMap, nowMs: number): void {
     if (this.#list.queued.total > this.#queuesBytesMax) this.#enforceQueueLimits()
     this.#catchUps.step()

@@ -19,8 +19,8 @@ import { WatchManager } from './watch-manager.js'
 export type WatchCall = Extract<StoreCall, { readonly reader: unknown }>
 
 /**
- * Connects this module to the rest of the node: the history that it keeps for all nodes, and the watches of its own
- * clients.
+ * The node's entry point for watches. It keeps the change history that all nodes can pull from, and runs the watches of
+ * this node's clients.
  */
 export class WatchService implements ChangeListener, OwnWatches {
   readonly #node: ClusterContext
@@ -37,7 +37,7 @@ export class WatchService implements ChangeListener, OwnWatches {
    */
   #work: Array<() => void> = []
   #map: ClusterMap | undefined
-  /** The latest time for the next turn. */
+  /** The time by which this service needs another turn of the main loop, or Infinity. */
   nextDeadlineMs = Infinity
 
   constructor(node: ClusterContext, locations: ReplicaLocations, gateway: Gateway) {
@@ -80,7 +80,7 @@ export class WatchService implements ChangeListener, OwnWatches {
     return { watches: this.#watches.count, pulls: this.#pulls.count, pullsOfOthers: this.#server.pullCount }
   }
 
-  /** See `ChangeHistory.dropChunk`. */
+  /** Deletes a chunk of the change history that cannot be read. See `ChangeHistory.dropChunk`. */
   dropChunk(sequence: number, reason: string): void {
     this.#history.dropChunk(sequence, reason)
   }
@@ -112,7 +112,8 @@ export class WatchService implements ChangeListener, OwnWatches {
   }
 
   /**
-   * Handles a call for the node's internal watches, which skip the state after a reset. May be called between turns.
+   * Handles a call for the node's own, internal watches. These do not read the existing keys after a reset. May be
+   * called between turns.
    */
   takeOwn(call: WatchCall): void {
     this.take(call, true)
@@ -137,7 +138,7 @@ export class WatchService implements ChangeListener, OwnWatches {
     return this.#map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
   }
 
-  /** Handles a message of another node, or of this one. */
+  /** Handles a watch-related message from another node, or from this one. */
   step(from: PeerId, message: WatchMessage): void {
     const { nowMs } = this.#node.turn
     if (message.kind === 'pull') this.#server.pull(from, message, nowMs)

@@ -5,7 +5,7 @@ import { SharedEvent } from './reader-queue.js'
 import type { ReaderQueue } from './reader-queue.js'
 import type { Target } from './targets.js'
 
-/** One call of `StoreApi.watch`. */
+/** The state of one watch, from the call of `StoreApi.watch` until it ends. */
 export class Watch {
   readonly targets: readonly Target[]
   readonly scope: BucketSet

@@ -22,12 +22,17 @@ export class WatchedBuckets {
   readonly #untilMs = new Float64Array(BUCKET_COUNT).fill(-Infinity)
   #isAnyWatched = false
   #storeAtMs = Infinity
-  /** Whether a watch of this node has extended a retention time, and the peers do not know yet. */
+  /**
+   * Whether a watch of this node has extended the time for which history is kept, and the peers have not been told yet.
+   */
   #needsBroadcast = false
   /** Peers that get the next broadcast of watched buckets even if they have to be dialled first. */
   readonly #dialled = new Set<PeerId>()
 
-  /** @param stored the remaining retention times that the previous process saved. Downtime is not deducted */
+  /**
+   * @param stored for how much longer the history of each bucket range has to be kept, as saved by the previous
+   * process. Downtime is not deducted
+   */
   constructor(node: ClusterContext, stored: readonly WatchedRange[], nowMs: number) {
     this.#node = node
     this.merge(stored, nowMs)
@@ -54,7 +59,10 @@ export class WatchedBuckets {
     return false
   }
 
-  /** Makes the next `tick` tell all connected peers, and `replicas` too. */
+  /**
+   * Makes the next `tick` send the watched buckets to all connected peers, and to `replicas` even if they have to be
+   * dialled.
+   */
   broadcast(replicas: readonly PeerId[]): void {
     this.#needsBroadcast = true
     for (const peer of replicas) this.#dialled.add(peer)
@@ -75,7 +83,7 @@ export class WatchedBuckets {
     }
   }
 
-  /** Tells a peer what is watched. */
+  /** Sends a peer the buckets whose history has to be kept, and for how long. */
   send(peer: PeerId, nowMs: number): void {
     if (this.#isAnyWatched) this.#node.outbox.kv(peer, { kind: 'keep-history', watched: this.#ranges(nowMs) })
   }
@@ -84,7 +92,10 @@ export class WatchedBuckets {
     return this.#needsBroadcast ? 0 : this.#storeAtMs
   }
 
-  /** @returns whether some buckets have ceased to be watched */
+  /**
+   * Broadcasts and stores the watched buckets when that is due, and ends expired retentions.
+   * @returns whether some buckets have ceased to be watched
+   */
   tick(nowMs: number): boolean {
     const { commit, cluster, outbox } = this.#node
     if (this.#needsBroadcast) {

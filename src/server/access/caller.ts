@@ -3,7 +3,7 @@ import { isLoopbackAddress } from '../../net/sockets/index.js'
 
 /** The facts about a client that come from its connection, not from its requests. */
 export interface Caller {
-  /** Undefined if the client has disconnected. */
+  /** The client's IP address. Undefined if the client has disconnected. */
   readonly address: string | undefined
   /** Whether the connection comes from this machine. A proxy on this machine looks the same. */
   readonly isLocal: boolean

@@ -28,7 +28,7 @@ const bucketFor = (perSecond: number | undefined): TokenBucket | undefined =>
  * address.
  */
 export class ClientUsage implements Holder {
-  /** For messages: `the token web`, `the address 10.0.0.7`. */
+  /** The client's name in error messages, such as `the token web` or `the address 10.0.0.7`. */
   readonly name: string
   /** Whether the principal that was last admitted for this client is an administrator. */
   isAdmin = false
@@ -71,7 +71,9 @@ export class ClientUsage implements Holder {
     this.#bytes?.spend(sizeBytes, performance.now())
   }
 
-  /** Whether nothing is lost if this record is dropped. */
+  /**
+   * Whether this usage record can be dropped: the client holds no resources, and its rate limits have fully refilled.
+   */
   isIdle(nowMs: number): boolean {
     return (
       this.held.every((amount) => amount === 0) &&

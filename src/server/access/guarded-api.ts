@@ -24,9 +24,10 @@ import type { Principal } from './principal.js'
 import type { TimeSliceScheduler } from './time-slice.js'
 
 /**
- * The estimated cost of a call, in ms. The node does that work in its own turn, where it cannot be attributed to a
- * client. So the clients' time is charged in advance, or a single time slice could queue seconds of work. Reads and
- * writes of one key cost too little for that, and listings have a limit in the node.
+ * The estimated CPU time, in ms, that the node spends on each operation, command, block and so on of a call. The node
+ * does that work later, when it cannot be attributed to a client, so the estimate is charged to the clients' time slice
+ * in advance. Otherwise a single time slice could queue seconds of work. Single-key reads and writes are too cheap to
+ * be charged, and key listings have their own limit in the node.
  */
 const COST_MS = { operation: 0.01, command: 0.05, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
 
@@ -228,8 +229,8 @@ function guardedStore(
 }
 
 /**
- * Wraps a watch's reader so that the token is checked for each event. A revocation reaches the node's map before any
- * later change is applied, so no such change leaks.
+ * Wraps a watch's reader so that the token is checked for each event, and the watch ends once the token is invalid. The
+ * node learns of a revocation before it applies any later key change, so no such change reaches the client.
  */
 function guardedReader(reader: WatchReader, { invalidation }: Principal): WatchReader {
   if (invalidation === undefined) return reader

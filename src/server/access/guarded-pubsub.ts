@@ -2,8 +2,8 @@ import type { PubSubApi, Requester, Subscriber, Topic } from '../../ports/index.
 import type { Principal } from './principal.js'
 
 /**
- * The wrapper that is registered with the node for each subscriber. Shared, because a client may unsubscribe through
- * another guard.
+ * For each subscriber, the permission-checking wrapper that is registered with the node in its place. The map is
+ * module-level, because a client may subscribe through one `guardedPubSub` and unsubscribe through another.
  */
 const guardedSubscribers = new WeakMap<Subscriber, Subscriber>()
 

@@ -16,8 +16,8 @@ import type { IfLate } from './time-slice.js'
 export const SPARE_CONNECTIONS = 16
 const REPORT_COUNT_MAX = 1024
 /**
- * The limit on clients' pending coordinator RPCs. Even with the budget's reserve, a few of the node's 64 remain for its
- * own use.
+ * The limit on pending RPCs to the coordinator that are made for clients. The node allows 64 in total, so even if the
+ * budget's reserve is used as well, a few remain for the node's own RPCs.
  */
 const COORDINATOR_RPC_COUNT_MAX = 48
 /** Unused client records are swept only once there are at least this many records. */
@@ -55,7 +55,7 @@ export interface ClientLimiterOptions {
   readonly quota?: ClientQuota
   /** Connections of all clients, with both protocols. Default: no limit. */
   readonly connectionsMax?: number
-  /** How many requests the node itself lets wait (`tuning.requests_max`). */
+  /** The node's own limit on pending requests (`tuning.requests_max`). */
   readonly requestsMax?: number
 }
 
@@ -64,13 +64,16 @@ export interface ClientLimiterOptions {
  */
 export class ClientLimiter {
   readonly quota: ClientQuota
-  /** Whether requests or bytes have to be counted. */
+  /** Whether clients have a rate limit on requests or bytes. If not, these need not be counted. */
   readonly hasRates: boolean
   /** Connections whose client has been admitted. */
   readonly connections: ResourceBudget
   /** The budget for pending key requests. Its limit plus its reserve equals the node's overall request limit. */
   readonly requests: ResourceBudget
-  /** Pending requests for reports, and the coordinator RPCs that they have caused. */
+  /**
+   * The budget for pending requests for reports. `coordinatorRpcs` is the budget for the RPCs to the coordinator that
+   * they cause.
+   */
   readonly reports: ResourceBudget
   readonly coordinatorRpcs: ResourceBudget
   readonly slice = new TimeSliceScheduler()
@@ -96,14 +99,17 @@ export class ClientLimiter {
     this.coordinatorRpcs = this.newBudget(RESOURCES.peerQueries, COORDINATOR_RPC_COUNT_MAX)
   }
 
-  /** Creates a budget that is included in `uses`. */
+  /** Creates a budget of `max` units of a resource, and registers it so that `uses` reports it for monitoring. */
   newBudget(resource: ShownResource, max: number): ResourceBudget {
     const budget = new ResourceBudget(resource, max)
     this.#budgets.set(resource, budget)
     return budget
   }
 
-  /** How full the budgets are, for monitoring. The reserve for small clients is beyond the limit. */
+  /**
+   * The usage and limit of each budget, for monitoring. Usage can exceed the limit, because each budget has an extra
+   * reserve for clients that hold little.
+   */
   uses(): QueueUse[] {
     return [...this.#budgets].map(([resource, { held, max }]) => ({ ...SHOWN_AS[resource], used: held, limit: max }))
   }
@@ -184,8 +190,9 @@ export class ConnectionPermit {
   }
 
   /**
-   * Gives the connection to the client that `principal` stands for.
-   * @returns the error if that client may not have another connection; nothing changes then
+   * Attributes the connection to the client that `principal` identifies, so that it counts against that client's
+   * limits.
+   * @returns an error if that client may not have another connection; nothing changes then
    */
   assign(principal: Principal): KvErrorDetail | undefined {
     if (principal === this.#principal || this.#isReleased) return undefined
@@ -230,7 +237,8 @@ export class ConnectionPermit {
   }
 
   /**
-   * Does a step of work for the connection's client, and counts its time: now, or in a later slice if this one is over.
+   * Runs `step` for the connection's client, and charges its duration to the time slice. If the current slice is used
+   * up, `step` runs in a later one.
    */
   inTurn(step: () => void): void {
     const { slice } = this.#limits

@@ -85,8 +85,8 @@ export class Principal {
   }
 
   /**
-   * Checks the permission for all keys that begin with `prefix`, whichever exist. One prefix of the token must cover
-   * them.
+   * Checks the permission for every possible key that begins with `prefix`, whether it exists or not. A single prefix
+   * of the token must cover them all.
    */
   authorizePrefix(
     permission: Permission,
@@ -100,9 +100,9 @@ export class Principal {
   }
 
   /**
-   * Subscribing needs `read`, and publishing `write`. A token's keys and prefixes also name its channels, which belong
-   * to no database. A pattern needs the whole prefix before its first special character. Keyspace notifications need
-   * permission for the keys that they may name.
+   * Checks the permission for a pub/sub topic: `read` to subscribe, and `write` to publish. Channel names are matched
+   * against the token's keys and prefixes, regardless of database. For a pattern, the token must cover the whole prefix
+   * before the first special character. Keyspace notifications need permission for the keys that they may name.
    */
   authorizeTopic(permission: Permission, { kind, name }: Topic): KvErrorDetail | undefined {
     if (this.isAdmin) return undefined
@@ -140,8 +140,8 @@ export class Principal {
   }
 
   /**
-   * Scripts need their own permission: a script can keep a master busy, and a flaw in the interpreter would show it
-   * what other scripts have read.
+   * Returns an error unless the principal may run scripts. Scripts need their own permission: a script can keep a
+   * master busy, and a flaw in the interpreter would show it what other scripts have read.
    */
   authorizeScripts(): KvErrorDetail | undefined {
     return this.isAdmin || this.permissions.mayRunScripts === true

@@ -12,8 +12,9 @@ interface Kind {
 }
 
 /**
- * The log for lines that clients cause, so that none of them decides how much is written. Lines beyond the first few of
- * a kind are counted. At the end of the period the last of them is written, with that number as `times`.
+ * A logger for lines that clients can trigger, so that no client can flood the log. In each period, only the first few
+ * lines of a kind are written, and the rest are counted. At the end of the period, the last suppressed line is written,
+ * with that count as `times`.
  */
 export class RateLimitedLogger implements Logger {
   readonly #log: Logger
@@ -38,7 +39,8 @@ export class RateLimitedLogger implements Logger {
   }
 
   /**
-   * @param subject divides the lines of one message into kinds, so that one client's flood hides no other's line.
+   * Writes a log line, unless too many lines with this `message` and `subject` were written in the current period.
+   * @param subject gives a group of lines its own limit, so that one client's flood does not hide another's lines.
    * Clients must not be able to choose it
    */
   write(level: Level, message: string, fields: LogFields | undefined, subject = ''): void {

@@ -1,6 +1,8 @@
 import type { TimeSliceScheduler } from './time-slice.js'
 
-/** Returns the result of the work, or throws its error. */
+/**
+ * The outcome of a computation that several requests share: a function that returns its result, or throws its error.
+ */
 export type Outcome<Result> = () => Result
 
 /** Schedules a connection's work in time slices. `ConnectionPermit` implements this interface. */
@@ -11,18 +13,24 @@ interface Turns {
 
 interface Round {
   outcome?: Outcome<unknown>
-  /** The callbacks that wait for this round's outcome. Undefined until the work has begun. */
+  /**
+   * The callbacks of the requests that wait for this shared computation's outcome. Undefined until the computation has
+   * begun.
+   */
   waiting?: Array<(outcome: Outcome<unknown>) => void>
 }
 
 /**
- * Computes a report once for all concurrent requests, as a group commit writes once. Each request waits for its own
- * turn, and the first to be scheduled begins the work. Later requests form the next round, so no result is older than
- * its request.
+ * Computes a report once for all concurrent requests, like a group commit. Each request waits for its turn in the
+ * time-slice scheduler, and the first to get one begins the computation. Requests that arrive after that share the next
+ * computation (round), so no result is older than its request.
  */
 export class RequestCoalescer {
   readonly #slice: TimeSliceScheduler
-  /** The rounds whose work has not begun. */
+  /**
+   * By key, the groups of requests (rounds) that will share one computation which has not begun yet. New requests can
+   * still join them.
+   */
   readonly #gathering = new Map<string, Round>()
 
   constructor(slice: TimeSliceScheduler) {
@@ -30,8 +38,9 @@ export class RequestCoalescer {
   }
 
   /**
+   * Requests a result that is computed once for all concurrent requests with the same `key`.
    * @param key the same for all requests that may get the same result
-   * @param callback is called in a turn of this connection
+   * @param callback is called when the time-slice scheduler gives this connection a turn
    */
   request<Result>(
     turns: Turns,

@@ -4,8 +4,8 @@ import { isPeerId, toPeerId } from '../../base/index.js'
 import type { PeerId, Signatures } from '../../base/index.js'
 
 /**
- * Token secrets and proofs begin with this prefix, so that scanners find them in leaked files, and so that a password
- * meant for a proxy is not taken for one.
+ * The prefix of token secrets and of proofs (signatures by a node's key that replace a token). It lets secret scanners
+ * find them in leaked files, and keeps a password meant for a proxy from being mistaken for one.
  */
 const PREFIX = 'gkdb_'
 const SECRET_BYTES = 32
@@ -28,7 +28,10 @@ export function newSecret(): { readonly secret: string; readonly hash: string } 
   return { secret, hash: hashSecret(secret) }
 }
 
-/** The text that a proof signs. Its first line is a domain separator from everything else that a node's key signs. */
+/**
+ * The text that a node signs to prove that it holds its key. The first line is a domain separator, which distinguishes
+ * this text from everything else that the key signs.
+ */
 const statementOf = (peer: PeerId, signedAtMs: number): Buffer =>
   Buffer.from(`gokeydb administrator 1\n${peer}\n${signedAtMs}`)
 
@@ -45,7 +48,10 @@ export interface Proof {
   readonly signature: Uint8Array
 }
 
-/** Undefined if the text does not have the form of a proof. Verifies nothing. */
+/**
+ * Parses a proof: a signature by a node's key, presented in place of a token. Undefined if the text does not have that
+ * form. The signature is not verified here.
+ */
 export function parseProof(text: string): Proof | undefined {
   const [, id = '', time, signature = ''] = PROOF.exec(text) ?? []
   if (!isPeerId(id)) return undefined

@@ -1,23 +1,25 @@
 import { FairQueue } from '../../base/index.js'
 
 /**
- * The ms that clients get in one pass of the event loop. Then sockets, timers and the node's main loop get their turn.
+ * The bounds of the time slice: the ms that client requests may use in one pass of the event loop, before sockets,
+ * timers and the node's main loop get their turn.
  */
 const SLICE_MS = { min: 0.25, max: 10 }
 /**
- * The target duration of an event loop pass while clients wait, in ms. Time slices are resized to meet it. Most of a
- * request's cost comes later, when the node logs, applies and responds to it. A master transfers leadership of its
- * partitions if it is often a heartbeat (100 ms) late, and a flush takes several passes.
+ * The target duration of an event loop pass while clients wait, in ms. Time slices are resized to meet it. The whole
+ * pass is measured, because most of a request's cost comes after its slice, when the node logs, applies and responds to
+ * it. The target is low because a flush takes several passes, and a master that is often late by a heartbeat interval
+ * (100 ms) transfers leadership of its partitions.
  */
 const PASS_MS = 20
-/** How much a slice may shrink or grow from one pass to the next. */
+/** The smallest and largest factor by which the time slice is resized from one event loop pass to the next. */
 const CHANGE = { min: 0.5, max: 1.25 }
 /**
  * Once this fraction of a time slice is spent, the next event loop pass starts a fresh slice. So light work that is
  * spread over many passes never exhausts a slice.
  */
 const RENEW_SHARE = 1 / 5
-/** A connection that has waited for this many ms may have its requests rejected. */
+/** Once a connection has waited this many ms for a time slice, its requests may be rejected (load shedding). */
 const WAIT_MS_MAX = 1000
 /**
  * The most ms per event loop pass that are spent on rejecting requests (load shedding). Rejecting all that clients can
@@ -34,10 +36,10 @@ interface Waiter {
 }
 
 /**
- * Shares the event loop between the node and all its clients, so that votes, heartbeats and replication do not wait
- * behind their requests. Those differ too much in cost to be counted: a `GET` takes microseconds, `COMMAND DOCS`
- * milliseconds. So their time is added up, and when a slice is used up, the rest of the work waits for the next. If
- * that takes too long, requests are rejected (load shedding).
+ * Shares the event loop between the node and all its clients, so that Raft votes, heartbeats and replication do not
+ * wait behind client requests. Requests differ too much in cost to be limited by count: a `GET` takes microseconds,
+ * `COMMAND DOCS` milliseconds. So their run time is added up, and once the clients' time slice is used up, the
+ * remaining work waits for the next slice. If that takes too long, requests are rejected (load shedding).
  */
 export class TimeSliceScheduler {
   #sliceMs = SLICE_MS.max
@@ -62,20 +64,23 @@ export class TimeSliceScheduler {
     return this.#isShedding
   }
 
-  /** Counts the work since `sinceMs`, by `performance.now()`. @returns the time now */
+  /**
+   * Charges the time since `sinceMs` (by `performance.now()`) to the clients' time slice.
+   * @returns the current time
+   */
   spend(sinceMs: number): number {
     const nowMs = performance.now()
     this.charge(nowMs - sinceMs)
     return nowMs
   }
 
-  /** Counts work that is done elsewhere. */
+  /** Charges `ms` to the current time slice, for work that is not measured by `run`. */
   charge(ms: number): void {
     this.#spentMs += ms
     if (this.#spentMs >= RENEW_SHARE * this.#sliceMs) this.#renewSoon()
   }
 
-  /** Does a step of work now, and counts it. Calls may be nested. */
+  /** Runs `step` now, and charges its duration to the clients' time slice. Calls may be nested. */
   run(step: () => void): void {
     const isNested = this.#runningSinceMs !== undefined
     this.#runningSinceMs ??= performance.now()

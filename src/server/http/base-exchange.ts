@@ -36,7 +36,7 @@ export interface HttpResponse {
   readonly headers: Header[]
   readonly body: string | Uint8Array
   readonly bodyBytes: number
-  /** Undefined if the body is small. */
+  /** Tracks the response's memory reservation and read timeout if its body is large. Undefined if the body is small. */
   readonly large: LargeResponse | undefined
 }
 
@@ -67,7 +67,10 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   responseBytes = 0
   bodyBytes = 0
   durationMs = 0
-  /** For `StoreOptions`. Undefined unless the client has requested `Server-Timing`. */
+  /**
+   * The callback to pass in `StoreOptions`, which receives the request's timings. Undefined unless the client has
+   * requested `Server-Timing`.
+   */
   onTrace: ((trace: RequestTrace) => void) | undefined
   readonly connection: Connection
   /** Whether the client may not keep this connection. If so, the response closes it. */
@@ -144,7 +147,7 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     this.#moreHeaders = [...(this.#moreHeaders ?? []), ...headers]
   }
 
-  /** Runs `work` for the request, unless middleware rejects it. */
+  /** Passes the request through the middleware, and then runs `work`, unless the middleware rejects the request. */
   begin(work: () => void): void {
     try {
       if (this.hasTerms && this.header('x-timing') !== undefined)
@@ -181,8 +184,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   }
 
   /**
-   * Stops counting the request among those that wait for the node. A long-lived request calls this, since it has a
-   * limit of its own.
+   * Stops counting this request against the limit on pending key requests. A long-lived request, such as a watch, calls
+   * this, because such requests have their own limit.
    */
   releaseRequest(): void {
     if (this.#holdsRequest) this.shared.gate.limits.requests.release(this.client, 1)
@@ -213,7 +216,10 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     }
   }
 
-  /** Wraps `give`, which sends the node's response: an exception in it is logged and causes a 500 response. */
+  /**
+   * Returns a callback for a call to the node, which passes the node's result to `give`. If `give` throws, the
+   * exception is logged and the client gets a 500 response.
+   */
   awaitResponse<Given>(give: (given: Given) => void): (given: Given) => void {
     return (given) => {
       this.run(() => {
@@ -347,8 +353,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     this.releaseRequest()
     this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
-    // Closes a connection whose token has become invalid. Only anonymous or idle connections get evicted, so the
-    // token's former holder could otherwise keep all connections busy.
+    // Closes a connection whose token has become invalid. To make room, the server evicts only anonymous or idle
+    // connections, so the token's former holder could otherwise occupy all connections by keeping them busy.
     if (this.client === this.shared.gate.limits.anonymousClient && this.connection.permit.isInvalidated)
       this.mustClose = true
     this.send(response)

@@ -5,7 +5,7 @@ import type { AdapterStats } from '../metrics/index.js'
 import { TUNING } from '../../ports/index.js'
 import type { TlsGate } from '../../net/sockets/index.js'
 
-/** Limits and times of the HTTP front end. Start from `httpOptionsDefault`. */
+/** The limits, timeouts and other options of the HTTP front end. `httpOptionsDefault` has the defaults. */
 export interface HttpOptions {
   /**
    * Maximum number of open connections. For each new connection above the limit, an anonymous or idle one is closed. If
@@ -80,15 +80,18 @@ export interface HttpOptions {
    */
   readonly timeoutMsDefault: number
   /**
-   * The node's estimate of the cluster's time, as Unix time in ms. Without it, a waiting read learns of its key's
-   * expiry only from its watch.
+   * Returns the node's estimate of the cluster's time, as Unix time in ms. Without this option, a long-polling read
+   * learns that its key has expired only when its watch reports it.
    */
   readonly timeMs?: () => number
   /** Set if clients on other machines have to use TLS (`network.tls`). */
   readonly tls?: TlsGate | undefined
   /** The statistics of the disk, the transport and the Redis port, for `/metrics`. */
   readonly adapterStats?: () => AdapterStats
-  /** Makes the key of an invite. Without it, this server gives out no invites. */
+  /**
+   * Creates an invite with a new key, with which a node can join the cluster. Without this option, the server issues no
+   * invites.
+   */
   readonly newInvite?: () => NewInvite
   /**
    * Relays fault lab requests to `gokeydb local`. Set whenever this process has an IPC channel, even if its parent is
@@ -97,12 +100,12 @@ export interface HttpOptions {
   readonly lab?: Pick<LabRelay, 'isAvailable' | 'call'> | undefined
 }
 
-/** An invite that the cluster does not know yet. */
+/** A newly created invite, with which a node can join the cluster. Its `key` is not registered with the cluster yet. */
 export interface NewInvite {
   readonly key: PeerId
   /**
-   * Returns the invite's text for the joining node. To be called once this node's map has the key. Undefined if this
-   * node knows no address of a member.
+   * Returns the invite as the text that the joining node is given. Call it only once `key` is in this node's partition
+   * map. Returns undefined if this node knows no address of any member.
    */
   readonly text: (expiresAtMs: number) => string | undefined
 }

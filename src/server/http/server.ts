@@ -49,7 +49,10 @@ const socketOf = (stream: Duplex): Socket => (stream as ThrottledSocketStream).s
 
 /** The HTTP front end of a node (`docs/reference/http.md`). Listens once, stops once. */
 export class HttpServer {
-  /** Accepts the connections. Without `noDelay`, which `keepOpen` turns on for those that need it. */
+  /**
+   * The TCP server that accepts connections. It does not set `noDelay`: `keepOpen` does that later, only for
+   * connections that need it.
+   */
   readonly #listener = createListener({ allowHalfOpen: true })
   /** This server never listens. Connections are handed to it by the fast path. */
   readonly #server: Server
@@ -117,7 +120,8 @@ export class HttpServer {
       },
       plainRejection: (bytes) => plainRejection(bytes, other)
     }
-    // node:http begins to check the timeouts of requests at this event.
+    // node:http starts to check request timeouts at its `listening` event. Its server never listens itself, so the
+    // listener's event is forwarded.
     this.#listener.on('listening', () => server.emit('listening'))
     this.#listener.on('connection', (socket) => {
       this.admit(socket, destination)
@@ -194,7 +198,8 @@ export class HttpServer {
         const idledMs = performance.now() - idleFromMs
         this.#shared.longLived.finishAll()
         if (idledMs >= 0) connections.endAllIdle()
-        // This also closes connections on which a request has arrived but has not been read yet.
+        // Unlike `endAllIdle`, `closeIdleConnections` also closes connections on which a request has arrived but has
+        // not been read yet.
         if (idledMs >= STRAY_BYTES_MS) server.closeIdleConnections()
       }, IDLE_CHECK_INTERVAL_MS)
       // Closing the port resets connections that are not accepted yet, so the event loop first accepts those in the
@@ -235,9 +240,10 @@ export class HttpServer {
   }
 
   /**
-   * Closes a connection to make room for a new one: an unauthenticated one if there are many, else an idle one, or any
-   * unauthenticated one once the reserve above the limit is used up.
-   * @returns false if the new one has to be closed instead
+   * Closes a connection to make room for a new one. If there are many unauthenticated connections, it closes one of
+   * them. Otherwise it closes an idle connection. If none is idle and the reserve above the connection limit is used
+   * up, it closes any unauthenticated one.
+   * @returns false if the new connection has to be closed instead
    */
   #freeCapacity(): boolean {
     const {

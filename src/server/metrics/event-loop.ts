@@ -9,8 +9,8 @@ const EVERY_MS = 100
 let delayMs: Histogram | undefined
 
 /**
- * How late timers are. Measuring begins with the first call, and continues for the life of the process, whose nodes
- * share the event loop.
+ * Returns a histogram of the event loop delay in ms, measured as how late timers fire. Measuring begins with the first
+ * call and never stops, because all nodes in the process share the event loop.
  */
 export function eventLoopDelayMs(): Histogram {
   if (delayMs !== undefined) return delayMs

@@ -4,7 +4,7 @@ import type { Histogram } from '../../base/index.js'
 export type Labels = Readonly<Record<string, string | number>>
 export type Sample<Value = number> = readonly [labels: Labels, value: Value]
 
-/** All series with one name. */
+/** A Prometheus metric family: all time series that share one metric name. */
 export type Family = { readonly name: string; readonly help: string } & (
   | { readonly type: 'counter' | 'gauge'; readonly samples: readonly Sample[] }
   /**
@@ -21,7 +21,10 @@ export type Family = { readonly name: string; readonly help: string } & (
 
 export const PREFIX = 'gokeydb_'
 
-/** One value without labels, none if it is not known, or one for each set of labels. */
+/**
+ * The values of a metric: a single value without labels, undefined if the value is unknown, or one sample for each set
+ * of labels.
+ */
 type Values = number | boolean | undefined | readonly Sample[]
 
 const samplesOf = (values: Values): readonly Sample[] =>
@@ -58,6 +61,6 @@ export const durations = (
   boundsMs?: readonly number[]
 ): Family => ({ type: 'histogram', name: PREFIX + name, help, samples, divisor: 1000, bounds: boundsMs })
 
-/** One sample for each field, whose name is the value of `label`. */
+/** Converts a record to metric samples, one for each entry. The entry's key becomes the value of the label `label`. */
 export const by = (label: string, values: Readonly<Record<string, number>>): Sample[] =>
   Object.entries(values).map(([name, value]) => [{ [label]: name }, value])

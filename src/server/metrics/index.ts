@@ -5,7 +5,9 @@ import { TOPICS } from './topics.js'
 export { INFO_SECTIONS, type InfoSection } from './info.js'
 export type { Readings, RouteCounts, AdapterStats } from './readings.js'
 
-/** Prometheus accepts this format, although it prefers OpenMetrics. */
+/**
+ * The content type of `/metrics`: the Prometheus text format. Prometheus accepts it, although it prefers OpenMetrics.
+ */
 export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 /** The body of `GET /metrics`. */

@@ -20,9 +20,9 @@ const quantile = (histogram: Histogram, share: number, divisor: number): number 
   shown((histogram.quantile(share) ?? 0) / divisor)
 
 /**
- * A field has the metric's name without `gokeydb_`. The values of the last label become a list, as in
- * `members:alive=3,dead=0`, and those of other labels become part of the name. A histogram is summed up by its count,
- * its sum and two quantiles.
+ * Converts a metric to `INFO` fields, which have the metric's name without `gokeydb_`. The values of the last label
+ * become a list, as in `members:alive=3,dead=0`, and those of other labels become part of the field name. A histogram
+ * is summarized by its count, its sum and two quantiles.
  */
 function fieldsOf(family: Family): Array<readonly [string, string | number]> {
   const name = family.name.replace(PREFIX, '')

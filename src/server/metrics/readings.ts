@@ -14,7 +14,7 @@ export interface RouteCounts {
 /** Statistics of a node's adapters and front ends since its start. */
 export interface AdapterStats {
   readonly disk?: DiskMeasurement
-  /** The connections to other nodes. */
+  /** Statistics of the connections to other nodes. */
   readonly peers?: Readonly<
     Record<
       | 'bytesSent'
@@ -28,10 +28,10 @@ export interface AdapterStats {
       number
     >
   >
-  /** The fullest queue of frames for another node. */
+  /** The usage and limit of the fullest of the queues that hold outgoing frames for other nodes. */
   readonly sendQueue?: QueueUse
   readonly redis?: Readonly<Record<'commandCount' | 'connectionCount' | 'rejectedCount', number>>
-  /** Undefined without `network.tls`. */
+  /** The state of the node's TLS certificate. Undefined without `network.tls`. */
   readonly certificate?: CertificateReport | undefined
 }
 
@@ -42,6 +42,6 @@ export interface Readings extends AdapterStats {
   readonly node: Measurements | undefined
   /** The usage and limit of each resource budget of the HTTP and Redis servers. */
   readonly budgets: readonly QueueUse[]
-  /** By the route's path. */
+  /** The response counters of each HTTP route, by the route's path. */
   readonly routes?: ReadonlyMap<string, Readonly<RouteCounts>>
 }

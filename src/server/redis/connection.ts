@@ -17,16 +17,16 @@ import type { ServerState } from './server-state.js'
 import { Session } from './session.js'
 
 /**
- * Reading from a connection pauses at this many commands with unsent replies. The next constant limits the bytes of
- * pending commands.
+ * Reading from a connection pauses once this many of its commands have unsent replies. `PIPELINE_BYTES_MAX` limits the
+ * bytes of its pending commands.
  */
 const PIPELINE_COUNT_MAX = 1024
 const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
 /** A connection may hold this many bytes of commands that are arriving or queued, whatever other connections hold. */
 const ALLOWANCE_BYTES = 16 * 1024
 /**
- * Limits of an unauthenticated connection, so that it cannot use up the others' budgets: command bytes (enough for the
- * longest `HELLO`) and, below, the number of pending replies.
+ * The most command bytes that an unauthenticated connection may hold, enough for the longest `HELLO`.
+ * `OUTSIDER_COUNT_MAX` limits its pending replies. Both keep it from using up the budgets of other clients.
  */
 const ANONYMOUS_BYTES_MAX = 2048
 const OUTSIDER_COUNT_MAX = 8
@@ -52,7 +52,10 @@ const STOPPED = errorReply('UNKNOWN this node stopped before it replied to the c
 
 /** A shared encoder, used by one connection at a time. */
 const writer = new ReplyWriter()
-/** The connections that have got replies in this tick of the event loop. Each writes them together afterwards. */
+/**
+ * The connections that have received replies in this tick of the event loop. They are flushed afterwards, so that each
+ * sends all its replies in one write.
+ */
 let changed: Connection[] = []
 
 function flushChanged(): void {
@@ -63,8 +66,8 @@ function flushChanged(): void {
 }
 
 /**
- * When a stopping node closes the connection: once all received input is processed (`pause`), or after the current
- * command (`command`). Never within a transaction.
+ * The point at which a stopping node closes a connection. `pause`: once all received input is processed. `command`:
+ * after the current command. In either case, never within a transaction.
  */
 export type EndPoint = 'pause' | 'command'
 
@@ -79,8 +82,8 @@ export class Connection implements ReplyListener {
   #onGone: (() => void) | undefined
   readonly #reader = new CommandReader((sizeBytes) => this.#checkCommandBudget(sizeBytes))
   /**
-   * What this connection has added to the server's counts: bytes of commands that are arriving or queued, or read
-   * ahead, and of replies in the socket's buffer.
+   * The bytes of commands that are arriving or queued, as this connection has charged them to the server's budget.
+   * Likewise, `#aheadBytes` is the input that it has read ahead, and `#unsentBytes` the replies in its socket's buffer.
    */
   #arrivingBytes = 0
   #aheadBytes = 0
@@ -186,9 +189,9 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Stops reading commands at the next `point`, and closes the connection once those already read have their replies.
-   * The client can safely resend the others to another node. The point matters because ioredis does not resend the rest
-   * of a pipeline or `MULTI`, and would resend an `EXEC` without its `WATCH`.
+   * Stops reading commands at the next boundary of the kind `point`, and closes the connection once the commands
+   * already read have their replies. The client can safely resend the others to another node. The boundary matters
+   * because ioredis does not resend the rest of a pipeline or `MULTI`, and would resend an `EXEC` without its `WATCH`.
    */
   endAt(point: EndPoint): void {
     this.#endPoint = point
@@ -224,14 +227,14 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Checks whether the next reply is overdue because the store is slow. That time does not count against a client that
-   * is sending a large command.
+   * Checks whether the next reply is overdue because the store is slow. If so, the stall timeout of a client that is
+   * sending a large command is restarted, because the delay is not the client's fault.
    */
   checkWait(nowMs: number): void {
     this.#isHeldUp = this.isDrained && this.#replies.waitedMs(nowMs) >= HELD_UP_MS
     if (!this.#isHeldUp) return
     // Records the delay, except for exclusive commands such as `FLUSHDB` or `KEYS`, which may be slow in a healthy
-    // cluster. `#onClientLeft` handles those.
+    // cluster. Their delay counts only once the client has left (`#onClientLeft`).
     if (!this.#dispatcher.runsAlone) this.#session.presence.recordDelay()
     if (this.#arrivingSinceMs !== Infinity) this.#arrivingSinceMs = nowMs
     if (this.#isPaused) this.changed()
@@ -289,7 +292,8 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Whether a stopping node should close the connection now. @param needsInput whether all received input is processed
+   * Whether a stopping node should close the connection now.
+   * @param needsInput whether all received input is processed
    */
   #isAtEndPoint(needsInput: boolean): boolean {
     if (this.#endPoint === undefined || this.#session.isInTransaction || this.#dispatcher.isBlocked) return false
@@ -347,7 +351,10 @@ export class Connection implements ReplyListener {
     )
   }
 
-  /** Takes commands as long as there is capacity and time for them. @returns whether the input is used up */
+  /**
+   * Parses and dispatches commands for as long as the memory budgets and the time slice allow.
+   * @returns whether the input is used up
+   */
   #takeCommands(): boolean {
     const { slice } = this.#server.gate.limits
     let [needsInput, nowMs] = [false, performance.now()]
@@ -363,7 +370,10 @@ export class Connection implements ReplyListener {
     return needsInput
   }
 
-  /** Takes a run of `GET`s or `SET`s, or else one command. @returns whether the input is used up */
+  /**
+   * Parses and dispatches a series of pipelined `GET`s or `SET`s, or else a single command.
+   * @returns whether the input is used up
+   */
   #takeRun(nowMs: number): boolean {
     const gets = this.#reader.nextGets(BURST_COUNT_MAX)
     if (gets !== undefined) return this.#takeGets(gets, nowMs)
@@ -378,18 +388,24 @@ export class Connection implements ReplyListener {
     return true
   }
 
-  /** @returns whether the input is used up */
+  /**
+   * Passes a series of pipelined `GET`s to the dispatcher.
+   * @returns whether the input is used up
+   */
   #takeGets({ keys, sizeBytes }: GetRun, nowMs: number): boolean {
     if (keys.length > 0) this.#dispatcher.takeGets(keys, this.#replies.open(nowMs, sizeBytes, keys.length))
     return keys.length === 0 || !this.#reader.hasUnread
   }
 
-  /** @returns whether the input is used up */
+  /**
+   * Parses and dispatches the next command, if it is complete.
+   * @returns whether the input is used up
+   */
   #takeCommand(nowMs: number): boolean {
     const input = this.#reader.next()
     if (input !== undefined) this.#take(input, nowMs)
     else if (this.#isTooLargeForAnonymous(this.#reader.unfinishedBytes)) {
-      // an inline command, which cannot be skipped
+      // Only an inline command gets here. The parser cannot skip the rest of it, so the connection is ended.
       this.#take({ kind: 'skipped', reason: 'command_too_large', name: '' }, nowMs)
       this.#session.isEnding = true
     }

@@ -8,8 +8,8 @@ import { COMMANDS } from './commands/table.js'
 import { errorOf, failureReply } from './errors.js'
 
 /**
- * The commands that this node runs on behalf of a script. All are read-only, because the script is run again after
- * each.
+ * The cross-bucket commands that the client's node runs on behalf of a script. All are read-only, because the script is
+ * restarted from the beginning after each of them.
  */
 const FOR_SCRIPTS: ReadonlySet<string> = new Set('scan keys dbsize randomkey info ping echo pubsub command'.split(' '))
 
@@ -27,8 +27,8 @@ export function runForScript(words: Words, context: ExclusiveContext): void {
   const command = COMMANDS.get(word(name))
   const reject = (text: string): void => context.done(errorReply(text))
   if (command === undefined) {
-    // An unimplemented read command also aborts a script halfway, so it needs the error code that rolls the script
-    // back.
+    // A command that GoKeyDB does not implement aborts the script midway, even if it is only a read. So it gets the
+    // code `UNSUPPORTED`, which rolls back the script's earlier writes.
     const code = isMissingCommand(word(name)) ? 'UNSUPPORTED' : unknownCommandPrefix(name)
     return reject(`${code} Unknown Redis command called from script ${missingFeature(name)}`.trimEnd())
   }

@@ -52,15 +52,19 @@ const SCRIPT_REPLY_TOO_LARGE = errorReply(
 )
 const GET_WORD = Buffer.from('get')
 const SET_WORD = Buffer.from('set')
-/** Like an unknown command, or one with too few arguments, these errors abort a transaction. */
+/**
+ * Matches the errors for an unknown subcommand, and for a subcommand with the wrong number of arguments. Like the same
+ * errors for a command, they abort a transaction.
+ */
 const WRONG_SUBCOMMAND = /^ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/
 const NOT_IN_TRANSACTION = 'UNSUPPORTED Command not allowed inside a transaction'
 /**
- * The memory limit for the commands queued after `MULTI`. A short argument takes several times as much here as in a
- * program step, whose size the store checks.
+ * The memory limit, in bytes, for the commands queued after `MULTI`. It is a multiple of the store's limit on an
+ * encoded transaction (a program step), because a short argument takes several times as much memory in the queue as
+ * when encoded.
  */
 const QUEUED_BYTES_MAX = 4 * STEP_SIZE_BYTES_MAX
-/** The most commands without keys in a transaction. Their replies are all made at once. */
+/** The most commands without keys in one transaction. Limited because the node builds all their replies at once. */
 const LOCAL_COUNT_MAX = 128
 
 const SKIPPED: Readonly<Record<SkipReason, string>> = {
@@ -75,7 +79,7 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
 }
 
 /**
- * Decides what each command of one connection does, in their order: it gets its reply at once, queued for `EXEC`, or
+ * Dispatches the commands of one connection, in order. Each command is either replied to at once, queued for `EXEC`, or
  * passed on to the store.
  */
 export class CommandDispatcher implements Context, JobHost {
@@ -86,7 +90,7 @@ export class CommandDispatcher implements Context, JobHost {
   readonly #publisher: Publisher
   /** The command that has to run alone. `begin` is undefined once it has begun. */
   #exclusive: { readonly pending: PendingCommand; begin: (() => void) | undefined } | undefined
-  /** The burst of `GET`s that is in flight. */
+  /** The batch of pipelined `GET`s that is in flight on the fast path, if any. */
   #burst: GetBurst<PendingCommand> | undefined
   /** Whether commands may block. False once the client has disconnected or is being disconnected. */
   #mayBlock = true
@@ -115,7 +119,10 @@ export class CommandDispatcher implements Context, JobHost {
     }
   }
 
-  /** Whether the next command has to wait for one that runs alone, or for a burst. */
+  /**
+   * Whether the next command has to wait, because an exclusive command or a batch of pipelined `GET`s is in progress,
+   * or the reply to a `SUBSCRIBE` is not written yet.
+   */
   get isBlocked(): boolean {
     return (
       this.#burst !== undefined ||
@@ -124,7 +131,10 @@ export class CommandDispatcher implements Context, JobHost {
     )
   }
 
-  /** Whether an exclusive command is in progress. `EXEC` does not count, because it is as quick as any other write. */
+  /**
+   * Whether an exclusive command, one that runs alone on its connection, is in progress. `EXEC` does not count, because
+   * it is as quick as any other write.
+   */
   get runsAlone(): boolean {
     const exclusive = this.#exclusive
     if (exclusive === undefined || exclusive.begin !== undefined) return false
@@ -132,8 +142,8 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * Begins the work that can begin. To be called after the commands that arrived together were taken, and when a
-   * command has got its reply.
+   * Starts the commands that no longer have to wait. Must be called after dispatching the commands that arrived
+   * together, and whenever a command has received its reply.
    */
   proceed(): void {
     this.#publisher.proceed()
@@ -162,7 +172,10 @@ export class CommandDispatcher implements Context, JobHost {
     )
   }
 
-  /** @param parent the one pending command that represents all the `GET`s */
+  /**
+   * Executes consecutive pipelined `GET`s of these keys.
+   * @param parent the one pending command that represents all the `GET`s
+   */
   takeGets(keys: readonly Buffer[], parent: PendingCommand): void {
     const { session } = this
     if ((session.checkAdmission() ?? authorizeKeys(session.principal, 'read', session.database, keys)) !== undefined) {
@@ -177,7 +190,9 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * Executes a run of plain `SET`s, as one burst if possible. Only for database 0. @param commands one for each `SET`
+   * Executes consecutive pipelined `SET`s without options: all at once (`SetBurst`) if possible, otherwise one by one.
+   * Only for database 0.
+   * @param commands one for each `SET`
    */
   takeSets({ keys, values }: SetRun, commands: readonly PendingCommand[]): void {
     const { session } = this
@@ -238,7 +253,10 @@ export class CommandDispatcher implements Context, JobHost {
     this.#replies.abortPending(reply)
   }
 
-  /** @param words the command's name and arguments */
+  /**
+   * Dispatches one parsed command, whose reply goes to `pending`.
+   * @param words the command's name and arguments
+   */
   take(words: Args, pending: PendingCommand): void {
     const { session } = this
     const { queued } = session
@@ -272,7 +290,10 @@ export class CommandDispatcher implements Context, JobHost {
     }
   }
 
-  /** Rejects a command that the reader has skipped. If that was a `WATCH`, the `EXEC` behind it must not succeed. */
+  /**
+   * Rejects a command that the parser has skipped, for example because it is too large. If the command was a `WATCH`,
+   * the following `EXEC` must not succeed.
+   */
   skip(name: string, reason: SkipReason, pending: PendingCommand): void {
     pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
     pending.isAuthCommand = isAuthCommand(pending.name, undefined)
@@ -302,7 +323,10 @@ export class CommandDispatcher implements Context, JobHost {
     this.#reject(pending, failureReply(detail).text)
   }
 
-  /** Why an action is rejected before it is tried. */
+  /**
+   * Checks an action's keys and the client's permissions before the action runs. Returns the error text, or undefined
+   * if the action may run.
+   */
   #validateAction(action: Action): string | undefined {
     const denial = authorizeAction(this.session.principal, action, this.session.database)
     return validateKeys(action) ?? (denial && failureReply(denial).text)
@@ -338,15 +362,16 @@ export class CommandDispatcher implements Context, JobHost {
     pending.actions = [action]
     if (action.script !== undefined) pending.finish = (reply) => this.#finishScript(pending, reply)
     const blocking = command.row.blocking?.(wordsOf(action).slice(1))
-    // Blocking commands run alone on their connection. So do commands that a later one could overtake: those with too
-    // many keys to queue at once, and keyless ones in database 0, whose lane (queue) is unknown.
+    // Blocking commands run exclusively: no other command of the connection runs meanwhile. So do commands that a later
+    // one could overtake. Those are commands with too many keys to queue at once, and keyless ones in database 0, for
+    // which no per-bucket queue (lane) can be chosen.
     if (blocking !== undefined) this.#exclusive = { pending, begin: () => this.#block(blocking, pending) }
     else if (keys.length === 0 ? database === 0 : keys.length > WINDOW_KEY_COUNT && fanOut !== undefined)
       this.#exclusive = { pending, begin: () => this.#lanes.add(database, pending) }
     else this.#lanes.add(database, pending)
   }
 
-  /** A script replies once its messages are published. See `PendingCommand.finish`. */
+  /** Delays a script's reply until the messages that the script has published are sent. See `PendingCommand.finish`. */
   #finishScript(pending: PendingCommand, reply: Reply): Reply | undefined {
     if (pending.messages === undefined) return reply
     const messages = pending.messages.map((message) => this.#publisher.admitScriptMessage(message))
@@ -394,8 +419,8 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * As in Redis, a command with wrong options is queued, and has its error in the reply to `EXEC`. One that breaks a
-   * limit aborts the transaction.
+   * Queues a command for `EXEC`. As in Redis, a command with invalid options is queued anyway, and its error appears in
+   * the reply to `EXEC`. A command that exceeds a limit aborts the transaction.
    */
   #queue(queued: QueuedTransaction, command: Command, given: Args, pending: PendingCommand): void {
     if (command.name === 'watch') throw new CommandError('ERR WATCH inside MULTI is not allowed')
@@ -502,11 +527,15 @@ export class CommandDispatcher implements Context, JobHost {
     if (!follows) begin()
   }
 
-  /** Runs the commands without keys, and publishes all messages in their order. See `PendingCommand.finish`. */
+  /**
+   * Completes an `EXEC` after its commit: runs its commands without keys, and publishes all its messages in order. See
+   * `PendingCommand.finish`.
+   */
   #finishExec(queued: QueuedTransaction, pending: PendingCommand, reply: Reply): Reply | undefined {
     const { entries, publications, listings, isPipelined } = queued
-    // For a non-pipelined transaction, returns the error once per queued command: phpredis, which does not pipeline,
-    // raises only such errors. ioredis pipelines, and raises only an error of `EXEC` itself.
+    // For a non-pipelined transaction, the error is returned as an array with one copy for each queued command.
+    // phpredis, which does not pipeline, raises only errors inside that array. ioredis pipelines, and raises only an
+    // error of `EXEC` itself.
     if (isError(reply) && isPipelined !== true && entries.length > 0) return entries.map(() => reply)
     if (pending.messages === undefined && pending.actions.length === entries.length) return reply
     const replies = elementsOf(reply)

@@ -59,7 +59,10 @@ function describeFailure(detail: KvErrorDetail): string {
   return describeKvError(detail)
 }
 
-/** These prefixes mean that nothing was changed. `ERR` is left out, because phpredis raises no exception for it. */
+/**
+ * The prefixes of error replies that tell the client that its command has changed nothing. `ERR` is not used for this,
+ * because phpredis raises no exception for `ERR` replies.
+ */
 type RejectionPrefix =
   | 'TRYAGAIN'
   | 'BUSY'
@@ -74,7 +77,10 @@ type RejectionPrefix =
   | 'NOPERM'
   | 'INTERNAL'
 
-/** The first word of each failure's reply. Clients retry after some prefixes, so an unknown outcome has its own. */
+/**
+ * For each error code of the store, the prefix (first word) of the Redis error reply. Clients retry automatically after
+ * some prefixes, so a failure with an unknown outcome has a separate prefix.
+ */
 const PREFIXES: {
   readonly [Code in KvErrorCode]: (typeof outcomeByCode)[Code] extends 'unknown' ? 'UNKNOWN' : RejectionPrefix
 } = {
@@ -102,7 +108,7 @@ const PREFIXES: {
   wrong_type: 'WRONGTYPE',
   unauthorized: 'NOAUTH',
   forbidden: 'NOPERM',
-  // No Redis command should cause these.
+  // No Redis command should cause the following errors.
   key_missing: 'INTERNAL',
   unsupported_media_type: 'INTERNAL',
   route_unknown: 'INTERNAL',

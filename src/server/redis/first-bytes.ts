@@ -3,18 +3,19 @@ import { COMMANDS } from './commands/table.js'
 import { isHttpLine } from './resp/inline-command.js'
 
 const [STAR, TLS_HANDSHAKE] = [0x2a, 0x16]
-/** A first line that is longer than this is left to HTTP. */
+/**
+ * If a connection's first line is longer than this many bytes, it is treated as HTTP, not as an inline Redis command.
+ */
 const LINE_BYTES_MAX = 4096
 
 /** Whether non-HTTP input starts like a Redis command, with `*` or a letter. If not, it is neither Redis nor HTTP. */
 export const beginsCommand = (bytes: Buffer): boolean => /^[*a-z]/i.test(bytes.toString('latin1', 0, 1))
 
 /**
- * Whether a connection on the HTTP port is for the Redis protocol, or undefined if its first bytes do not tell yet. An
- * inline command is only recognised once its line is complete, so that no part of an HTTP request is ever taken for
- * one, wherever the network has divided it. Returns true for bytes that fit neither protocol, so that they get a Redis
- * protocol error (`beginsCommand`).
- * @param bytes at least one, from the first that is not a line break
+ * Whether a connection on the HTTP port speaks the Redis protocol, or undefined if its first bytes do not tell yet. An
+ * inline command is recognised only once its line is complete, so that no fragment of an HTTP request is ever mistaken
+ * for one. Returns true for bytes that fit neither protocol, so that they get a Redis protocol error (`beginsCommand`).
+ * @param bytes the input so far, without leading line breaks; at least one byte
  */
 export function beginsRedis(bytes: Buffer): boolean | undefined {
   if (bytes[0] === TLS_HANDSHAKE) return false

@@ -25,22 +25,26 @@ export interface RedisNode extends Pick<
   adapterStats?(): AdapterStats
 }
 
-/** Limits and times of the Redis port. Start from `redisOptionsDefault`. */
+/** The limits, timeouts and other options of the Redis front end. `redisOptionsDefault` has the defaults. */
 export interface RedisOptions {
   /** The database in which a connection begins (`network.redis_database`). */
   readonly database: number
-  /** One of the names in `SENTINEL MASTERS` (`cluster.name`). Empty for none. */
+  /**
+   * The cluster's name (`cluster.name`), which `SENTINEL MASTERS` lists as one of the master names. Empty if the
+   * cluster has no name.
+   */
   readonly clusterName: string
   /** What `SENTINEL` names as this node's address, instead of the connection's own (`network.client_address`). */
   readonly clientAddress: Address | undefined
   /**
-   * The connection limit. Further connections get an error at their first command, and are closed, unless their client
-   * has few connections (`ResourceBudget`). HTTP shares the node's limit.
+   * The connection limit. Further connections get an error at their first command and are closed, unless their client
+   * has only a few connections (see `ResourceBudget`). The node's HTTP and Redis connections count against one shared
+   * limit.
    */
   readonly connectionsMax: number
   /**
-   * Above this many pending requests on the node, only connections with no pending command are read. It is below the
-   * node's hard limit, so that clients wait rather than fail.
+   * While the node has more pending requests than this, it reads only from connections that have no pending command.
+   * The value is below the node's hard limit, so that clients wait rather than fail.
    */
   readonly commandsMax: number
   /**
@@ -62,7 +66,7 @@ export interface RedisOptions {
   readonly stalledMsMax: number
   /** Whether each command is logged, without its arguments (`network.access_log`). */
   readonly hasAccessLog: boolean
-  /** The node's interpreter, with which `SCRIPT LOAD` finds errors of syntax. */
+  /** The node's script interpreter, which `SCRIPT LOAD` uses to check a script's syntax. */
   readonly scripts?: Pick<ScriptEngine, 'check'> | undefined
 }
 

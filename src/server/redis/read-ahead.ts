@@ -3,16 +3,19 @@ import { copyBuffers } from './resp/copy-buffers.js'
 /** What each chunk is assumed to take in memory besides its bytes. */
 const CHUNK_OVERHEAD_BYTES = 256
 
-/** The bytes that all connections have read ahead. */
+/**
+ * The node-wide limit and current total, in bytes, of input that connections have read but not yet parsed
+ * (`ReadAheadBuffer`).
+ */
 export interface ReadAheadBudget {
   readonly bytesMax: number
   heldBytes: number
 }
 
 /**
- * Input of one connection that is kept unparsed, because there is no capacity for the replies. Synchronous clients,
- * such as redis-py, write a whole pipeline before they read. If their socket were paused then, both sides would wait
- * for each other. Commands are often far smaller than their replies.
+ * Buffers a connection's input unparsed while there is no memory for more replies. Synchronous clients, such as
+ * redis-py, write a whole pipeline before they read any reply, so pausing their socket instead would deadlock.
+ * Buffering is cheap, because commands are often far smaller than their replies.
  */
 export class ReadAheadBuffer {
   heldBytes = 0
@@ -32,7 +35,7 @@ export class ReadAheadBuffer {
     this.#hold(chunk.length + CHUNK_OVERHEAD_BYTES)
   }
 
-  /** Removes the oldest chunk. */
+  /** Removes and returns the oldest chunk of input that was read ahead. */
   take(): Buffer | undefined {
     const chunk = this.#chunks.shift()
     if (chunk !== undefined) this.#hold(-chunk.length - CHUNK_OVERHEAD_BYTES)

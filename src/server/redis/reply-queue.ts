@@ -17,7 +17,7 @@ import { SLOW_MS } from './server-state.js'
 import type { ServerState } from './server-state.js'
 import type { Session } from './session.js'
 
-/** The reply to a command in a transaction. */
+/** The `+QUEUED` reply to a command that is queued between `MULTI` and `EXEC`. */
 export const QUEUED = status('QUEUED')
 /** A placeholder reply that writes no bytes. */
 export const NO_REPLY = new EncodedReply('')
@@ -50,11 +50,11 @@ export class PendingCommand implements CompositeJob {
   /** Whether this `EXEC` must also send the previous command's deferred `QUEUED` (`ReplyQueue.deferQueued`). */
   owesQueued = false
   /**
-   * Post-processes the store's reply into the client's reply. May instead return undefined, and pass the result to
-   * `done` later.
+   * A hook that turns the store's reply into the reply for the client. To finish asynchronously, it returns undefined
+   * and passes the reply to `done` later.
    */
   finish: ((reply: Reply) => Reply | undefined) | undefined
-  /** Undefined while the command is pending. */
+  /** The command's reply. Undefined while the command is pending. */
   reply: Reply | undefined
   /** The bytes of the reply, or of its parts so far. */
   heldBytes = 0
@@ -100,14 +100,16 @@ export class PendingCommand implements CompositeJob {
     const reply = finish === undefined ? given : finish(given)
     if (reply === undefined) return
     this.setReply(reply)
-    // Frees the arguments, which no longer count against the budget, because the reply may wait behind a slow command.
+    // Drops the references to the command's arguments. They no longer count against the memory budget, but would stay
+    // in memory while the reply waits behind a slow command.
     this.actions = NO_ACTIONS
     this.watched = this.replies = this.messages = undefined
   }
 
   /** Gives the command its reply, whether its job has ended or not. */
   setReply(reply: Reply): void {
-    // Charges the rest of an `EXEC` reply, of which only the key listings have been counted so far.
+    // For an `EXEC`, only the replies of its `KEYS` and `SCAN` commands have been charged to the reply budget so far.
+    // This charges the rest.
     if (this.heldBytes > 0 && this.watched !== undefined) this.reserve(replyBytes(reply) - this.heldBytes, true)
     this.reply = this.heldBytes > 0 ? reply : this.keep(reply)
     this.#queue.recordReply(this)
@@ -115,7 +117,7 @@ export class PendingCommand implements CompositeJob {
 }
 
 export interface ReplyListener {
-  /** Whether the client has taken all that was written. */
+  /** Whether the socket has drained: no written replies are waiting for the client to read them. */
   readonly isDrained: boolean
   /**
    * Called when a command gets its reply, or anything else changes that may pause or resume reading from the socket.
@@ -126,7 +128,7 @@ export interface ReplyListener {
 /** The commands of one connection whose replies are not sent yet, in their order. */
 export class ReplyQueue implements ReplyOrder {
   readonly budget: ReplyBudget
-  /** How many commands have no reply yet, and their bytes. */
+  /** How many of the connection's commands have no reply yet. `pendingBytes` is their total size. */
   pendingCount = 0
   pendingBytes = 0
   readonly #server: ServerState
@@ -171,7 +173,10 @@ export class ReplyQueue implements ReplyOrder {
     this.#listener.changed()
   }
 
-  /** @param count how many of the client's commands this one stands for */
+  /**
+   * Appends a new pending command to the queue, and returns it.
+   * @param count how many of the client's commands it stands for: more than 1 for a batch of pipelined `GET`s
+   */
   open(sinceMs: number, sizeBytes: number, count = 1): PendingCommand {
     const command = new PendingCommand(this, this.#session.store, this.#nextOrder++, sinceMs, sizeBytes)
     command.protocol = this.#session.protocol
@@ -235,8 +240,9 @@ export class ReplyQueue implements ReplyOrder {
   }
 
   /**
-   * Writes a command's access log line. Of an error only the code is logged, because its text may quote arguments.
-   * Lines that no client rate limit bounds are aggregated.
+   * Writes a command's access log line. For an error reply, only the code is logged, because the text may quote
+   * arguments. Commands that the client's rate limits do not bound, such as anonymous or rejected ones, go through the
+   * rate-limited logger, so that they cannot flood the log.
    */
   #logAccess(log: Logger, { name: command, isRejected, isCounted }: PendingCommand, reply: Reply, ms: number): void {
     const { principal, caller, permit } = this.#session
@@ -258,7 +264,10 @@ export class ReplyQueue implements ReplyOrder {
     for (const command of this.#commands) if (command.reply === undefined) command.setReply(reply)
   }
 
-  /** Adds these deltas to the count and bytes of pending commands, and to the node's budgets for them. */
+  /**
+   * Adjusts the number of this connection's pending commands and their total bytes by these amounts, which may be
+   * negative. The node's budgets for pending commands are adjusted too.
+   */
   count(commands: number, bytes: number): void {
     this.pendingCount += commands
     this.pendingBytes += bytes

@@ -20,8 +20,8 @@ export const REDIS_VERSION = '7.0.15'
 export const SLOW_COUNT_MAX = 128
 export const SLOW_MS = 100
 /**
- * The share of `commandsBytesMax` that unparsed read-ahead input may use. It stays below 1/2, where pipelines get
- * throttled.
+ * The share of `commandsBytesMax` that may be used by input that was read ahead and is not parsed yet. It is below 1/2,
+ * because pipelines are throttled once half of that budget is used.
  */
 const READ_AHEAD_SHARE = 3 / 8
 /** The size of the script cache, as a share of `commandsBytesMax`. It does not count against that limit. */
@@ -34,7 +34,10 @@ const MESSAGES_SHARE = 1 / 2
 
 /** A committed script or transaction that still has messages to publish. */
 export interface Unpublished {
-  /** Publishes its connection's next message. @returns false if that has to wait, or the command has none left */
+  /**
+   * Publishes the next message of the connection that sent this command.
+   * @returns false if that message has to wait, or if this command has no messages left
+   */
   advance(): boolean
 }
 
@@ -43,7 +46,7 @@ export class ServerState {
   readonly node: RedisNode
   readonly options: RedisOptions
   readonly gate: Authenticator
-  /** Undefined unless each command is logged. */
+  /** The logger for the access log, which has a line for each command. Undefined if the access log is off. */
   readonly accessLog: Logger | undefined
   readonly scripts: ScriptCache
   readonly writes: WriteBudget
@@ -51,7 +54,7 @@ export class ServerState {
   readonly connections: ResourceBudget
   /** The bytes of commands that have no reply yet, or are arriving or queued. */
   readonly commandBytes: ResourceBudget
-  /** The bytes of replies that are neither sent nor dropped. */
+  /** The memory budget for replies, in bytes. A reply counts against it until it is sent or dropped. */
   readonly replies: ResourceBudget
   readonly readAhead: ReadAheadBudget
   readonly outboxes: OutboxManager
@@ -68,7 +71,10 @@ export class ServerState {
    * another master.
    */
   lastReplies = Promise.resolve()
-  /** How often `SENTINEL` has named a member that this node cannot reach. */
+  /**
+   * How often `SENTINEL` had to guess, by directing a client to a member that this node cannot reach. The count rotates
+   * the guesses among those members.
+   */
   guessCount = 0
   /** Total connections since the server started. */
   connectionCount = 0

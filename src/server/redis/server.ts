@@ -21,7 +21,10 @@ const LAST_REPLIES_MS = 100
  * once: without free file descriptors the database fails.
  */
 const REJECTED_COUNT_MAX = 16
-/** Clients are disconnected once unread write replies exceed the reply budget by `max(budget, this)` bytes. */
+/**
+ * Replies to writes are kept even beyond the reply budget. Clients are disconnected once that excess is larger than
+ * both the budget itself and this many bytes.
+ */
 const OVERDRAFT_BYTES_MIN = 16 * 1024 * 1024
 const NOTHING = Buffer.alloc(0)
 
@@ -33,8 +36,9 @@ export class RedisServer implements OtherProtocol {
   readonly #state: ServerState
   readonly #log: Logger
   /**
-   * All connections, including closed ones whose commands still run. Each connection is always allowed one command, so
-   * a client could otherwise pile up commands by reconnecting.
+   * All connections, including closed ones whose commands still run. Closed ones must keep counting against the
+   * connection limit: each connection is always allowed one command, so a client could otherwise pile up commands by
+   * reconnecting.
    */
   readonly #connections = new Set<Connection>()
   readonly #redirector: ClientRedirector
@@ -190,8 +194,8 @@ export class RedisServer implements OtherProtocol {
   }
 
   /**
-   * Closes the connections with the most unread reply bytes. A write's reply is dropped only with its connection,
-   * because it may hold a popped element.
+   * Closes the connections with the most unread reply bytes, to free memory. The reply to a write may hold a popped
+   * element, so it is never dropped unless its connection is closed too.
    */
   #closeLargest(): void {
     const { held, max } = this.#state.replies

@@ -28,18 +28,24 @@ export interface QueuedTransaction {
    * even if the script cache evicts it.
    */
   readonly scripts: Set<string>
-  /** Whether a command was sent before the reply to the previous one. */
+  /**
+   * Whether the client has pipelined the transaction: it sent one of the commands before it had the reply to the
+   * previous one.
+   */
   isPipelined?: boolean
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number
   /** Whether a command was rejected, so that `EXEC` will be too. */
   isAborted: boolean
-  /** What `EXEC` replies in place of `EXECABORT`. Some clients show only that reply. */
+  /**
+   * The error with which `EXEC` replies instead of the generic `EXECABORT`, because some clients show only the reply to
+   * `EXEC`.
+   */
   abortError?: string
   /** The transaction's first key. In database 0, all its other keys must have the same hash tag. */
   firstKey?: Uint8Array | undefined
-  /** A lower bound on the size of the transaction's program step. */
+  /** A lower bound on the size in bytes of the transaction once it is encoded for the store (as a `ProgramStep`). */
   stepBytes: number
 }
 
@@ -53,7 +59,7 @@ export interface WatchedKeys {
   hasFailed: boolean
 }
 
-/** What a session needs of its server. `ServerState` implements it. */
+/** The part of the Redis server that a `Session` uses. `ServerState` implements it. */
 interface SessionHost {
   readonly node: RedisNode
   readonly options: RedisOptions
@@ -75,7 +81,10 @@ export class Session {
   readonly subscriptions: SubscriptionManager
   readonly presence = new ClientDisconnectTracker()
   readonly #server: SessionHost
-  /** The store for subsequent commands. Earlier ones keep the permissions with which they were sent. */
+  /**
+   * The store for subsequent commands, with the client's current permissions. Earlier commands keep the store, and so
+   * the permissions, with which they were sent.
+   */
   store: RetryingStore
   /**
    * The client's identity; `ANONYMOUS` until it is admitted. It is kept when the token becomes invalid, so that the
@@ -116,7 +125,10 @@ export class Session {
     this.database = server.options.database
   }
 
-  /** Why the client counts as not authenticated, or undefined. A client that needs no `AUTH` is admitted here. */
+  /**
+   * Returns the error if the client is not authenticated, otherwise undefined. As a side effect, it admits a client
+   * that needs no `AUTH`.
+   */
   checkAdmission(): KvErrorDetail | undefined {
     if (this.principal !== ANONYMOUS) return this.principal.invalidation?.()
     const found = this.#rejection ?? this.#server.gate.identify(this.caller, {})

@@ -16,11 +16,14 @@ export interface Sample {
 }
 
 export interface ActivityWithHistory extends Loaded<Json<Activity>> {
-  /** The oldest first. */
+  /** The cluster's activity totals from the polls of the last minutes, oldest first. */
   readonly samples: readonly Sample[]
 }
 
-/** Kept outside the components, so that the charts continue after a change of view. */
+/**
+ * The recent activity samples. They are kept outside the components, so that the charts continue after a change of
+ * view.
+ */
 let samples: readonly Sample[] = []
 
 /** Polls `/v1/activity`, and remembers the totals of the last minutes. */

@@ -14,7 +14,10 @@ const SHORT_LIST_COUNT = 8
 export function ActivityView(): JSX.Element {
   const activity = useActivity()
   const hasContact = useStore(live).error === undefined
-  /** The frozen report while the user has paused updates, to use a screen reader or to click a key. */
+  /**
+   * A frozen copy of the activity report, shown while the user has paused updates, for example to use a screen reader
+   * or to click a key.
+   */
   const [paused, setPaused] = useState<Report>()
   const [isLong, setIsLong] = useState(false)
   const fullReport = paused ?? activity.data
@@ -83,7 +86,7 @@ function keyLink({ db, key, keyEncoding }: Json<ActiveKey>): JSX.Element {
   )
 }
 
-/** A figure beside a bar that shows its share of the highest one. */
+/** Renders `text` beside a bar whose length is `value` relative to `highest`. */
 function bar(text: string, value: number, highest = value): JSX.Element {
   return (
     <span class="activity-bar">

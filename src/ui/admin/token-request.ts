@@ -17,8 +17,9 @@ const linesOf = (text: string): string[] =>
     .filter((line) => line !== '')
 
 /**
- * The body of `POST /v1/tokens`. The node checks the rest.
- * @throws {Error} if a database is not a number, so that a typo cannot grant access to all
+ * Builds the body of `POST /v1/tokens` from the form's inputs. Only the database numbers are validated here; the node
+ * validates the rest.
+ * @throws {Error} if a database is not a number, so that a typo cannot grant access to all databases
  */
 export function tokenRequest(
   { name, isAdmin, read, write, mayRunScripts, databases }: TokenForm,

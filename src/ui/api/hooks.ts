@@ -70,9 +70,9 @@ export function useJson<Body>(path: string | undefined, everyMs = Infinity): Loa
 
 export interface Action {
   readonly isBusy: boolean
-  /** Why the last run failed. */
+  /** The error of the action's last run, if that failed. */
   readonly error: ApiError | undefined
-  /** Does nothing while another run is busy. */
+  /** Runs `work`, and tracks its busy and error state. Does nothing while an earlier run is still in progress. */
   readonly run: (work: () => Promise<void>) => void
 }
 

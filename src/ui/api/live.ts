@@ -12,7 +12,7 @@ export interface Live {
   /** The last overview, which is stale while there is an `error`. */
   readonly overview: Json<Overview> | undefined
   readonly error: ApiError | undefined
-  /** With an `error`: when the node last sent anything, as Unix time in ms. */
+  /** Set only together with `error`: when the node last sent anything, as Unix time in ms. */
   readonly heardAtMs?: number
   /**
    * Whether this is the first overview after a gap in the stream, so that its changes may have happened much earlier.
@@ -80,7 +80,10 @@ async function pollOverview(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Feeds `live` from one stream. @returns why the stream has ended */
+/**
+ * Opens one stream of cluster overviews, and stores each in `live` until the stream ends.
+ * @returns why the stream has ended
+ */
 async function follow(signal: AbortSignal): Promise<ApiError> {
   const stream = new AbortController()
   const end = (): void => {

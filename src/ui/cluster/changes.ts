@@ -9,7 +9,7 @@ type Member = Json<OverviewMember>
 export interface Change {
   readonly tone: 'info' | 'ok' | 'warning' | 'critical'
   readonly text: string
-  /** The affected bucket ranges on the ring. */
+  /** The bucket ranges that the change affects, which are highlighted on the ring diagram. */
   readonly places: ReadonlyArray<Partition['buckets']>
 }
 
@@ -79,8 +79,8 @@ function detectMemberEvent(before: Member | undefined, after: Member | undefined
 }
 
 function memberChanges(before: readonly Member[], after: readonly Member[]): Change[] {
-  // If two members share a name, the first wins, which is the name's holder. The other is a new node that waits to
-  // replace it.
+  // Indexes members by name. If two have the same name, the first in the list is kept: it owns the name, and the other
+  // is a new node that waits to replace it.
   const byName = (members: readonly Member[]): Map<string, Member> =>
     new Map(members.toReversed().map((member) => [member.name, member]))
   const [was, is] = [byName(before), byName(after)]
@@ -91,7 +91,10 @@ function memberChanges(before: readonly Member[], after: readonly Member[]): Cha
   })
 }
 
-/** A partition now (`is`), and the partition that held its first bucket in the previous overview (`was`). */
+/**
+ * A partition as it is now (`is`), paired with the partition that held its first bucket in the previous cluster
+ * overview (`was`).
+ */
 interface Pair {
   readonly was: Partition
   readonly is: Partition
@@ -115,8 +118,8 @@ const isFault = ({ health, members }: Seen, names: readonly string[]): boolean =
   health.status === 'critical' || members.some((member) => member.health !== 'alive' && names.includes(member.name))
 
 function partitionChanges(before: Seen, after: Seen): Change[] {
-  // Pairs old and new partitions by bucket, by which both lists are sorted. Positions and ids are no help, because a
-  // split shifts positions and adds ids.
+  // Pairs old and new partitions by their first bucket; both lists are sorted by bucket. Indexes and ids cannot be
+  // used, because a split shifts indexes and adds ids.
   let at = 0
   const pairs = after.partitions.map((is): Pair => {
     while ((before.partitions[at]?.buckets.last ?? Infinity) < is.buckets.first) at++

@@ -1,7 +1,10 @@
 /** Distinct hues for nodes, without red, which marks faults. Further nodes get hues a golden angle apart. */
 const HUES = [258, 178, 80, 310, 135, 222, 50, 345]
 const GOLDEN_ANGLE = 137.5
-/** Names of nodes that are long gone are forgotten when there are this many. */
+/**
+ * The most node names whose colour is remembered. At this count all are forgotten, so that the names of nodes that are
+ * long gone do not pile up.
+ */
 const NAME_COUNT_MAX = 10_000
 
 const colours = new Map<string, string>()

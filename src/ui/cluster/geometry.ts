@@ -1,4 +1,7 @@
-/** The ring's shapes. The centre is at 0, 0; bucket 0 begins at the top, and the buckets go clockwise. */
+/**
+ * The geometry of the ring diagram, which shows the partitions as ranges of buckets. The centre is at 0, 0; bucket 0
+ * begins at the top, and the buckets go clockwise.
+ */
 
 const BUCKET_COUNT = 1024
 
@@ -20,7 +23,10 @@ export const NUMBER_RADIUS = 195
 export const CENTRE_RADIUS = 106
 const SLAVE_WIDTH_MAX = 15
 
-/** The ring band of the slave at `index`, counted inwards. `count` is the most slaves that any partition has. */
+/**
+ * The inner and outer radius of the band in which the ring diagram draws a partition's slave number `index`, counted
+ * inwards. `count` is the most slaves that any partition has.
+ */
 export function slaveBand(index: number, count: number): Band {
   const width = Math.min(SLAVE_WIDTH_MAX, (MASTER_BAND.inner - CENTRE_RADIUS) / count)
   const outer = MASTER_BAND.inner - index * width

@@ -10,7 +10,7 @@ const HEADLINES = {
 
 const BAR_COUNT_MAX = 5
 
-/** Marks up the commands in a message, which the node puts between quotes. */
+/** Splits a health message into plain text and `<code>` elements, one for each quoted `gokeydb` command in it. */
 const withCommands = (text: string): Array<string | JSX.Element> =>
   text.split(/"(gokeydb [^"]*)"/).map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))
 
@@ -21,7 +21,7 @@ export function HealthSummary({
   isStale
 }: {
   readonly health: Health
-  /** Members that are receiving snapshots get a progress bar. */
+  /** The cluster's members. Each one that is receiving snapshots is shown with a progress bar. */
   readonly members?: Json<Overview>['members']
   readonly isStale: boolean
 }): JSX.Element {

@@ -89,8 +89,8 @@ function Progress({
 }: {
   readonly plan: Json<PlanReport>
 }): JSX.Element {
-  // The mean of the progress in steps and in bytes, as in `gokeydb scale`: splits copy nothing, and one move may copy
-  // most of the bytes.
+  // The overall progress is the mean of the progress in steps and in bytes, as in `gokeydb scale`. Neither is enough
+  // alone: a split is a step that copies no bytes, and one move may copy most of the bytes.
   const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
   const share = shares.reduce((sum, each) => sum + each / shares.length, 0)
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs ?? undefined

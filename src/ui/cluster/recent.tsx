@@ -5,7 +5,7 @@ import { type Change, changesBetween } from './changes.js'
 
 export interface SeenChange extends Change {
   readonly id: number
-  /** Unix time in ms. */
+  /** When the web UI noticed the change, as Unix time in ms. */
   readonly atMs: number
   /** Whether the change happened at some time before `atMs`, while the tab was hidden or had no contact. */
   readonly isLate: boolean
@@ -13,7 +13,7 @@ export interface SeenChange extends Change {
 
 const KEPT_COUNT_MAX = 100
 
-/** Recent changes, newest first. They are collected in every view. */
+/** Recent changes of the cluster, newest first. They are collected whichever view is open. */
 export const recent = new ObservableValue<readonly SeenChange[]>([])
 
 let last = live.value.overview

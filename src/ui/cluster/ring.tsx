@@ -192,7 +192,8 @@ function Labels({
     Math.min(100, angleOf(buckets.last - buckets.first + 1) * radius - 8) / LETTER_WIDTH
   )
   const degrees = (angle * 180) / Math.PI + (Math.cos(angle) < 0 ? 180 : 0) // never upside down
-  // Keeps the end of a long name, where node names tend to differ.
+  // The label of the partition's master. A long name is truncated at its start, because node names tend to differ at
+  // the end.
   const name =
     master === null
       ? 'no master'

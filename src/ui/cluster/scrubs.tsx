@@ -20,7 +20,7 @@ const COLUMNS: Array<Column<Row>> = [
   { title: 'Differing', cell: ({ differingBuckets }) => highlightCount(differingBuckets), isNumber: true }
 ]
 
-/** When each node has last read its data, and what damage it has met. */
+/** Shows when each node last scrubbed (read and verified) its data, and what corruption it has found. */
 export function Scrubs({ members }: { readonly members: ReadonlyArray<Json<OverviewMember>> }): JSX.Element | null {
   const rows = members
     .flatMap(({ name, scrub }) => (scrub ? { name, ...scrub } : []))

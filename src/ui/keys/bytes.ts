@@ -35,7 +35,7 @@ export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
 export const fromText = (text: string): Bytes =>
   ASCII.test(text) ? (text as Bytes) : fromArray(new TextEncoder().encode(text))
 
-/** Undefined if the bytes are not UTF-8. */
+/** Decodes bytes as UTF-8. Undefined if they are not valid UTF-8. */
 export function toText(bytes: Bytes): string | undefined {
   if (ASCII.test(bytes)) return bytes
   try {

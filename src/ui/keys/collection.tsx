@@ -24,7 +24,9 @@ interface Props {
   readonly database: DatabaseClient
   readonly name: Bytes
   readonly kind: Kind
-  /** The key's state. Each read creates a new object, which reloads the elements. */
+  /**
+   * The key's state. Each read of the key creates a new object, and a new object makes the view reload the elements.
+   */
   readonly stored: Stored
   readonly mayWrite: boolean
   /** The buttons that act on the key, not on an element. */
@@ -34,13 +36,18 @@ interface Props {
   readonly onEdited: () => void
 }
 
-/** The cursors of all pages up to the one that is shown, or else the element that the user looks for. */
+/**
+ * Which elements the user wants to see: a page, given by the cursors of all pages up to and including it, or else a
+ * single element that the user has searched for.
+ */
 interface Wanted {
   readonly places: readonly string[]
   readonly found?: Bytes
 }
 
-/** A loaded page of elements. `revision` is the key's revision from before they were read. */
+/**
+ * A loaded page of a collection's elements. `revision` is the revision that the key had before the elements were read.
+ */
 type Loaded = Elements & { readonly wanted: Wanted; readonly count: number; readonly revision: number }
 
 const FIRST_PAGE: Wanted = { places: ['0'] }

@@ -14,7 +14,7 @@ export interface Element {
   readonly fields?: readonly Element[]
 }
 
-/** `next` is the cursor of the next page, if there is one. */
+/** One page of a collection's elements. `next` is the cursor of the next page, if there is one. */
 export interface Elements {
   readonly elements: readonly Element[]
   readonly next?: string | undefined
@@ -25,9 +25,9 @@ export type Query = readonly [Command, (reply: Reply) => Elements]
 
 export interface Kind {
   readonly title: string
-  /** What an element is called. */
+  /** The word for one element of this collection type, as shown in the UI. */
   readonly noun: string
-  /** The headings of `Element.name` and `Element.value`. */
+  /** The column headings for `Element.name` and `Element.value` in the table of elements. */
   readonly columns: readonly [name: string | undefined, value: string]
   /** The label of the name that a user gives to a new element. */
   readonly nameLabel?: 'Field' | 'Score'
@@ -44,7 +44,10 @@ export interface Kind {
   find(key: Bytes, text: Bytes): Query
   /** The command that adds an element. Its reply is 0 if the element already exists. */
   add(key: Bytes, element: Element): Command
-  /** The commands that edit an element. They never empty the collection in between, which would drop its expiry. */
+  /**
+   * Returns the commands that replace the element `before` with `after`. The collection is never empty between them,
+   * because that would delete the key and so drop its expiry.
+   */
   change?(key: Bytes, before: Element, after: Element): Command[]
   remove(key: Bytes, element: Element): Command[]
 }
@@ -61,7 +64,10 @@ const scanParser =
     return { elements: elementsOf(found), next: cursor === '0' ? undefined : cursor }
   }
 
-/** Builds a page from a range query that requested `count` + 1 elements to detect a next page. */
+/**
+ * Builds a page of `count` elements from a range query that requested one more, to find out whether a next page exists.
+ * @param placeOf returns the cursor of the page that begins with the given element
+ */
 const toPage = (elements: Element[], count: number, placeOf: (next: Element) => string | number): Elements => ({
   elements: elements.slice(0, count),
   next: elements[count] && String(placeOf(elements[count]))
@@ -71,7 +77,8 @@ const entries = (reply: Reply): Element[] =>
   (reply as Array<[Bytes, Reply]>).map(([name, fields]) => ({ name, value: NO_BYTES, fields: pairs(fields) }))
 
 /**
- * Validates a sorted set element's score before it is sent, because the commands after a failed `ZADD` would still run.
+ * Returns the score of a sorted set element, and throws if it is invalid. It is validated before it is sent, because
+ * the commands after a failed `ZADD` would still run.
  */
 function scoreOf({ name }: Element): string {
   if (/^[+-]?inf$/.test(name)) return name
@@ -112,7 +119,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     find: (key, index) => [['LINDEX', key, index], (value) => ifFound(value !== null, named(index, value))],
     add: (key, { value }) => ['RPUSH', key, value],
     change: (key, { name }, { value }) => [['LSET', key, name, value]],
-    // Redis removes only by value, so the element first gets a unique value.
+    // Redis removes list elements only by value, so the element at this index is first set to a unique value.
     remove: (key, { name }) => {
       const mark = crypto.getRandomValues(new Uint32Array(4)).join('-')
       return [

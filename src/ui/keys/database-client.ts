@@ -10,12 +10,12 @@ import type { Watch } from './live-changes.js'
 import type { Scope } from './permissions.js'
 
 export interface Stored {
-  /** Empty for a collection. */
+  /** The key's value. Empty if the key holds a collection. */
   readonly value: Bytes
-  /** Only for a collection. */
+  /** The type of the collection that the key holds. Undefined if the key holds a plain value. */
   readonly type: CollectionType | undefined
   readonly revision: number
-  /** Unix time in ms, by the cluster's clock. */
+  /** When the key expires, as Unix time in ms by the cluster's clock. Undefined if it never expires. */
   readonly expiresAt: number | undefined
 }
 
@@ -54,7 +54,10 @@ const checkOf = (key: Bytes, revision: number | 'any'): object => ({
   ...(revision === 'any' ? { present: true } : { revision })
 })
 
-/** @throws the first error in the reply */
+/**
+ * Decodes a Redis reply from its JSON form.
+ * @throws the first error in the reply
+ */
 function decodeReply(json: ReplyJson): Reply {
   if (json === null || typeof json === 'number') return json
   if (typeof json === 'string') return fromText(json)
@@ -114,12 +117,14 @@ export class DatabaseClient {
     return replies.map(decodeReply)
   }
 
-  /** Without `ttlSeconds`, the key keeps its expiry. */
+  /** Sets the key's value, if the key still has this `revision`. Without `ttlSeconds`, the key keeps its expiry. */
   set(key: Bytes, revision: number, value: Bytes, ttlSeconds: number | undefined): Promise<void> {
     return this.#change(key, revision, { op: 'set', value: btoa(value), encoding: 'base64', ttl: ttlSeconds ?? 'keep' })
   }
 
-  /** Without `ttlSeconds`, the key no longer expires. */
+  /**
+   * Makes the key expire after `ttlSeconds`, or never if that is undefined. Fails if the key has another `revision`.
+   */
   setExpiry(key: Bytes, revision: number | 'any', ttlSeconds: number | undefined): Promise<void> {
     return this.#change(key, revision, ttlSeconds === undefined ? { op: 'persist' } : { op: 'expire', ttl: ttlSeconds })
   }
@@ -156,8 +161,8 @@ export class DatabaseClient {
       readEvents(path, { signal }, (events) => {
         for (const { event = 'message', data } of events) {
           if (event === 'mark') onChanges([], 0)
-          // Ends the watch on a reset, after which the node would send all keys with their values. A new watch avoids
-          // that.
+          // On a `reset` event, the node would go on to send all keys with their values. Ending this watch and starting
+          // a new one avoids that.
           if (event === 'reset') throw new Error('the watch has lost its position')
           if (event !== 'message') continue
           const { changes } = JSON.parse(data) as { changes: Array<KeyJson & Pick<Change, 'kind'>> }

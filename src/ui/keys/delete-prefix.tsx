@@ -5,7 +5,7 @@ import { Button, Dialog, Field, Notice, ErrorNotice, announce, pluralize } from 
 import { type Bytes, KEY_BYTES_MAX, keyText, parseKey } from './bytes.js'
 import type { DatabaseClient } from './database-client.js'
 
-/** Once this many keys are counted, the user need not wait for the full count. */
+/** Once this many keys have been counted, the user may confirm the deletion without waiting for the full count. */
 const ENOUGH_KEY_COUNT = 100_000
 const TYPING_MS = 300
 

@@ -11,7 +11,10 @@ import { ValueEditor, contentOf, readContent } from './value-editor.js'
 import { ValueView } from './value.js'
 import type { Format } from './values.js'
 
-/** Resolves to false if the key has another revision than the change expected. */
+/**
+ * Awaits a conditional write. Resolves to true if it succeeded, and to false if the key no longer had the expected
+ * revision. Other errors are rethrown.
+ */
 export const unlessConflict = (change: Promise<unknown>): Promise<boolean> =>
   change.then(
     () => true,
@@ -26,7 +29,7 @@ interface FormProps {
   readonly format: Format
   /** The hint of the expiry field. If absent, the form has no such field. */
   readonly expiryHint?: string
-  /** Renders the content above the value. */
+  /** Renders the part of the form above the value editor. */
   readonly head: (isSaving: boolean) => ComponentChildren
   readonly isBlocked: boolean
   readonly onSave: (value: Bytes, ttlSeconds: number | undefined) => Promise<void>
@@ -83,7 +86,7 @@ export function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, 
 
 interface BytesProps {
   readonly label: string
-  /** The bytes, escaped by `keyText`. */
+  /** The field's content: bytes as text, with the `\xNN` escapes of `keyText`. */
   readonly text: string
   readonly onChange: (text: string) => void
 }
@@ -112,7 +115,7 @@ export function BytesField({ label, text, onChange }: BytesProps): JSX.Element {
 interface EditProps {
   readonly database: DatabaseClient
   readonly name: Bytes
-  /** The key when the edit began, and as it is now. */
+  /** The state of the key when the edit began. `stored` is its current state. */
   readonly began: Stored
   readonly stored: Stored | undefined
   readonly format: Format

@@ -60,7 +60,10 @@ export function parametersFor(
   }
 }
 
-/** Debounces a text input. The text follows `shown` if that changes from outside. */
+/**
+ * Debounces a text input: `take` gets the text once the user pauses typing. If `shown` changes for another reason, it
+ * replaces the text.
+ */
 function useDebouncedInput(
   shown: string,
   means: (text: string) => string,

@@ -4,10 +4,10 @@ import { coalesce, withOwnSignal } from './tasks.js'
 
 export interface ListedKey {
   readonly key: Bytes
-  /** Only for a collection. */
+  /** The type of the collection that the key holds. Undefined if the key holds a plain value. */
   readonly type?: string | undefined
   readonly revision: number
-  /** Unix time in ms, by the cluster's clock. */
+  /** When the key expires, as Unix time in ms by the cluster's clock. */
   readonly expiresAt?: number | undefined
 }
 
@@ -15,7 +15,9 @@ export interface Change extends ListedKey {
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
 }
 
-/** Reads keys in byte order, beginning with `from`. It returns no keys only if there are none. */
+/**
+ * A function that lists keys in byte order, beginning with `from`. An empty result means that there are no more keys.
+ */
 export type Scan = (
   range: { prefix: Bytes; from: Bytes; limit: number },
   signal: AbortSignal
@@ -35,18 +37,18 @@ export type Row = { readonly id: string; readonly depth: number; readonly folder
   | { readonly kind: 'failed'; readonly error: unknown }
 )
 
-/** Keys and folders in a page. */
+/** The number of entries (keys and subfolders) on one page of a folder. */
 export const PAGE_ENTRY_COUNT = 100
 /** The maximum number of open folders, which bounds the rows. Opening one more closes the one that was opened first. */
 export const OPEN_FOLDER_COUNT_MAX = 20
 /**
- * Keys per scan. A scan of database 0 costs a seek in each bucket whatever its limit, so it pays to read through small
- * folders rather than to skip each.
+ * The number of keys that one scan requests. A scan of database 0 costs a seek in each bucket whatever its limit. So
+ * reading through the keys of small subfolders is cheaper than skipping each subfolder with a new scan.
  */
 const SCAN_LIMIT = 500
 /**
- * Keys per scan after a scan that lay wholly within one folder, since the next folder is probably large too. This
- * smaller scan takes less than half the time.
+ * The scan limit that is used after a scan whose keys all lay in one subfolder. The next subfolder is probably large
+ * too and will be skipped, so few keys are needed. Such a scan takes less than half the time of one with `SCAN_LIMIT`.
  */
 const SKIPPING_SCAN_LIMIT = 20
 /** The maximum number of scans per call of `dropEmptyFolders`. */
@@ -81,7 +83,7 @@ class Folder {
     return this.entries[this.indexOf(key)]?.key === key
   }
 
-  /** Where the entry is, or would be. */
+  /** The index of the entry with this key in the sorted `entries`, or else the index at which it would be inserted. */
   indexOf(key: Bytes): number {
     const index = this.entries.findIndex((entry) => entry.key >= key)
     return index === -1 ? this.entries.length : index
@@ -114,7 +116,10 @@ export class KeyTree {
    * response may be older.
    */
   readonly #journals = new Set<Change[]>()
-  /** Folders that have lost a key, perhaps their last, and the folders that they are in. */
+  /**
+   * The folders in which a key was deleted, so that they may be empty now. Maps each folder's prefix to its parent
+   * folder.
+   */
   readonly #possiblyEmpty = new Map<Bytes, Folder>()
   #isStopped = false
 
@@ -143,13 +148,16 @@ export class KeyTree {
     return this.#rowsOf(this.#root, 0)
   }
 
-  /** Reads all open folders again. An error becomes a row. */
+  /** Reloads all open folders. If loading a folder fails, the error is shown as a row of the tree. */
   readonly refresh = coalesce(async () => {
     for (const folder of [this.#root, ...this.#open.values()])
       if (!this.#isStopped && this.#folderAt(folder.prefix) === folder) await this.#read(folder)
   })
 
-  /** Opens the folders that have this key, as far as they are on the pages that are shown. */
+  /**
+   * Opens the nested folders that contain this key, stopping at the first folder that is not on its parent's current
+   * page.
+   */
   async reveal(key: Bytes): Promise<void> {
     for (
       let folder: Folder | undefined = this.#root;
@@ -191,8 +199,8 @@ export class KeyTree {
   }
 
   /**
-   * Takes changes from a watch, without any request. After a `cleared`, which names no keys, the caller has to
-   * `refresh`.
+   * Applies the key changes that a watch has reported to the tree, without sending any request. After a `cleared`
+   * change, which names no keys, the caller has to call `refresh`.
    */
   apply(changes: readonly Change[]): void {
     for (const change of changes) {
@@ -201,7 +209,10 @@ export class KeyTree {
     }
   }
 
-  /** Finds out whether folders that have lost keys are empty now, for a few of them. @throws what the scan throws */
+  /**
+   * Scans a few of the folders in which keys were deleted, and removes those that are now empty from the tree.
+   * @throws the error of a failed scan
+   */
   async dropEmptyFolders(): Promise<void> {
     for (const [prefix, parent] of [...this.#possiblyEmpty].slice(0, PROBE_COUNT_MAX)) {
       this.#possiblyEmpty.delete(prefix)
@@ -241,8 +252,8 @@ export class KeyTree {
   }
 
   /**
-   * Fills the page. When a scan ends within a folder, the next one begins after that folder, so a folder costs at most
-   * one scan however large it is.
+   * Scans keys until the folder's current page is full. When a scan ends within a subfolder, the next one begins after
+   * that subfolder, so a subfolder costs at most one scan however large it is.
    */
   async #read(folder: Folder): Promise<void> {
     folder.reading.abort()
@@ -289,7 +300,10 @@ export class KeyTree {
     this.#onChange()
   }
 
-  /** Replaces the entries that a scan covers. Returns where the next scan begins, or undefined if none is needed. */
+  /**
+   * Replaces the folder's entries in the key range that a scan has covered with the entries that it `found`. Returns
+   * the key at which the next scan begins, or undefined if no further scan is needed.
+   */
   #merge(folder: Folder, from: Bytes, found: readonly Entry[], hasMore: boolean): Bytes | undefined {
     const last = found.at(-1)
     const end = !hasMore || last === undefined ? undefined : last.isFolder ? afterPrefix(last.key) : after(last.key)

@@ -3,12 +3,15 @@ import { pause } from '../api/pause.js'
 import type { Change } from './key-tree.js'
 import { withOwnSignal } from './tasks.js'
 
-/** `flooded`: more changes come than the web UI should process. `broken`: the watch has failed, and is tried again. */
+/**
+ * The state of the watch that keeps the displayed keys current. `flooded`: changes arrive faster than the web UI should
+ * process them. `broken`: the watch has failed, and is being retried.
+ */
 export type Liveness = 'connecting' | 'live' | 'flooded' | 'broken'
 
 /**
- * Runs one watch until it ends. `onChanges` is first called without changes, once the watch is established. `sizeBytes`
- * includes the values.
+ * A function that watches keys for changes, and resolves when the watch ends. It calls `onChanges` with an empty list
+ * once the watch is established, and then with each event's changes and their size, including the values.
  */
 export type Watch = (
   onChanges: (changes: readonly Change[], sizeBytes: number) => void,
@@ -16,23 +19,26 @@ export type Watch = (
 ) => Promise<void>
 
 export interface ChangeListener {
-  /** Is called for each event, so it must be quick. */
+  /** Applies the changes of one watch event. It is called for each event, so it must be quick. */
   apply: (changes: readonly Change[]) => void
-  /** Reads all that is shown again. It must not reject. */
+  /** Reloads everything that is displayed. The promise must not reject. */
   refresh: () => Promise<void>
   onLiveness: (liveness: Liveness) => void
 }
 
 export interface LiveOptions {
   /**
-   * A watch sends every value, although the tree shows none. Beyond either of these limits in one second, polling is
-   * cheaper for both sides.
+   * The most changes per second for which a watch is used; the next field limits their bytes. Beyond either limit,
+   * polling is cheaper for both sides, because a watch sends every value although the tree shows none.
    */
   readonly changeCountMax: number
   readonly sizeBytesMax: number
   /** The minimum pause between two polls. */
   readonly pauseMs: number
-  /** How long to poll instead of watching after the limits were exceeded. */
+  /**
+   * How long to poll instead of watching, in ms, after a watch has reported more changes or bytes per second than the
+   * limits allow.
+   */
   readonly floodMs: number
 }
 

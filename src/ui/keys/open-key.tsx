@@ -49,8 +49,8 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
   const end = (): void => {
     setDoing(undefined)
   }
-  // After a conflict, the second attempt skips the revision check, which a key that changes all the time would never
-  // pass.
+  // After a conflict, the user's second attempt skips the revision check, because a key that changes constantly would
+  // never pass it.
   const anyway = doing?.isOutdated === true ? ' anyway' : ''
   const change = async (send: (revision: number | 'any') => Promise<void>, done: string): Promise<void> => {
     const isDone = await unlessConflict(send(anyway === '' ? (doing?.began.revision ?? 0) : 'any'))
@@ -191,7 +191,10 @@ function Facts({
   )
 }
 
-/** Counts down to `atMs`, and then calls `onEnd` every second, because the key has either expired or been renewed. */
+/**
+ * Shows the time left until a key expires at `atMs`. From then on it calls `onEnd` every second, so that the caller can
+ * find out whether the key has expired or its expiry was extended.
+ */
 function Countdown({ atMs, onEnd }: { readonly atMs: number; readonly onEnd: () => Promise<void> }): JSX.Element {
   const nowMs = useClusterTime()
   useEffect(() => {

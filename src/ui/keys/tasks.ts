@@ -1,6 +1,6 @@
 /**
- * Runs `work`, which must not reject, one at a time. Any number of calls during a run cause one more run.
- * The promise of a call is resolved by a run that began after the call.
+ * Wraps `work`, which must not reject, so that only one run is in progress at a time. Any number of calls during a run
+ * cause exactly one more run. A call's promise resolves when a run that began after the call has ended.
  */
 export function coalesce(work: () => Promise<void>): () => Promise<void> {
   let last = Promise.resolve()

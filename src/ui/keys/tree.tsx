@@ -26,8 +26,9 @@ const LABELS = {
 const PAGE_UP_ROW_COUNT = 10
 
 /**
- * The "tree view" of the ARIA Authoring Practices. The focus stays on the tree, and `aria-activedescendant` names the
- * row, because a row can be deleted at any time, and would take the focus with it.
+ * The key tree, following the "tree view" pattern of the ARIA Authoring Practices. The focus stays on the tree, and
+ * `aria-activedescendant` names the current row. Rows do not get the focus, because a row can be deleted at any time,
+ * and the focus would be lost with it.
  */
 export function Tree({
   listing: { tree, rows: store },

@@ -11,7 +11,10 @@ import { coalesce } from './tasks.js'
 /** The interval in ms at which accumulated changes are rendered. */
 const DRAW_MS = 200
 const EMPTY_FOLDERS_MS = 1000
-/** The reload interval, needed because watches do not report a change of only the expiry. */
+/**
+ * The interval in ms at which displayed data is read again. Needed because a watch does not report a change that
+ * affects only the expiry of a key.
+ */
 const REREAD_MS = 10_000
 
 export interface Listing {
@@ -21,7 +24,10 @@ export interface Listing {
 
 export interface OpenKey {
   readonly key: Bytes
-  /** The result of reading the key. `stored` is undefined if the key is missing, and stays as it was after an error. */
+  /**
+   * The result of reading the open key. `stored` is undefined if the key does not exist. After an error, `stored` keeps
+   * its previous value.
+   */
   readonly state: ObservableValue<{
     readonly isRead: boolean
     readonly stored?: Stored | undefined
@@ -32,7 +38,7 @@ export interface OpenKey {
 
 interface Shown {
   readonly database: DatabaseClient
-  /** Undefined if the token may not list the prefix. */
+  /** The prefix of the keys that the tree lists. Undefined if the user's token may not list that prefix. */
   readonly prefix: Bytes | undefined
   readonly separators: string
   readonly key: Bytes | undefined

@@ -1,16 +1,25 @@
-/** A value as text, JSON or hex: for reading, and for editing without changing a byte that the user did not touch. */
+/**
+ * Converts values to and from text, JSON and hex, for display and for editing. An edit never changes a byte that the
+ * user did not touch.
+ */
 import { type Bytes, VALUE_BYTES_MAX, fromText, hexOf, toText } from './bytes.js'
 
 export type Format = 'text' | 'json' | 'hex'
 
-/** What is in the editor. A `<textarea>` turns each line break into `\n`, so `lineBreak` keeps the value's own. */
+/**
+ * The editable text of a value. A `<textarea>` turns each line break into `\n`, so `lineBreak` records the kind that
+ * the value uses, to restore it on saving.
+ */
 export interface Draft {
   readonly format: Format
   readonly text: string
   readonly lineBreak: '\n' | '\r\n'
 }
 
-/** Above this, a text area with three characters for each byte is too slow to type in. */
+/**
+ * The largest value that can be edited as hex. Hex takes three characters for each byte, and a larger text area is too
+ * slow to type in.
+ */
 export const HEX_EDIT_BYTES_MAX = 64 * 1024
 const ROW_BYTES = 16
 const CONTROL = /[^\P{Cc}\t\n\r]/u
@@ -21,7 +30,7 @@ export function readableText(value: Bytes): string | undefined {
   return text === undefined || CONTROL.test(text) ? undefined : text
 }
 
-/** What is wrong and where, in the words of the browser's parser. Undefined for valid JSON. */
+/** Returns the error message of the browser's JSON parser for this text, or undefined if the text is valid JSON. */
 function validateJson(text: string): string | undefined {
   try {
     JSON.parse(text)
@@ -52,8 +61,9 @@ function* jsonTokens(json: string): Generator<string> {
 }
 
 /**
- * The tokens of valid JSON, with line breaks and indentation as tokens between them. Parsing and printing it would
- * round large numbers, drop repeated names, and reorder names that are numbers.
+ * Pretty-prints valid JSON as a sequence of tokens, with line breaks and indentation as extra tokens. `JSON.parse` and
+ * `JSON.stringify` are not used, because they would round large numbers, drop repeated names, and reorder names that
+ * are numbers.
  */
 export function* indentedTokens(json: string): Generator<string> {
   let depth = 0
@@ -68,7 +78,7 @@ export function* indentedTokens(json: string): Generator<string> {
   }
 }
 
-/** Undefined if the result would be too large for a value. */
+/** Pretty-prints JSON text. Undefined if the result would exceed the size limit of a value. */
 export function indentJson(json: string): string | undefined {
   let text = ''
   for (const token of indentedTokens(json)) if ((text += token).length > VALUE_BYTES_MAX) return undefined
@@ -89,7 +99,10 @@ export const hexDump = (value: Bytes, rowBytes = ROW_BYTES): string =>
     )
     .join('\n')
 
-/** Undefined if the value cannot be edited in this format. It need not be valid JSON yet. */
+/**
+ * Converts a value to editable text (a draft) in this format. Undefined if the value cannot be edited in this format.
+ * For the JSON format, the value need not be valid JSON yet.
+ */
 export function createDraft(value: Bytes, format: Format): Draft | undefined {
   if (format === 'hex')
     return value.length > HEX_EDIT_BYTES_MAX

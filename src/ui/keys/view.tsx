@@ -213,8 +213,9 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
 }
 
 /**
- * Moves the keyboard focus to the tree or the key's heading after the next render. On a phone, where an open key hides
- * the tree, the focus also moves automatically.
+ * Returns `focus`, which moves the keyboard focus to the key tree or to the open key's heading after the next render,
+ * and the refs for those two elements. On a phone, where an open key hides the tree, the focus also moves
+ * automatically.
  */
 function useFocus(
   key: Bytes | undefined,

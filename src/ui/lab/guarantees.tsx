@@ -6,7 +6,9 @@ import type { LabProps } from './use-lab.js'
 interface GuaranteeRow {
   readonly kind: ViolationKind
   readonly title: string
-  /** The counter of passed checks of this guarantee, and its label. */
+  /**
+   * The name of the counter of passed checks that support this guarantee. `what` is the label shown with that count.
+   */
   readonly evidence: 'foundAgain' | 'reads' | 'stayedAbsent'
   readonly what: string
 }
@@ -77,7 +79,9 @@ export function Guarantees({ report: { check }, isAway, send }: LabProps): JSX.E
   )
 }
 
-/** A guarantee is shown as holding only once it has been tested. */
+/**
+ * Shows whether one guarantee holds or was broken. It is shown as holding only once at least one check has tested it.
+ */
 function GuaranteeItem({
   row: { kind, title, evidence, what },
   check

@@ -36,8 +36,8 @@ interface LabState {
 }
 
 /**
- * Polls the fault lab's status, which also keeps the lab's check running. The status returned by a user's action is
- * shown at once, because the node may then be unreachable for some seconds.
+ * Polls the fault lab's status. The polling also keeps the lab's consistency check running. The status in the response
+ * to a user's action is shown at once, because the node may be unreachable for some seconds after the action.
  */
 export function useLab(): LabState {
   const [status, setStatus] = useState<LabStatus>()

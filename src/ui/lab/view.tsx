@@ -35,8 +35,9 @@ export function LabView(): JSX.Element {
 }
 
 /**
- * The health summary is below the ring, so that the ring does not jump when findings come and go. Their advice is left
- * out: it is meant for real failures.
+ * Shows the cluster as one node sees it: the ring diagram of the partitions, and the health summary. The summary is
+ * below the ring, so that the ring does not jump when health findings come and go. The findings' advice is left out,
+ * because it is meant for real failures, not for those caused in the lab.
  */
 function Cluster({ report: { node }, isDown }: { readonly report: LabReport; readonly isDown: boolean }): JSX.Element {
   const { overview, error } = useStore(live)

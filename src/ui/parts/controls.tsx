@@ -3,7 +3,7 @@ import { useId } from 'preact/hooks'
 
 interface ButtonProps extends Omit<ButtonHTMLAttributes, 'class'> {
   readonly kind?: 'plain' | 'primary' | 'danger' | 'quiet'
-  /** Ignores clicks. Unlike `disabled`, it keeps the focus. */
+  /** Makes the button ignore clicks. Unlike a `disabled` button, it keeps the keyboard focus. */
   readonly isBusy?: boolean
 }
 

@@ -35,7 +35,7 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
 }
 
 interface ConfirmProps extends DialogProps {
-  /** The words on the button, such as "Delete 12 keys". */
+  /** The label of the confirm button, such as "Delete 12 keys". */
   readonly action: string
   readonly kind?: 'primary' | 'danger'
   /** The dialog closes if this succeeds, and shows the error if not. */
@@ -68,7 +68,7 @@ export function Confirm({ title, action, kind = 'danger', onConfirm, onClose, ch
 interface FormDialogProps extends DialogProps {
   /** The words on the button that submits. */
   readonly action: string
-  /** The dialog shows the error if this fails. */
+  /** Called when the user submits the dialog's form. If the promise rejects, the dialog shows the error. */
   readonly onSubmit: () => Promise<void>
 }
 

@@ -6,7 +6,7 @@ const ERROR = 'Write a time above 0, such as 30s, 10m, 2h or 7d.'
 
 interface Props {
   readonly label: string
-  /** What an empty field means. */
+  /** The hint that tells the user what leaving the field empty means. */
   readonly hint: string
   readonly value: string
   readonly onChange: (text: string) => void

@@ -5,7 +5,7 @@ const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycl
 /** Formats a number as `12,345`, or with decimals below 10: `0.25`. */
 export const formatCount = (count: number): string => (count < 10 ? short : integerFormat).format(count)
 
-/** `1 key`, `2 keys` */
+/** Formats a count with its noun in the singular or plural: `1 key`, `2 keys`. */
 export const pluralize = (count: number, noun: string): string =>
   `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 

@@ -12,7 +12,8 @@ export function useKeptFocus(): RefObject<HTMLDivElement> {
     const view = ref.current
     if (view === null) return undefined
     const cards = (): Element[] => [...view.querySelectorAll('.card')]
-    // The card is remembered by position, because another card may replace it.
+    // The element that last had the focus, and the index of its card. The index is stored instead of the card, because
+    // a re-render may replace the card.
     let last: { readonly element: Element; readonly position: number } | undefined
     view.addEventListener('focusin', ({ target }) => {
       last = { element: target as Element, position: cards().findIndex((card) => card.contains(target as Element)) }

@@ -4,7 +4,7 @@ import type { Tone } from './notice.js'
 
 interface CardProps {
   readonly title: string
-  /** Beside the title: buttons, or a remark. */
+  /** The content shown beside the card's title: buttons, or a remark. */
   readonly actions?: ComponentChildren
   readonly class?: string
   readonly children: ComponentChildren
@@ -37,14 +37,14 @@ export function Badge({
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** Aligns to the right. */
+  /** Whether the column holds numbers, which are aligned to the right. */
   readonly isNumber?: boolean
 }
 
 interface TableProps<Row> {
   /** The table's name for screen readers. */
   readonly label: string
-  /** The first column is the row header. */
+  /** The table's columns. The cells of the first one are the row headers. */
   readonly columns: ReadonlyArray<Column<Row>>
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string | number

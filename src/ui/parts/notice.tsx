@@ -42,7 +42,10 @@ export function ErrorNotice({ error }: { readonly error: ApiError | undefined })
 const TOAST_MS = 5000
 const toast = new ObservableValue<{ readonly text: string } | undefined>(undefined)
 
-/** Says that something was done: at the foot of the window for some seconds, and to screen readers. */
+/**
+ * Tells the user that an action has completed: shows `text` at the bottom of the window for a few seconds, and
+ * announces it to screen readers.
+ */
 export function announce(text: string): void {
   const mine = { text }
   toast.set(mine)

@@ -2,7 +2,10 @@ const SECONDS_BY_UNIT: Readonly<Record<string, number>> = { d: 86_400, h: 3600, 
 const DURATION = /^(\d+(?:\.\d+)?) *([dhms]?)$/
 const calendar = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })
 
-/** The seconds in `90`, `1.5m` or `7d`, as on the command line. Undefined for anything else, and for 0. */
+/**
+ * Parses a duration such as `90`, `1.5m` or `7d`, in the command line's syntax, and returns seconds. Undefined for
+ * invalid text, and for 0.
+ */
 export function parseDuration(text: string): number | undefined {
   const [, count, unit = ''] = DURATION.exec(text.trim()) ?? []
   const seconds = Number(count) * (SECONDS_BY_UNIT[unit] ?? 1)

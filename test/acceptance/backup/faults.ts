@@ -1,6 +1,6 @@
 /**
- * Backups and restores on three real nodes. Faults are tied to the command's requests, so they always fall in the
- * middle of a partition.
+ * Tests backups and restores on three real nodes, with faults. The faults are triggered by the HTTP requests of the
+ * backup or restore, not by timers, so they always hit while a partition is being transferred.
  */
 import { open } from 'node:fs/promises'
 import { createServer, request as forward } from 'node:http'
@@ -23,11 +23,17 @@ const KEY_COUNT = 40_000
 /** Enough accounts to fill more than two export pages. */
 const ACCOUNT_COUNT = 5000
 const BALANCE = 100
-/** The fault is injected after this many block requests, of about 20 that restore `KEY_COUNT` keys. */
+/**
+ * The number of `/v1/blocks` requests that a restore may make before the fault is injected. Restoring `KEY_COUNT` keys
+ * takes about 20.
+ */
 const PASSED_REQUEST_COUNT = 6
 const accountOf = (index: number): string => `{bank}${String(index % ACCOUNT_COUNT).padStart(4, '0')}`
 
-/** For each of the four partitions after the split: eight keys spread over its buckets, in bucket order. */
+/**
+ * Four rows of test keys, one for each partition that exists after the test's split. A row has eight keys, spread over
+ * the partition's buckets and in bucket order.
+ */
 const ROWS = [0, 1, 2, 3].map((quarter) =>
   Array.from({ length: 8 }, (_, eighth) => {
     for (let index = 0; ; index++)
@@ -36,8 +42,8 @@ const ROWS = [0, 1, 2, 3].map((quarter) =>
 )
 
 /**
- * Creates writers whose invariants a backup must preserve. Transfers keep the sum of the accounts. Each of `ROWS` is
- * incremented key by key, so no key is ever ahead of one before it.
+ * Creates writers whose invariants a backup must preserve. Transfers between accounts keep their sum constant. The keys
+ * in each of `ROWS` are incremented in order, so no key's value is ever higher than that of an earlier key in its row.
  */
 const createWriters = (client: Client): Array<(round: number) => Promise<unknown>> => [
   (round) =>
@@ -85,7 +91,10 @@ async function checkPointInTimeConsistency(path: string, acknowledged: readonly 
   return reader.sections.length
 }
 
-/** Finds the index of the node that holds an export, from the member id within the export id in `path`. */
+/**
+ * Returns the index of the node that holds the export (the data being backed up) that `path` requests. The export id in
+ * `path` contains that node's member id.
+ */
 async function findExportHolder(cluster: Cluster, path: string): Promise<number> {
   const memberId = Number(/\.(\d+)\.\d+&/.exec(path)?.[1])
   const { members } = (await json(cluster.urls[0]!, '/v1/cluster/map')) as {
@@ -161,7 +170,10 @@ export function backUpThroughFaults(): Promise<string> {
   })
 }
 
-/** A proxy stalls the restore's later blocks, so that the restore cannot finish before it is killed. */
+/**
+ * Starts a restore, and kills it midway. A proxy stalls the restore's later block requests, so that it cannot finish
+ * first.
+ */
 async function killARestore(path: string, url: string): Promise<void> {
   let requestCount = 0
   const proxy = createServer((request, response) => {

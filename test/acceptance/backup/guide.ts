@@ -5,8 +5,8 @@ import { expect } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
 /**
- * Runs the first block of docs/how-to/backup.md in a shell, against a node that speaks TLS. Then tests a slow reader,
- * and one that exits early.
+ * Runs the first code block of docs/how-to/backup.md in a shell, against a node with TLS. Then tests piping a backup
+ * into a slow reader, and into one that exits early.
  */
 export async function followBackupGuide(): Promise<string> {
   const cwd = temporaryDirectory()

@@ -30,7 +30,10 @@ function memoryOf(pid: number): number {
   }
 }
 
-/** Runs a command through one node. Prints its last line, and the peaks of memory in each third of its time. */
+/**
+ * Runs a `gokeydb` command through one node. Prints the last line of its output, and the peak memory use in each third
+ * of its run time.
+ */
 async function runMeasured(args: readonly string[], cluster: Cluster | undefined, keyCount: number): Promise<string> {
   const startMs = performance.now()
   const command = new NodeProcess([...args, ...urlFlags(cluster?.urls.slice(-1) ?? [])])
@@ -82,7 +85,8 @@ export async function backUpManyKeys(keyCount: number): Promise<string> {
   const client = source.client()
   try {
     await fill(client, keyCount)
-    // The load rewrites the items unchanged, so their hash stays known. It also sets and deletes keys of its own.
+    // The background load rewrites the test items with the same values, so their expected hash does not change. It also
+    // sets and deletes other keys.
     const load = keepRunning(
       [0, 1, 2, 3].flatMap((writer) => [
         (round: number) => setItems(client, [(round * 7919 + writer) % keyCount]),

@@ -22,7 +22,10 @@ import { startClosedLoop } from '../../support/closed-loop.js'
 export const HOT_KEYS = 1000
 const HOT_SIZES = [100, 100, 4095, 4096, 20_000, 65_536, 200_000]
 const WRITERS = 48
-/** The load lasts for a random time in this range, so that kills fall before and after the state is stored. */
+/**
+ * Before each crash, the load runs for a random time in this range, so that kills happen both before and after the
+ * nodes have persisted their state.
+ */
 const LOAD_MS = { min: 200, max: 3000 } as const
 /** After every Nth crash, the nodes are also killed during startup. */
 const INTERRUPTED_EVERY = 5

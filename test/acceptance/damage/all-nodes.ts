@@ -20,7 +20,7 @@ export async function damageAllNodes({ cluster, keys, random, describe }: Round)
 
   if (state === 'stopped') await Promise.all(members.map((member) => member.stop()))
   for (const [at, member] of members.entries()) {
-    // One value is corrupted only on this node, and three on all other nodes.
+    // For each node, one value is corrupted on this node only, and three others on every node except this one.
     const [own, ...shared] = victims.slice(4 * at, 4 * at + 4)
     for (const [, value] of own === undefined ? doomed : [own, ...doomed]) damageValue(member.directory, value, random)
     for (const [, value] of shared)

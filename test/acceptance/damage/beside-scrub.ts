@@ -1,7 +1,8 @@
 /**
  * Compares the set rates of two clusters, with and without a background scrub. The speed of a shared machine changes by
- * a quarter within seconds, so the two take turns several times a second, and all processes of the other are suspended
- * meanwhile. The scrub is throttled by wall-clock time, so it gets twice its usual share.
+ * a quarter within seconds, so the clusters alternate several times a second: while one runs, the other's processes are
+ * suspended. The scrub is throttled by wall-clock time, which includes the suspensions, so it gets twice its usual
+ * share of the running time.
  */
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -10,7 +10,10 @@ const POLL_MS = 200
 const EXITS_MAX = 3
 const REMEDY = 'move the data directory away'
 
-/** Why a process exited by itself: with the advice to start it as a new node, with another error, or by a signal. */
+/**
+ * Why a node's process exited by itself. `remedy`: with an error that advises starting it as a new node. `error`: with
+ * any other error. `crash`: by a signal.
+ */
 export type Exit = 'remedy' | 'error' | 'crash'
 
 /** One node, across restarts of its process. */

@@ -8,9 +8,15 @@ import type { RestartableNode } from './cluster.js'
 
 const KEY_COUNT = 160
 const COUNTER_COUNT = 8
-/** A quarter of the values are large, 3 MB in total. The writes of a few rounds fill a segment. */
+/**
+ * The maximum size of a large value. A quarter of the values are large, 3 MB in total, so that the writes of a few test
+ * rounds fill a segment file.
+ */
 const LARGE_BYTES_MAX = 160_000
-/** Values that are never overwritten. They fill a segment, so each node has an old one that stays in use. */
+/**
+ * The number and size of the cold values, which are never overwritten. They fill a segment file, so that each node has
+ * an old segment that stays in use.
+ */
 const COLD = { count: 9, bytes: 1_000_000 }
 /** A TTL in seconds, longer than any run. */
 const TTL = 86_400

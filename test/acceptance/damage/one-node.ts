@@ -22,13 +22,14 @@ export async function classifyOutcome(
 }
 
 /**
- * Damages any file of one node, which is stopped, killed or running. `later` marks an outcome that occurred only at the
- * next start.
+ * One test round: damages a random file of one node, which is stopped, killed or running at the time. Returns the
+ * outcome, which contains `later` if it occurred only at the node's next start.
  */
 export async function damageOneNode({ cluster, keys, random, describe }: Round): Promise<string> {
   const member = pick(random, cluster.members)
   const state = pick(random, ['stopped', 'killed', 'running'] as const)
-  // Corruption in most other files stops a node, so half of the rounds target values that it must fetch from peers.
+  // Half of the rounds damage stored values, which the node must then fetch from its peers. They are targeted on
+  // purpose, because corruption in most other files just stops the node.
   const isAtValues = random.chance(1, 2)
   const older = isAtValues ? new Map<string, Buffer>() : readFileVersions(member.directory)
   for (let count = 0; count < 20; count++) await keys.write()

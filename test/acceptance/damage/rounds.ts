@@ -14,7 +14,10 @@ export interface Round {
   readonly cluster: DamageTestCluster
   readonly keys: KeyWorkload
   readonly random: Prng
-  /** Records what was damaged: its row in the table, and the details. */
+  /**
+   * Records what the round has damaged. `row` labels the round's row in the table of outcomes, and `details` describes
+   * the damage in full.
+   */
   readonly describe: (row: string, details: string) => void
 }
 

@@ -7,7 +7,9 @@ import { IncrementWorkload } from '../embedded/increment-workload.js'
 import type { CallEvent } from '../embedded/increment-workload.js'
 
 export const INSTANCE_COUNT = 3
-/** The pause between two increments of a counter by one instance, in ms. It limits the call log of a long run. */
+/**
+ * The pause between two increments of a counter by one instance, in ms. It keeps the log of calls small in a long run.
+ */
 const PAUSE_MS = 200
 /**
  * How long an instance may take to become ready. Enough for a busy machine, but less than the five minutes after which
@@ -24,7 +26,10 @@ export interface InstanceOptions {
   readonly stopMode: StopMode
 }
 
-/** A process with an empty disk and default settings. It is ready, and counters are incremented through it. */
+/**
+ * One instance of the application: a process that started with an empty disk and default settings. It is ready, and the
+ * test increments counters through it.
+ */
 export interface Instance {
   readonly url: string
   notes(): readonly CallEvent[]

@@ -13,7 +13,7 @@ Rolling deploys onto empty disks, under writes and with default settings. The fi
 instance first, and the second half starts the new one first. Nothing waits for an old instance to exit. Each check ends
 by waiting about five minutes for the last old members to be removed from the map.`
 
-/** How the instances of each generation are stopped. */
+/** How the instances of the application are stopped: each generation (one deploy) uses the next mode, in rotation. */
 const STOP_MODES: readonly StopMode[] = ['graceful', 'graceful', 'kill', 'leave']
 const REMOVAL_MS_MAX = defaultTuning.replaceAfterMs + 120_000
 

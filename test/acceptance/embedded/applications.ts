@@ -79,7 +79,9 @@ const tolerant = (applications: readonly ApplicationProcess[]): Promise<unknown>
     eventually('the cluster may lose a node', async () => (await getStatus(url)).failureTolerance > 0, 120_000, 200)
   )
 
-/** Runs `disturb` while three applications count, and then checks the counters. */
+/**
+ * Runs `disturb`, which injects faults, while three applications increment counters. Then checks the counters' values.
+ */
 async function whileCounting(
   disturb: (applications: readonly ApplicationProcess[]) => Promise<string>
 ): Promise<string> {
@@ -167,7 +169,8 @@ export const countThroughBlock = (): Promise<string> =>
     expect.equal(changed, [], `masters have changed: ${changed.join(', ')}; before: ${before.join('; ')}`)
     expectNoFailure(notes)
     const slowestMs = slowestMsOf(notes)
-    // A busy machine may miss the target of one second, but no request may ever wait for the blocked event loop.
+    // The limit is looser than the target of one second, which a busy machine may miss. It still catches any request
+    // that waits for the blocked application's event loop.
     expect.ok(slowestMs < BLOCK_MS / 2, `a request of the others took ${slowestMs} ms`)
     return `it was the master of ${Math.max(...counts)} partitions; the slowest request of the others took ${slowestMs} ms (the aim is below 1000)`
   })

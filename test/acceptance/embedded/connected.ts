@@ -67,7 +67,8 @@ export const writeSteadily = (minutes: number): Promise<string> =>
     const memory = async (): Promise<string> =>
       `${(await ofNodes(/^process_resident_memory_bytes/)).map((bytes) => Math.round(bytes / 2 ** 20)).join(', ')} MiB`
     const failures: string[] = []
-    // The metrics miss a transaction that is rejected inside a 200 response, so the sockets are read too.
+    // The metrics do not count a transaction that is rejected inside a 200 response, so the test also searches the raw
+    // responses on the client's sockets for rejections.
     let hasSeenResponses = false
     subscribe('net.client.socket', (message) => {
       let text = ''

@@ -54,8 +54,9 @@ export const slowestMsOf = (notes: readonly CallEvent[]): number =>
   Math.round(acknowledgedOf(notes).reduce((slowest, { tookMs }) => Math.max(slowest, tookMs), 0))
 
 /**
- * Fails unless the acknowledged sums of each key differ, and its value lies between the number of acknowledged
- * increments and that plus those with an unknown outcome.
+ * Checks that each increment was applied exactly once. For each key, no two acknowledged increments may have returned
+ * the same sum. The final value must be at least the number of acknowledged increments, and at most that number plus
+ * those with an unknown outcome.
  * @returns a summary of the counts
  */
 export async function expectExactlyOnce(db: Database, notes: readonly CallEvent[]): Promise<string> {

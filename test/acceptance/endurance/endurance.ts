@@ -43,7 +43,10 @@ const FLUSH_EVERY_MS = 20
 /** The warm-up before measuring. On two cores, V8 is busy optimizing three nodes for some 20 s. */
 const WARM_UP_SECONDS = 25
 
-/** `npm run suite -- endurance`: sets at full load. Returns whether nothing grew, stalled or failed. */
+/**
+ * `npm run suite -- endurance`: sends sets at full load for a long time. Returns true if no resource usage kept
+ * growing, and no request stalled or failed.
+ */
 export async function measureEndurance(say: (line: string) => void): Promise<boolean> {
   const { minutes, seconds, valueBytes, connections, via } = parseOptions({
     minutes: option.number('--minutes', 60, { min: 0.1, fractions: true }),

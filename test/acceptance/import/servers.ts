@@ -8,7 +8,11 @@ export interface RunningServer {
   stop(): Promise<void>
 }
 
-/** @param flags receives the first of two more free ports, and returns the server's flags */
+/**
+ * Starts a Redis server on a free port.
+ * @param flags returns extra flags for the server. Its argument is the first of two further free ports that the flags
+ * may use
+ */
 export async function startRedis(
   program: string,
   flags: (freePort: number) => string = () => ''

@@ -85,7 +85,8 @@ export async function readRedis(program: string): Promise<string> {
     await dryRun(`redis://127.0.0.1:${port + 1}`, 1, /rediss:/)
     await dryRun(`etcd://${host}`, 1, /cannot be read/)
 
-    // Only four of these ten values fit in one batch. The `FLUSHALL` after it deletes six that are listed but unread.
+    // The importer reads only four of these ten 1 MiB values in its first batch. The `FLUSHALL` after that batch
+    // deletes the other six, which it has listed but not yet read.
     await client.pipeline(['FLUSHALL', ...Array.from({ length: 10 }, (_, index) => `SETRANGE v${index} ${MIB - 1} x`)])
     const { entries, vanishedCount } = await read(`redis://${host}`, () => client.call('FLUSHALL'))
     expect.equal([entries.length, vanishedCount], [4, 6])
@@ -181,7 +182,8 @@ export async function readEtcd(program: string): Promise<string> {
     )
     expect.equal([revoked.entries.length, revoked.vanishedCount], [100, 1])
 
-    // These large values follow small values, so the page that reaches them is too large.
+    // These large values follow small values, so the importer's first range request that reaches them requests too
+    // large a page.
     for (let index = 0; index < 26; index++)
       await putAll(etcd, [[`/c/${index}`, 'v'.repeat(MIB + (index === 0 ? 1 : 0))]])
     await dryRun(`etcd://${host}`, 6, /"\/c\/0" of database 0: the value has 1048577 bytes[^]*read 125 keys/)

@@ -16,7 +16,7 @@ export function runOn({ prefix: [command = '', ...words] }: NamespaceMachine, ..
 export class LinkTestCluster extends Cluster {
   readonly machines: readonly NamespaceMachine[]
 
-  /** @param main the program, if it is not this checkout's */
+  /** @param main the path of the GoKeyDB entry script to run. Undefined runs this checkout's */
   constructor(machines: readonly NamespaceMachine[], main: string | undefined) {
     super({ environment: { GOKEYDB_INSECURE: '1' }, main })
     this.machines = machines
@@ -81,7 +81,7 @@ export class LargeWriteWorkload {
   readonly #valueBytes: number
   static #keys = 0
 
-  /** @param urls for each client, its node */
+  /** @param urls one for each client: the URL of the node that the client writes to */
   constructor(urls: readonly string[], valueBytes: number) {
     this.#valueBytes = valueBytes
     this.stop = startClosedLoop(urls.length, (client) => this.#write(urls[client]!))

@@ -8,7 +8,8 @@ import { endWithTests, eventually, standaloneFlags, NodeProcess, temporaryDirect
 const PINGS = 3
 
 /**
- * Kubo, the IPFS node in Go, pings a node without a secret. Its security and muxer are the default ones.
+ * Has Kubo, the IPFS node in Go, ping a GoKeyDB node that has no cluster secret. Kubo uses its default encryption and
+ * stream multiplexer.
  * @param program the path of `ipfs`
  */
 export async function pingByKubo(program: string): Promise<string> {
@@ -24,7 +25,8 @@ export async function pingByKubo(program: string): Promise<string> {
   try {
     const { multiaddr } = await node.ready()
     await eventually('Kubo is ready', () => said.includes('Daemon is ready'))
-    // One command connects and pings once a second, because a node disconnects a non-member after 5 s.
+    // A single `ipfs ping` both connects and sends the pings, one per second, because a node disconnects a non-member
+    // after 5 s.
     const pongs = (await ipfs('ping', '-n', String(PINGS), multiaddr)).match(/Pong received: time=\S+ ms/g) ?? []
     expect.is(pongs.length, PINGS)
     return `${(await ipfs('version')).trim()}; ${pongs.join(', ')}`

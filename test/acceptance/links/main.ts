@@ -23,7 +23,10 @@ const USAGE = `npm run suite -- links [long] [slow] [fall] [kubo]    without a n
   needs Linux, iproute2 and the right to make network namespaces`
 
 const ROUND_TRIP_MS = 150
-/** The minimum rate in MB/s: three times the throughput of one 256 KiB window at this round-trip time. */
+/**
+ * The minimum throughput on the high-latency link, in MB/s: three times what a fixed flow-control window of 256 KiB
+ * would allow at this round-trip time.
+ */
 const LONG_RATE_MIN = (3 * 256 * 1024) / ROUND_TRIP_MS / 1000
 const SLOW_RATE = '4mbit'
 
@@ -56,7 +59,7 @@ async function slowLink(cluster: LinkTestCluster, seconds: number): Promise<stri
   await each([...Array(160).keys()], 4, async (count) => {
     await sendHttp(cluster.at(0), 'PUT', `/v1/kv/old${count % 20}`, '.'.repeat(100_000))
   })
-  // Restart the nodes, so that they have no measurements from the fast link.
+  // Restart the nodes, so that they forget the network measurements that they made while the link was fast.
   await cluster.kill(0, 1)
   cluster.slowDown(SLOW_RATE)
   try {

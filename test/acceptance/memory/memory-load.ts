@@ -36,7 +36,7 @@ export interface MemoryResult {
   readonly peakMib: number
   readonly sets: Rate
   readonly gets: Rate
-  /** Why the nodes did not keep to their limit or did not serve, or undefined if they did. */
+  /** Why the test case failed: a node exceeded its memory limit, or did not serve requests. Undefined if it passed. */
   readonly error: string | undefined
 }
 
@@ -143,7 +143,10 @@ class ClosedLoopWorkload {
     })
   }
 
-  /** @throws if an acknowledged key is missing, or its value has another size */
+  /**
+   * Runs the phase of gets through these nodes, and returns their rate.
+   * @throws if an acknowledged key is missing, or its value has another size
+   */
   gets(urls: readonly string[]): Promise<Rate> {
     const keys = [...this.#written]
     return this.#load(urls, async (url) => {

@@ -11,7 +11,10 @@ export interface Result {
   readonly value: number
 }
 
-/** The scrape interval, and also the scrape timeout. With one second, any stall of a busy machine would fail it. */
+/**
+ * The scrape interval, and also the scrape timeout. With a timeout of one second, any stall of a busy machine would
+ * fail a scrape.
+ */
 export const SCRAPE_SECONDS = 4
 
 /** A real Prometheus that scrapes the nodes, and evaluates our alert rules every second. */

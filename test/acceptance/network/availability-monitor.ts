@@ -71,13 +71,13 @@ export class AvailabilityMonitor {
     else if (line !== undefined) line.reason = sight.reason
   }
 
-  /** Starts to measure gaps. */
+  /** Starts a new measurement of gaps (periods without a successful write), and discards earlier results. */
   begin(): void {
     this.#lines = linesFromNow()
     this.#statuses.clear()
   }
 
-  /** The longest gap through any of these nodes since `begin`. */
+  /** The longest period without a successful write through any one of these machines' nodes, since `begin`. */
   gapThrough(machines: readonly number[]): Gap {
     const gaps = machines.flatMap((machine) =>
       [...of(this.#lines, machine).values()].map((line) => {

@@ -43,7 +43,7 @@ async function reportStatus(): Promise<void> {
   try {
     tell({ kind: 'status', status: JSON.parse((await sendHttp(base, 'GET', '/status')).body) as Status })
   } catch {
-    // the node is unresponsive: the failed sets show that
+    // The node is unresponsive. That needs no report here, because the failed sets already show it.
   }
 }
 

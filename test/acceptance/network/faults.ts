@@ -116,7 +116,7 @@ export const FAULTS: readonly Fault[] = [
     }
   },
 
-  // Faults in which every machine still reaches most others.
+  // The faults from here on are partial: every machine still reaches most others.
   {
     name: "one network's switch is off",
     begin: ({ lab }) => {

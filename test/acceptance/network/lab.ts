@@ -37,7 +37,10 @@ table ip router {
 export class NetworkLab {
   /** The namespace in which each machine's programs run. */
   readonly #inner = new Map<number, NetworkNamespace>()
-  /** The namespace that is connected to both networks: that of the machine, or of its router. */
+  /**
+   * By machine, the namespace that is directly connected to both networks: the machine's own, or its router's if it is
+   * behind NAT.
+   */
   readonly #outer = new Map<number, NetworkNamespace>()
   readonly #repairs: Array<() => void> = []
   #zone = 1

@@ -23,7 +23,10 @@ const USAGE = `npm run suite -- network [PART-OF-A-FAULT'S-NAME …] [--logs DIR
  * idle machine, in ms.
  */
 const GAP_MS_MAX = 5000
-/** How long a fault lasts at least, in ms: long enough for a gap to exceed `GAP_MS_MAX`. */
+/**
+ * The minimum duration of a fault, in ms. It is long enough that a write outage lasting the whole fault would exceed
+ * `GAP_MS_MAX`.
+ */
 const FAULT_MS = 7000
 /**
  * A pause shorter than this is normal between two successful sets, so it does not count as an open (still continuing)
@@ -34,7 +37,10 @@ const HEALED_MS_MAX = 60_000
 
 interface Outcome {
   readonly gap: Gap
-  /** How many times slower this machine was than an idle one. The limit for the gap is multiplied by it. */
+  /**
+   * How many times slower the test machine was than an idle one. The limit on the time without a successful write is
+   * multiplied by this factor.
+   */
   readonly factor: number
   readonly healedMs: number
 }
@@ -53,7 +59,8 @@ async function runFault(
   const connected = MACHINES.filter((machine) => !cut.includes(machine))
   const isOver = (): boolean => {
     const { ms, isOpen } = watch.gapThrough(connected)
-    // Keep the fault for `FAULT_MS`, and beyond that while writes are still stalled, up to the limit for such a gap.
+    // Keep the fault for at least `FAULT_MS`. If writes are still stalled then, keep it until they resume or the stall
+    // exceeds its limit (`GAP_MS_MAX`, scaled for CPU contention).
     return (
       performance.now() - begunMs > FAULT_MS && (!isOpen || ms < OPEN_MS_MIN || ms > GAP_MS_MAX * contention.factor)
     )

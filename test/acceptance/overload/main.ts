@@ -36,14 +36,19 @@ interface Plan {
   readonly layout: Layout
 }
 
-/** The counts of one second, and at its end the anonymous memory of the largest node and the requests in flight. */
+/**
+ * The measurements of one second: its request counts and, at its end, the anonymous memory of the largest node and the
+ * number of requests in flight.
+ */
 type Second = Counts & { readonly mib: number; readonly inFlightCount: number }
 
 interface Run {
   readonly carried: number
   readonly before: readonly Second[]
   readonly during: readonly Second[]
-  /** The seconds after the overload, up to the first with full throughput and no backlog. */
+  /**
+   * The measurements for each second after the overload, up to the first second with full throughput and no backlog.
+   */
   readonly after: readonly Second[]
   readonly electionCount: number
   readonly warnings: readonly string[]

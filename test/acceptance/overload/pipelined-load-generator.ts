@@ -24,7 +24,10 @@ export const KEY_COUNT = 4096
 const VALUE_BYTES = 100
 /** The maximum number of requests in flight on one connection. */
 const DEPTH_MAX = 128
-/** Requests are written this many at a time, or the generator would need more processor time than the nodes. */
+/**
+ * Requests are written to the socket this many at a time. Written one by one, they would cost the load generator more
+ * CPU time than the nodes.
+ */
 const RUN_COUNT = 16
 const TICK_MS = 2
 
@@ -69,8 +72,8 @@ interface Line {
 }
 
 /**
- * Pipelined connections to one node. They stay open when the load changes, so the backlog of an overload delays the
- * requests after it.
+ * Generates load over pipelined connections to one node. The connections stay open when the load changes, so the
+ * backlog of an overload delays the requests after it.
  */
 export class PipelinedLoadGenerator {
   /** Cumulative counts of request outcomes. */
@@ -80,7 +83,7 @@ export class PipelinedLoadGenerator {
   #inFlightCount = 0
   #runCount = 0
   #lineAt = 0
-  /** The closed loop keeps this many requests in flight. */
+  /** The number of requests to keep in flight in closed-loop mode (`closedLoop`). */
   #keptCount = 0
   #timer: NodeJS.Timeout | undefined
 
@@ -141,7 +144,10 @@ export class PipelinedLoadGenerator {
     while (this.#inFlightCount + RUN_COUNT <= this.#keptCount && this.#send());
   }
 
-  /** @returns false if no connection has capacity */
+  /**
+   * Writes `RUN_COUNT` pipelined requests to the next connection that has room for them.
+   * @returns false if no connection has room
+   */
   #send(): boolean {
     for (let tried = 0; tried < this.#lines.length; tried++) {
       const line = this.#lines[this.#lineAt++ % this.#lines.length]!

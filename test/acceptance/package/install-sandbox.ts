@@ -69,7 +69,7 @@ export async function waitForOutput(command: Command): Promise<string> {
  * tarball.
  */
 export interface Setup {
-  /** A full version, or only the major version. */
+  /** The Node.js version: a full version, or only the major version. */
   readonly node: string
   readonly npm: string
   /** Whether the archive is installed with `--global`. If not, it becomes a dependency of an empty project. */
@@ -110,7 +110,7 @@ export class InstallSandbox {
 
   /** Gets Node.js and npm from the registry, or from the cache of `npx`. */
   static async create(setup: Setup): Promise<InstallSandbox> {
-    // This is where `npx` puts the commands of its packages.
+    // `npx` puts the directory with the commands of its packages first in `PATH`.
     const firstOfPath = 'process.env.PATH.split(path.delimiter)[0]'
     const tools = await waitForOutput(
       start(

@@ -42,15 +42,18 @@ async function checkManifest(sandbox: InstallSandbox): Promise<void> {
   const run = (...words: [string, ...string[]]): Promise<string> => waitForOutput(start(words, copy))
   await run('tar', '-czf', 'package.tgz', 'package')
   await run(await tool('.bin/publint'), '--strict', 'package.tgz')
-  // The package is ESM. `require` loads that in every Node.js that `engines` allows, and `contract.mts` does so, but
-  // attw applies the rules of Node.js 16.
+  // The rule `cjs-resolves-to-esm` is ignored. The package is ESM, which `require` can load in every Node.js version
+  // that `engines` allows (`contract.mts` tests that), but attw applies the rules of Node.js 16.
   await run(await tool('.bin/attw'), '--ignore-rules', 'cjs-resolves-to-esm', '--no-definitely-typed', 'package.tgz')
 }
 
 /** Checks for every Node.js version. They modify the test project, so they run after `CHECKS`. */
 export const LIBRARY_CHECKS: Checks = { 'a strict TypeScript project compiles, and its calls work': checkContract }
 
-/** Checks for a single Node.js version. They run after `LIBRARY_CHECKS`. */
+/**
+ * Checks of the package with third-party tools (compilers, linters, test runners). They run on one Node.js version
+ * only, after `LIBRARY_CHECKS`.
+ */
 export const TOOL_CHECKS: Checks = {
   'the declarations hold in TypeScript 6, and those of the client need no Node.js': checkDeclarations,
   'publint and attw are content': checkManifest,

@@ -5,6 +5,9 @@ import { waitForOutput, start } from './install-sandbox.js'
 
 export const REFERENCE = 'docs/reference/library.md'
 
-/** @throws {Error} if something public has no docstring */
+/**
+ * Generates the text of the API reference from the doc comments.
+ * @throws {Error} if something public has no docstring
+ */
 export const generateReference = async (): Promise<string> =>
   `${await waitForOutput(start([process.execPath, join(await installPackages('package'), 'reference.js')], process.cwd()))}\n`

@@ -47,7 +47,8 @@ export const LAN_CHECKS: Readonly<Record<string, Check>> = {
       expect.match(await doctor(), 'mdns_unusable')
       await first.ready()
       const node = site.start(machine, 'b', ['--mdns', '--expect', '1'], OURS)
-      // Check the log, not the readiness reasons: the node may overhear the other's mDNS responses and join anyway.
+      // Check the log, not the readiness reasons, because the node may overhear the first node's mDNS responses and
+      // join anyway.
       await eventually('b says that it has no route', () => node.err.includes('mDNS has no route'), 60_000)
       machine.ip('route', 'add', '224.0.0.251', 'dev', 'wire')
       const id = await expectOneCluster([first, node])

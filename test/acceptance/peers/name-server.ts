@@ -7,7 +7,7 @@ const HEADER_BYTES = 12
 
 /** A DNS server on UDP. Like most, it reorders the records for each response. */
 export class NameServer {
-  /** By name: IPv4 addresses, which are A records, and other texts, which are TXT records. */
+  /** The DNS records by host name. An IPv4 address is served as an A record, and any other text as a TXT record. */
   readonly records = new Map<string, readonly string[]>()
   /** While true, queries get no response. */
   isDead = false
@@ -36,7 +36,7 @@ export class NameServer {
     const turn = this.queriedNames.push(name) % Math.max(1, texts.length)
     const records = [...texts.slice(turn), ...texts.slice(0, turn)].map((text) => {
       const data = type === A ? text.split('.').map(Number) : [text.length, ...Buffer.from(text)]
-      // a pointer to the question's name, the type, class IN, no time to live
+      // The record's header: a pointer to the name in the question, the type, class IN, and a TTL of 0.
       return Buffer.from([0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, 0, 0, data.length, ...data])
     })
     const code = this.records.has(name) ? 0 : 3 // no such name

@@ -13,7 +13,7 @@ const NAME = `db.${DOMAIN}`
 const startAt = async (site: VirtualLan, machine: number, name: string, ...args: string[]): Promise<LanNodeProcess> =>
   site.start(await site.machine(machine), name, [...LISTEN, ...args])
 
-/** Checks of names in `--join`. */
+/** The test cases for host names in `--join`, by title. */
 export const NAME_CHECKS: Readonly<Record<string, Check>> = {
   'own-name': VirtualLan.check('nodes join by a name that appears late, and includes themselves', async (site) => {
     const first = await startAt(site, 1, 'a')
@@ -30,7 +30,8 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
   'frozen-member': VirtualLan.check(
     'a node joins by a name that also has frozen, silent and refusing addresses',
     async (site) => {
-      // The three bad addresses come before the good one, both sorted and in glibc's order. No machine has address 4.
+      // The name resolves to three unusable addresses and a good one, which comes last both when sorted and in glibc's
+      // order. No machine has address 4.
       site.names.records.set(NAME, [4, 5, 6, 9].map(addressOf))
       await site.machine(6)
       const first = await startAt(site, 9, 'a')
@@ -116,8 +117,8 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
       { RES_OPTIONS: 'timeout:3 attempts:1' }
     )
     await node.ready()
-    // Write while DNS lookups hang. A lookup holds its thread for six seconds, three for each search, so a write that
-    // waits for one would time out.
+    // Write while DNS lookups hang. Each lookup blocks a worker thread for six seconds (two queries of three seconds),
+    // so a write that had to wait for that thread would time out.
     let count = 0
     while (!node.err.includes('the name server gives no response') && count < 300) {
       await node.curl(`/v1/kv/key${count++}?timeout=4000`, '-X', 'PUT', '-d', 'v')

@@ -55,7 +55,7 @@ const membersAt = async (node: LanNodeProcess): Promise<Member[]> =>
 const disconnections = (nodes: readonly LanNodeProcess[]): Promise<string[]> =>
   Promise.all(nodes.map(async (node) => /^gokeydb_peer_disconnections_total.*/m.exec(await node.curl('/metrics'))![0]))
 
-/** Waits until each node in `homes` reports these relays. */
+/** Waits until each of the `homes` (nodes behind NAT) reports that it is reachable through exactly these relays. */
 async function waitForRelays(homes: readonly LanNodeProcess[], ...relays: string[]): Promise<void> {
   const isSo = async (node: LanNodeProcess): Promise<boolean> => {
     const own = (await membersAt(node)).find(({ name }) => name === node.name)

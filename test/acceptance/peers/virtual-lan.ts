@@ -70,7 +70,10 @@ export class LanNodeProcess extends NodeProcess {
   }
 }
 
-/** Machines on one switch, with a name server. They are network namespaces, and this process is in the switch's. */
+/**
+ * A test network of simulated machines on one switch, with a DNS server. Each machine is a Linux network namespace, and
+ * this process runs in the switch's namespace.
+ */
 export class VirtualLan {
   readonly names: NameServer
   readonly directory = temporaryDirectory()

@@ -32,7 +32,10 @@ async function tryWithoutToken(kind: ProxyKind, url: string): Promise<number> {
   return count
 }
 
-/** @returns the number of failed requests */
+/**
+ * Restarts each node in turn while clients send requests through a proxy of this kind.
+ * @returns the number of failed requests
+ */
 async function restartBehind(kind: ProxyKind, nodes: Cluster, token: string): Promise<number> {
   const proxy = await startProxy(kind, nodes.ports)
   try {

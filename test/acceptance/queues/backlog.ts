@@ -12,7 +12,7 @@ import type { GoKeyDb } from '../../support/gokeydb-system.js'
 import { residentMib, waitUntilIdle } from '../../support/usage.js'
 
 const CONCURRENCY = 50
-/** The lowest acceptable rate, as a share of that without a backlog. */
+/** The lowest acceptable job rate with a backlog, as a fraction of the rate without one. */
 const SHARE_MIN = 0.7
 const MEMORY_MIB = 512
 const BULK_JOB_COUNT = 100

@@ -9,7 +9,7 @@ import { Cluster, getPartitions, getStatus } from '../../support/cluster.js'
 export const DATABASE = 1
 export const MASTER_NAME = 'mymaster'
 
-/** A system whose master can be killed. Its servers are known by their index. */
+/** A Redis or GoKeyDB deployment whose master the test can kill. Its servers are identified by index. */
 export interface FailingSystem {
   readonly sentinelPorts: readonly number[]
   /** Steps that grow the system. Each starts a change without waiting for it to finish. */

@@ -22,8 +22,8 @@ const TIMEOUT_MS = 300_000
 const bullMq = await loadBullMq()
 
 /**
- * Runs one BullMQ producer and one worker per sentinel; each pair queries its own sentinel first. With GoKeyDB, a kill
- * thus takes away some clients' own node.
+ * Runs one BullMQ producer and one worker per sentinel; each pair queries its own sentinel first. In GoKeyDB the nodes
+ * are also the sentinels, so killing the master also kills the first sentinel of some clients.
  */
 class JobQueueWorkload {
   readonly acknowledged = new Set<string>()

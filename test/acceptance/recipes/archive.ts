@@ -52,7 +52,7 @@ export interface Installed {
   readonly prefix: string
   /** npm's cache, with exactly the packages that an installation needs. */
   readonly cache: string
-  /** With these variables and that cache, npm installs without a network. */
+  /** Environment variables with which npm installs from `cache`, without a network. */
   readonly offline: Environment
 }
 

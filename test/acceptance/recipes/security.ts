@@ -19,7 +19,7 @@ const [configure, startNode, makeToken, use] = stepsOf('secure-a-cluster', 'Thre
 
 const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 
-/** The status of a GET. */
+/** Sends a GET request from a simulated machine, and returns the HTTP status. */
 const statusOf = async (machine: MachineShell, url: string, flags = ''): Promise<string> =>
   (await machine.paste(`curl -sS -o /dev/null -w '%{http_code}' ${flags} ${url}`)).trim()
 

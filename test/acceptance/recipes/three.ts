@@ -62,7 +62,10 @@ export async function startThree(three: Three): Promise<Three> {
   return three
 }
 
-/** Gives each client a new IP address, because the nodes' ARP caches still map an old one to the previous client. */
+/**
+ * Counts the client machines, so that each gets a new IP address. The nodes' ARP caches would still map a reused
+ * address to the previous client.
+ */
 let clientCount = 0
 
 /**

@@ -32,7 +32,7 @@ export class MachineShell extends Shell {
     this.#unplug = unplug
   }
 
-  /** The file to which the recipes send a node's output. */
+  /** The path of the log file to which the tested how-to guides redirect a node's output. */
   get log(): string {
     const file = join(this.directory, 'gokeydb.log')
     return existsSync(file) ? readFileSync(file, 'utf8') : ''

@@ -1,6 +1,6 @@
 import type { Cluster } from '../../support/cluster.js'
 
-/** Where the clients connect. */
+/** The server or cluster that the Redis checks run against. */
 export interface Target {
   /**
    * `HOST:PORT` of three nodes; the second is the master of all partitions. For a non-GoKeyDB server, its one address
@@ -31,7 +31,7 @@ export function clusterOf({ cluster }: Target): Cluster {
   return cluster
 }
 
-/** 1, 2, … `count`. */
+/** Returns the numbers from 1 to `count`. */
 export const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1)
 
 export const ascending = (numbers: readonly number[]): number[] => numbers.toSorted((a, b) => a - b)

@@ -11,7 +11,10 @@ const COUNTING_CLIENT_COUNT = 10
 /** This many increments are acknowledged before each kill, and after it while the node is still dead. */
 const INCREMENTS_PER_PHASE = 200
 const WORKER_COUNT = 6
-/** The number of rounds that the application runs before, between and after the changes. */
+/**
+ * How many loop iterations the demonstration application runs in each phase: before, between and after the cluster
+ * changes.
+ */
 const ROUNDS_PER_PHASE = 60
 
 /** Loops that run concurrently until they are stopped, or one of them fails. */
@@ -31,14 +34,20 @@ class ConcurrentLoopRunner {
     })
   }
 
-  /** Waits for `count` more rounds. @throws what a loop has thrown */
+  /**
+   * Waits until the loops have completed `count` more iterations in total.
+   * @throws the error of a loop that has failed
+   */
   async rounds(count: number): Promise<void> {
     const goal = this.roundCount + count
     await until(`${count} more rounds`, () => this.roundCount >= goal || !this.#running)
     if (!this.#running) await this.stop()
   }
 
-  /** @throws what a loop has thrown */
+  /**
+   * Stops the loops, and waits until they have ended.
+   * @throws the error of a loop that has failed
+   */
   async stop(): Promise<void> {
     this.#running = false
     const result = await this.#ended

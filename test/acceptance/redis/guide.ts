@@ -15,7 +15,7 @@ const NODE_ADDRESS = 'localhost:8080'
 const NODE_FLAGS = '-p 8080'
 const LISTEN = '.listen(3000)'
 
-/** The code blocks of the guide, each by the last heading before it. */
+/** Returns the guide's code blocks, each keyed by the last heading before it. */
 function readExamples(): Map<string, string> {
   const guide = readFileSync('docs/getting-started/redis-clients.md', 'utf8')
   return new Map(

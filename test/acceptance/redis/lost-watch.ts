@@ -16,7 +16,7 @@ const KEY = 'balance'
 
 type Send = (command: string[]) => Promise<unknown>
 
-/** What the guide's code exports. */
+/** The exports of the code example about `WATCH` in docs/how-to/redis-failover.md. */
 interface Guide extends Record<'viaIoredis' | 'viaGlide', (client: unknown) => Send> {
   update(send: Send, key: string, id: string, change: (value: string) => string): Promise<void>
 }

@@ -44,7 +44,10 @@ interface Client {
   readonly file: string
 }
 
-/** The guide's example under a heading, with the addresses of the cluster. Nothing else in it is changed. */
+/**
+ * Writes a client program from the example under the heading `name` in docs/how-to/redis-failover.md. Only the
+ * example's addresses are changed, to those of the cluster; a loop of increments is appended.
+ */
 async function clientOf(name: string, program: string, { urls }: Cluster): Promise<Client> {
   const guide = readFileSync('docs/how-to/redis-failover.md', 'utf8')
   const [, language, example = ''] = new RegExp(`^## ${name}\n+\`\`\`(\\w+)\n(.*?)^\`\`\`$`, 'ms').exec(guide) ?? []
@@ -81,7 +84,10 @@ class IncrementingClient {
     await eventually(`${this.name} counts on`, () => this.acknowledged.length >= goal, PAUSE_MS_MAX, 100)
   }
 
-  /** @param stored the key's value, read after the client has ended */
+  /**
+   * Checks that no increment failed or was lost, and that at most `twiceCountMax` took effect twice. Returns a summary.
+   * @param stored the key's value, read after the client has ended
+   */
   verify(stored: number, twiceCountMax: number): string {
     const { acknowledged, name } = this
     let [last, pauseMs] = [{ atMs: acknowledged[0]?.atMs ?? 0, count: 0 }, 0]
@@ -100,7 +106,7 @@ class IncrementingClient {
 
 interface Scenario {
   readonly claim: string
-  /** How many commands a client may send again after they took effect. */
+  /** How many of this client's commands may take effect twice, because the client resends them. */
   twiceCountMax(client: string): number
   /** Injects the fault. All clients are connected to node1 at the start. */
   run(cluster: Cluster, waitForAllClients: () => Promise<unknown>): Promise<void>
@@ -152,8 +158,8 @@ const SCENARIOS: readonly Scenario[] = [
 let keyCount = 0
 
 /**
- * Starts a client that is connected to node1. Restarts it if it is not: on a busy machine, it may time out on its first
- * sentinel.
+ * Starts a client that is connected to node1. If the client connects elsewhere, it is restarted: on a busy machine, its
+ * first sentinel may time out.
  */
 async function startAtNode1(client: Client, token: string, attemptCount = 3): Promise<IncrementingClient> {
   const counter = new IncrementingClient(client, `count:${++keyCount}`, token)

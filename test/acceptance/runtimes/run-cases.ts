@@ -1,4 +1,4 @@
-/** The conformance cases with `gokeydb/client`, for runtimes other than Node.js. */
+/** Runs the `Database` conformance tests against `gokeydb/client`, in runtimes other than Node.js. */
 import { connect } from '../../../src/client.js'
 import { CASES } from '../../client/database/cases.js'
 

@@ -89,7 +89,10 @@ export async function reportMoves(say: (line: string) => void): Promise<boolean>
   }
 }
 
-/** @param begin is called with the name of each change before it starts */
+/**
+ * Makes each cluster change in turn, and times it.
+ * @param begin is called with the name of each change before it starts
+ */
 async function moveAll(
   nodes: JoinedCluster,
   partitions: number,

@@ -155,7 +155,10 @@ function report(phases: readonly LoadPhaseStats[], say: (line: string) => void):
   for (const { name, reasons } of phases) for (const [reason, count] of reasons) say(`${name}, ${count} ×, ${reason}`)
 }
 
-/** The phase's latency as a multiple of the latency before any change. */
+/**
+ * A latency quantile of `phase`, as a multiple of the same quantile before any cluster change. A `share` of 0.99
+ * compares p99.
+ */
 const ratioOf = (phase: LoadPhaseStats, phases: readonly LoadPhaseStats[], share: number): number =>
   phase.quantile(share) / (phases[0]?.quantile(share) ?? NaN)
 

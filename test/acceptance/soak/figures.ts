@@ -1,6 +1,6 @@
 /** The memory and data of one node at a moment when there is only a steady load. */
 export interface Figures {
-  /** MiB of the heap and its buffers. */
+  /** The size of the JavaScript heap and its buffers, in MiB. */
   readonly heapMib: number
   readonly timers: number
   readonly descriptors: number

@@ -29,7 +29,10 @@ const REPLICATED_MS = 120_000
  * it replaces the replicas.
  */
 const REPLACED_MS = 300_000 + REPLICATED_MS
-/** Runs shorter than this many minutes skip the last of `WAYS`, which takes too long. */
+/**
+ * The minimum length of a soak run, in minutes, that includes the last of `WAYS` (the operator declares a machine gone
+ * only much later). That case takes too long for shorter runs.
+ */
 const REPLACED_MINUTES_MIN = 30
 /**
  * The environment of the nodes' processes. It makes Node.js preload `probe.ts`, which reports a process's memory use on
@@ -164,6 +167,7 @@ async function isForgotten(nodes: JoinedCluster, name: string): Promise<void> {
 }
 
 /**
+ * Measures the memory and data of one node.
  * @param lostCount the number of lost machines. A node remembers each of them for a day, so they are subtracted from
  * its count of peers
  */
@@ -183,7 +187,9 @@ export async function measure(nodes: JoinedCluster, name: string, lostCount: num
   }
 }
 
-/** Requests a measurement from the probe in a node's process. */
+/**
+ * Signals a node's process, so that the preloaded `probe.ts` reports the process's memory use, and returns that report.
+ */
 async function probeMemory(nodes: JoinedCluster, name: string): Promise<RetainedMemory> {
   const node = nodes.node(name)
   const responses = (): string[] =>

@@ -117,7 +117,8 @@ export class SocketIoApplication {
   }
 
   /**
-   * Each of these servers sends to all and to each room, and lists their sockets. Nothing is retried.
+   * Makes each of these Socket.IO servers broadcast to all clients and to each room, and list the sockets of each
+   * audience. Nothing is retried.
    * @throws {Error} if a message or a socket is missing, duplicated or out of order
    */
   async check(servers: readonly number[]): Promise<string> {

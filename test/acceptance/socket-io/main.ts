@@ -15,7 +15,10 @@ for (const adapter of ['plain', 'sharded'] as const)
   for (const client of ['ioredis', 'node-redis'] as const)
     applications.push(await SocketIoApplication.start(adapter, client, cluster.urls))
 
-/** @param isSettled false if a node has just stopped or started, which the others have to notice first */
+/**
+ * Checks every Socket.IO application on these servers, and reports the results.
+ * @param isSettled false if a node has just stopped or started, which the others have to notice first
+ */
 async function check(when: string, servers: readonly number[], isSettled = true): Promise<void> {
   for (const application of applications) {
     const run = async (): Promise<string> => {

@@ -43,8 +43,8 @@ function startScaling(url: string): NodeProcess {
 }
 
 /**
- * Two scans of database 0, one in each order, begin before `gokeydb scale 8`, continue while it runs, and end after it.
- * They are slowed down if the plan takes longer than they would.
+ * Tests two scans of database 0, one in byte order and one unordered. Both begin before `gokeydb scale 8`, continue
+ * while it runs, and end after it. They are throttled if they would otherwise finish before the resharding.
  */
 export function scanWhileScaling(keyCount: number): Promise<string> {
   return withCluster(PARTITIONS_BEFORE, async (cluster) => {
@@ -68,8 +68,8 @@ export function scanWhileScaling(keyCount: number): Promise<string> {
         scale ??= startScaling(url)
         if (scale.exit !== undefined) continue
         pagesWhileScaling++
-        // While the plan runs, a scan reads at most a tenth of the keys each second, and leaves the last tenth for
-        // afterwards.
+        // Throttle the scan while resharding runs: it reads at most a tenth of the keys each second, and leaves the
+        // last tenth until resharding has ended.
         await Promise.race([
           scale.exited,
           ...(seenCount > 0.9 * keyCount ? [] : [pause((10_000 * page.length) / keyCount)])

@@ -149,8 +149,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await expectText(tab, 'The plan is done.')
     await expectText(tab, 'The cluster has 8 partitions')
     expect.is(await partitionCount(), 8)
-    // A plan can finish before the web UI learns of it. So its progress is tested in `cluster.browser.ts`, where a dead
-    // node blocks it.
+    // A resharding plan can finish before the web UI learns of it. So the display of its progress is tested in
+    // `cluster.browser.ts`, where a dead node blocks the plan.
     await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
     await button(tab, 'Dry run').click()
     await button(tab, 'Scale to 4 partitions').click()

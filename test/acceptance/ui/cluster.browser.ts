@@ -114,7 +114,8 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
     { limitMs: 300_000 }
   )
 
-  // A merge needs all replicas of its partitions to be running, so the plan stays blocked while node3 is dead.
+  // A merge needs all replicas of its partitions to be running, so the resharding plan stays blocked while node3 is
+  // dead.
   test(
     'shows what a plan waits for, and cancels it by keyboard',
     async () => {

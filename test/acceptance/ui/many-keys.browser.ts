@@ -1,4 +1,7 @@
-/** `UI_KEY_COUNT=1000000 npm run suite -- ui many-keys` prints the times for a million keys. */
+/**
+ * Tests the web UI with many keys. `UI_KEY_COUNT=1000000 npm run suite -- ui many-keys` prints the times for a million
+ * keys.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '../../harness.js'
 import { browserSuite } from './browser.js'
@@ -26,8 +29,8 @@ browserSuite(`the page with ${KEY_COUNT} keys`, ({ before, after, test }, open) 
   test(
     'reads few of them for the tree, and stays small under changes',
     async () => {
-      // Half of the keys are in one flat folder. The others are in folders of 640, which is the worst case: each needs
-      // a scan of its own.
+      // Half of the keys are in one flat folder of the web UI's key tree. The others are in folders of 640 keys, which
+      // is the worst case: each such folder needs a scan of its own.
       await other.setMany(0, KEY_COUNT / 2, (index) => `event:{${padded(index >> 7)}}${padded(index)}`)
       await other.setMany(0, KEY_COUNT / 2, (index) => `tenant/{${padded(Math.floor(index / 640))}}/${padded(index)}`)
       let scanCount = 0

@@ -2,8 +2,8 @@ import { createServer, request, type Server, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 
 /**
- * A proxy that serves a real node under `/db/`, but stubs its reports. It lets the real web UI show what no test
- * machine can run: 50 nodes, or a stalled plan.
+ * A proxy that serves a real node under `/db/`, but replaces the node's status responses with stubs. The real web UI
+ * can then show states that are impractical to produce in a test, such as 50 nodes or a stalled resharding.
  */
 export class StubbingProxy {
   /** Stubbed responses by path, such as `/v1/activity`. */

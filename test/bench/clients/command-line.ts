@@ -1,4 +1,7 @@
-/** Bulk work through a build's own command line. A run covers all keys, however long that takes. */
+/**
+ * Benchmarks of bulk operations through a build's own command line. Each measurement covers all keys, however long that
+ * takes.
+ */
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -23,7 +23,7 @@ async function preloadKeys(set: RequestTemplate, valueBytes: number): Promise<vo
   })
 }
 
-/** Sets or gets of random keys, by wrk. Every get finds its key. */
+/** Uses wrk to generate HTTP sets or gets of random keys. Every key that a get reads exists. */
 export async function httpLoad(
   http: NonNullable<System['http']>,
   { operation, connections, valueBytes }: LoadShape
@@ -44,15 +44,15 @@ export async function failoverLoad(set: RequestTemplate, masterPid: number, sign
     await response.arrayBuffer()
     return response.ok && unwritten.delete(key)
   }
-  // A write that etcd has forwarded to its failed leader hangs for seconds. So one key is retried without waiting for
-  // earlier attempts, and the others as soon as that succeeds.
+  // A write that etcd has forwarded to its failed leader hangs for seconds. So `retry` keeps rewriting one key without
+  // waiting for earlier attempts, and writes all other keys as soon as that succeeds.
   const writeAll = (): Promise<unknown> => Promise.allSettled([...unwritten].map(write))
   const retry = (): boolean => {
     const [key] = unwritten
     if (key !== undefined) void Promise.allSettled([write(key).then((isWritten) => isWritten && writeAll())])
     return key === undefined
   }
-  // Opens the connections.
+  // This first pass of writes opens the connections before the measurement.
   await writeAll()
   return {
     run: () =>

@@ -1,4 +1,4 @@
-/** Clients that run in the benchmark's own process. */
+/** Benchmark loads that use Node.js client libraries, and so run in the benchmark's own process. */
 import { randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
@@ -68,7 +68,9 @@ export async function libraryLoad(system: System, operation: 'set' | 'get', conc
   }
 }
 
-/** Each run adds jobs in bulk to a new queue of BullMQ, and then completes them. */
+/**
+ * Creates the job queue benchmark. Each measurement adds jobs in bulk to a new BullMQ queue, and then completes them.
+ */
 export async function jobsLoad(port: number): Promise<Load> {
   const { Queue, Worker } = await loadBullMq()
   const connection = { host: '127.0.0.1', port, db: 1 }

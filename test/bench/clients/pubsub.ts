@@ -1,4 +1,4 @@
-/** Publishers and subscribers of one channel, spread over all nodes. */
+/** The pub/sub benchmark: publishers and subscribers of one channel, spread over all nodes. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
@@ -8,7 +8,10 @@ import type { Load, Run } from '../runner.js'
 
 const CHANNEL = 'news'
 const PAYLOAD_BYTES = 100
-/** A payload begins with one digit for its publisher, and this many for its number. */
+/**
+ * A message payload begins with one digit that identifies its publisher, followed by this many digits for the message's
+ * sequence number.
+ */
 const NUMBER_DIGITS = 10
 const PUBLISHER_COUNT_MAX = 10
 const MESSAGE_BYTES = encodeCommands(['message', CHANNEL, 'x'.repeat(PAYLOAD_BYTES)]).length
@@ -137,7 +140,7 @@ class PubSubLoad {
   }
 }
 
-/** Each publisher sends `pipeline` messages at a time. */
+/** Creates the pub/sub benchmark load. Each publisher sends `pipeline` messages at a time. */
 export function pubSubLoad(
   ports: readonly number[],
   { subscriberCount, pipeline }: Record<'subscriberCount' | 'pipeline', number>

@@ -3,7 +3,10 @@ import { keyCountOf } from '../../support/requests.js'
 import type { Load } from '../runner.js'
 import type { LoadShape } from './common.js'
 
-/** Random sets per key before gets are measured. About one key in 150 stays absent. */
+/**
+ * Before gets are measured, the keys are preloaded with this many times as many random sets as there are keys. About
+ * one key in 150 stays absent.
+ */
 const PRELOAD_FACTOR = 5
 
 /**

@@ -1,4 +1,4 @@
-/** Collections in backups and exports, between two real nodes in this process. */
+/** Tests backups and exports of Redis collections, between two real nodes in this process. */
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { crc32 } from 'node:zlib'

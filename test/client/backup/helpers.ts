@@ -12,11 +12,16 @@ export type RequestInterceptor = (request: Request, send: () => Promise<ClusterR
 
 export const isPage = ({ method, path }: Request): boolean => method === 'GET' && path.startsWith('/v1/exports')
 export const isLaterPage = (request: Request): boolean => isPage(request) && request.path.includes('cursor=')
-/** The keys that a request writes as blocks. */
+/**
+ * Decodes the keys in the body of a block write, the bulk request that restore and import use. Empty for other
+ * requests.
+ */
 export const keysSent = ({ body }: Request): SavedKey[] =>
   Buffer.isBuffer(body) ? decodeSentBlocks(body).flatMap(({ keys }) => decodeSavedKeys(keys)) : []
 
-/** Runs a backup or a restore whose requests pass through `interceptor`. Its notes are added to `notes`. */
+/**
+ * Runs a backup or a restore whose requests pass through `interceptor`. Its progress messages are appended to `notes`.
+ */
 export async function runIntercepted<Result>(
   urls: readonly string[],
   interceptor: RequestInterceptor,
@@ -42,8 +47,8 @@ export async function runIntercepted<Result>(
 }
 
 /**
- * Calls `use` with a line for each key of the databases. It reads them by scans, which share no code with backups above
- * the disk.
+ * Calls `use` with one line of text for each key of the databases. The keys are read by scans, which share only the
+ * disk layer with backups, so they are an independent check.
  */
 export async function scanLines(
   client: Client,
@@ -59,7 +64,8 @@ export async function scanLines(
 }
 
 /**
- * An atomic batch, which must succeed. Unlike `Client.transact`, it takes operations as JSON has them.
+ * Executes an atomic batch, which must succeed. Unlike `Client.transact`, it takes operations in the JSON format of the
+ * HTTP API.
  */
 export async function batch(client: Client, db: number, operations: readonly object[]): Promise<void> {
   await client.batch({ db, operations })

@@ -1,4 +1,4 @@
-/** The reader of `gokeydb export` against a fake cluster. */
+/** Tests how `gokeydb export` reads keys, against a fake cluster. */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { readKeys } from '../../../src/client/backup/index.js'
 import { NodePool } from '../../../src/client/http/index.js'

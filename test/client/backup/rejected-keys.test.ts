@@ -1,4 +1,4 @@
-/** Restores and imports of which the cluster rejects some blocks. */
+/** Tests restores and imports in which the cluster rejects some of the blocks (batches of keys). */
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { backUp, restore } from '../../../src/client/backup/index.js'

@@ -18,7 +18,10 @@ import { run, start } from './test-node.js'
 import type { BackupTestNode } from './test-node.js'
 
 const RUN_COUNT = Number(process.env['ROUND_TRIP_RUNS'] ?? 6)
-/** The limit on the total size of a generated group of elements. It is more than one step of a program may change. */
+/**
+ * The limit on the total size of a generated group of elements. It is more than a single Redis command or script may
+ * change.
+ */
 const GROUP_BYTES_MAX = 5 * KIB * KIB
 const COUNTS = [2, 128, 512, 1024]
 const SIZES = [0, 120, 255, 512, 120 + 512, 4 * KIB, 34 * KIB, 64 * KIB, 128 * KIB, 512 * KIB, VALUE_SIZE_BYTES_MAX]
@@ -28,8 +31,8 @@ interface Shape {
   readonly type: CollectionType
   readonly groups: ReadonlyArray<readonly [count: number, sizeBytes: number]>
   /**
-   * The filler that elements share; they differ only at their ends. NDJSON writes it verbatim, as a six-byte escape, or
-   * in base64.
+   * The filler text that all elements share; they differ only at their ends. Depending on the filler, an NDJSON export
+   * writes it verbatim, as a six-byte escape, or in base64.
    */
   readonly padding?: string
   readonly keyBytes?: number

@@ -1,6 +1,6 @@
 /**
- * Tests faults that a healthy cluster and disk never show, against a fake cluster. Each case has killed a mutant that
- * no other test did.
+ * Tests how backup, restore and verify handle faults that a healthy cluster and disk never show, against a fake
+ * cluster. In mutation testing, each case caught a bug that no other test did.
  */
 import { truncateSync } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -41,7 +41,10 @@ interface FakeCluster {
   readonly clusterId?: () => string
 }
 
-/** @returns the exit code and the output */
+/**
+ * Runs `gokeydb backup`, `restore` or `verify` against a fake cluster.
+ * @returns the exit code and the output
+ */
 async function run(
   action: 'backup' | 'restore' | 'verify',
   files: readonly string[],

@@ -38,7 +38,7 @@ export async function rejects(
   return error
 }
 
-/** The first `count` items, or all. */
+/** Collects the first `count` items of an async iterable, or by default all of them. */
 export async function take<Item>(items: AsyncIterable<Item>, count = Infinity): Promise<Item[]> {
   const taken: Item[] = []
   for await (const item of items) if (taken.push(item) === count) break
@@ -49,7 +49,7 @@ export async function eventually(condition: () => Promise<boolean>): Promise<voi
   while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 10))
 }
 
-/** A promise that the test resolves. */
+/** Creates a promise, `opened`, that the test resolves by calling `open`. */
 export function gate<Value = void>(): { readonly opened: Promise<Value>; readonly open: (value: Value) => void } {
   let open!: (value: Value) => void
   return { opened: new Promise((resolve) => (open = resolve)), open }

@@ -22,7 +22,10 @@ const atOnce: Step = () => Promise.resolve({ kind: 'committed', revision: 7, res
 const never: Step = () => new Promise(() => {})
 const failure: Step = () => Promise.reject(new GoKeyDbError('no quorum', { code: 'no_quorum', outcome: 'unchanged' }))
 
-/** Takes a lease from a cluster that gives these responses in order. `requests` gets the requests. */
+/**
+ * Acquires a lease from a fake cluster that gives the responses in `steps` in order. Each request is appended to
+ * `requests`.
+ */
 async function take(ttlMs: number, steps: Step[], requests: string[] = []): Promise<Lease | undefined> {
   const transact = ({ checks, operations }: Transaction): Promise<TransactionResponse> => {
     requests.push(

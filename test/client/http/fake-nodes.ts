@@ -21,7 +21,10 @@ export const reply =
   }
 export const rejectWith = (status: number, code: string, outcome = 'unchanged'): Reply =>
   reply(status, { error: { code, message: code, outcome } })
-/** A response of `/v1/transactions`, with one JSON line for each of the request's first transactions. */
+/**
+ * Builds a response of `/v1/transactions`. The n-th of `lines` becomes the JSON result line of the request's n-th
+ * transaction.
+ */
 export const replyWithLines = (...lines: object[]): Reply =>
   reply(200, lines.map((line, index) => `${JSON.stringify({ index, ...line })}\n`).join(''))
 export const hangUp: Reply = (response) => {
@@ -32,7 +35,10 @@ export const staySilent: Reply = () => {}
 /** Nothing listens on this port (RFC 6335 reserves it), so a connection is refused. */
 export const UNREACHABLE_URL = 'http://127.0.0.1:1023'
 
-/** Runs `use` with servers that share one list of replies, which they give in order. The last one is repeated. */
+/**
+ * Runs `use` with fake HTTP nodes that share one list of responses. Each request gets the next response, and the last
+ * one is repeated.
+ */
 export async function withFakeNodes(
   count: number,
   replies: readonly Reply[],

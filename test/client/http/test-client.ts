@@ -20,7 +20,10 @@ const entryOf = (entry: StoredEntry): Entry => ({
   value: Buffer.from(entry.value ?? '')
 })
 
-/** The backend of `connect`, for tests that look at more than a `Database` shows. It uses only the given nodes. */
+/**
+ * A thin wrapper of `HttpBackend`, the client behind `connect`, for tests that need details that the public `Database`
+ * API hides. It contacts only the given nodes.
+ */
 export class Client {
   readonly #backend: HttpBackend
 
@@ -51,7 +54,10 @@ export class Client {
     ).status
   }
 
-  /** @param request its `limit` is that of one page */
+  /**
+   * Scans a database, and yields one page of entries at a time.
+   * @param request its `limit` is the size of one page
+   */
   async *scan(request: {
     database: number
     prefix?: Bytes

@@ -34,7 +34,10 @@ export class FakeClock implements Clock {
   }
 }
 
-/** A correct store, until a test replaces one of its behaviours. */
+/**
+ * A fake cluster for the fault lab's tests. It behaves as a correct key-value store, unless a test replaces `write` or
+ * `read`.
+ */
 export class FakeCluster implements ClusterClient {
   readonly keys = new Map<string, string>()
   readonly writers = new Set<string>()

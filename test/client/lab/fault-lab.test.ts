@@ -13,7 +13,10 @@ import { expect, suite } from '../../harness.js'
 import { withFixture } from '../../server/http/fixture.js'
 import { FakeClock, FakeCluster } from './fakes.js'
 
-/** The lab and the real supervisor, with fake processes. */
+/**
+ * The fault lab (which injects faults into the nodes of `gokeydb local`) and the real process supervisor, with fake
+ * child processes.
+ */
 class LabFixture {
   readonly clock = new FakeClock()
   readonly cluster = new FakeCluster()
@@ -75,7 +78,7 @@ class LabFixture {
     this.#done = []
   }
 
-  /** What was done to the processes since the last call. */
+  /** Returns the actions that were taken on the fake processes since the last call. */
   done(): string[] {
     return this.#done.splice(0)
   }

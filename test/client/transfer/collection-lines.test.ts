@@ -1,4 +1,7 @@
-/** Collections as parts and as lines of JSON. */
+/**
+ * Tests how Redis collections are encoded in files: as binary parts in backups, and as JSON lines in imports and
+ * exports.
+ */
 import { Readable } from 'node:stream'
 import type { Entry } from '../../../src/client/transfer/import-batch.js'
 import { formatLine } from '../../../src/client/transfer/ndjson.js'

@@ -17,9 +17,9 @@ export const expectingSetup = (number: number, count: number, wipes = 0): Bootst
 })
 
 /**
- * The nodes of a model check of bootstrapping with `expect`. At any time a node may receive the current status of any
- * other, or not. Each of these counts as a fault: a restart, a lost disk, a lost connection, and a status that is held
- * back and then arrives at any later time, after newer ones, even if its sender is long gone.
+ * Options for a model check of bootstrapping with `--expect N`. At any time a node may receive the current status of
+ * any other, or not. Each of these counts as a fault: a restart, a lost disk, a lost connection, and a status that is
+ * held back and then arrives at any later time, after newer ones, even if its sender is long gone.
  */
 export interface ExpectModelOptions {
   readonly expected: number
@@ -50,14 +50,17 @@ export interface ExpectModelState {
   readonly nodes: readonly Gatherer[]
   readonly held: readonly Status[]
   readonly faults: number
-  /** All clusters that were ever bootstrapped, also on disks that are lost now. */
+  /**
+   * The ids of all clusters that were ever bootstrapped, including those known only to disks that have since been lost.
+   */
   readonly bootstrapped: readonly ClusterId[]
 }
 
 /**
- * The model of bootstrapping with `expect`. Joining an existing cluster is not modelled, since that could only make a
- * second cluster less likely. A world (the state of all nodes) is complete if some node has a cluster or, with two
- * expected nodes, if one correctly requests operator intervention.
+ * The model of bootstrapping with `--expect N`, in which nodes form a cluster without a list of members. Joining an
+ * existing cluster is not modelled, since that could only make a second cluster less likely. A world (the state of all
+ * nodes) is complete if some node has a cluster or, with two expected nodes, if one correctly requests operator
+ * intervention.
  */
 export function expectModel({
   expected,

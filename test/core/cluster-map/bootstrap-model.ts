@@ -81,7 +81,7 @@ export interface Rules {
 export function createRules(faults: Faults): Rules {
   const nodes = new InternTable<NodeWorld>()
   const messages = new InternTable<Message>()
-  /** The reactions that are already known, by node and event. */
+  /** A cache of each node state's reaction to each event, indexed by the id of the node state. */
   const reactions: Array<Map<Event, Reaction>> = []
 
   const peersBefore = ({ position, wipes }: NodeWorld): PeerId[] =>

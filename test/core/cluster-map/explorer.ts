@@ -21,14 +21,20 @@ export interface Exploration {
   readonly deadEndCount: number
   /** The events that lead to one of the dead ends; undefined if there are none. */
   readonly deadEnd: readonly string[] | undefined
-  /** The distinct counts, over all explored runs, of members that have a peer id in a new cluster's first map. */
+  /**
+   * For each first cluster map in the explored runs, how many of its members are bound to a peer id. Each count is
+   * listed once.
+   */
   readonly boundCounts: ReadonlySet<number>
 }
 
-/** The rules of a model check. */
+/** The state space that the model checker explores: the initial state, the transitions, and the properties to check. */
 export interface Model<State> {
   begin(): State
-  /** Visits every successor state. Liveness must hold without the events for which `isFault` is true. */
+  /**
+   * Calls `visit` for every state that is one event away from `world`. Liveness must hold without the events for which
+   * `isFault` is true.
+   */
   successors(world: State, visit: (next: State, event: string, isFault: boolean) => void): void
   /** A key that identifies a state, so that the search visits each state once. */
   keyOf(world: State): string

@@ -43,7 +43,7 @@ const PEER = toPeerId('12D3KooWBXu3uGPMkjjxViK6autSnFH5QaKJgTwW8CaSxYSD6yYL')
 const P3 = toPartitionId(3)
 const LAST = toPartitionId(PARTITION_ID_MAX)
 
-/** Frozen: a change requires a migration of every node's disk. */
+/** Disk keys with their expected bytes. These must not change: a change requires a migration of every node's disk. */
 const GOLDEN: ReadonlyArray<readonly [name: string, key: Buffer, hex: string]> = [
   ['node', nodeKey(), '01'],
   ['batch', batchKey(), '02'],

@@ -23,9 +23,10 @@ interface Sent {
 }
 
 /**
- * Random log entries with the commands of four gateways. Groups of commands occur in any order, some of them late, and
- * some two or three times. Each group keeps its original floor, so the sequence number of a late command can be below
- * the floor of a group that is earlier in the log.
+ * Generates random log entries with the commands of four gateways (nodes that forward clients' writes). Groups of
+ * commands occur in any order, some late, and some two or three times. Each group keeps its original floor (the
+ * sequence number below which commands have expired), so a late command can be below the floor of a group that is
+ * earlier in the log.
  */
 function makeLog(random: Prng): OriginCommands[][] {
   const sent: Array<{ readonly at: number; readonly group: Sent }> = []

@@ -29,8 +29,8 @@ class InMemoryPartition {
   }
 
   /**
-   * Reads a few records of the expiry index. @returns a function that delivers them, or undefined if there is nothing
-   * to read
+   * Reads up to `countMax` records of the expiry index.
+   * @returns a function that passes them to the partition's state, or undefined if there is nothing to read
    */
   read(countMax: number): (() => void) | undefined {
     const { expired } = this.state.counts

@@ -7,7 +7,10 @@ import { TestPartition, del, from, peerId, set } from './harness.js'
 const PEER = peerId(0)
 const HEAD = '0807106418' // generation 7, floor 100, and the tag of the field `stamp`
 
-/** The fields of a session, encoded by hand. */
+/**
+ * Encodes a session record (what a partition remembers to deduplicate one node's writes) field by field, without the
+ * real codec.
+ */
 function payload(columns: { runs?: number[]; sequences?: number[]; revisions?: number[]; floor?: number }): Buffer {
   const writer = new Writer()
     .uint(1, 7)

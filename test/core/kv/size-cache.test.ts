@@ -12,7 +12,7 @@ const BUCKETS = { first: toBucket(0), last: toBucket(0) }
 
 suite('the cache of sizes', ({ test }) => {
   test('knows the last size of a key or none, within its memory', () => {
-    // The first two collide in FNV-1a.
+    // The keys 'declinate' and 'macallums' have the same FNV-1a hash.
     const names = fc.oneof(fc.nat(300).map(String), fc.constantFrom('declinate', 'macallums', 'k'.repeat(1000)))
     const puts = fc.array(fc.tuple(names, fc.option(fc.nat(2 ** 20), { nil: undefined })), {
       minLength: 400,

@@ -18,7 +18,10 @@ import { expect, suite } from '../../harness.js'
 import { from, key, peerId } from './harness.js'
 
 const ALL = { first: toBucket(0), last: toBucket(1) }
-/** Keys of database 0 that begin with `x` are in bucket 1. Odd databases are too. */
+/**
+ * Maps a key to its hash bucket in these tests. Bucket 1 has the keys of database 0 that begin with `x`, and all keys
+ * of odd databases.
+ */
 const bucketOf = (bytes: Uint8Array, database = 0): Bucket =>
   toBucket(database === 0 ? Number(bytes[0] === 0x78) : database % 2)
 const after = (ms: number): { kind: 'after'; ms: number } => ({ kind: 'after', ms })
@@ -88,7 +91,7 @@ class InMemoryPartition {
       : words(result ?? {})
   }
 
-  /** Applies a log entry that requests the removal of every record, whether it is dead or not. */
+  /** Applies a log entry that requests the removal of every record, even of those that are still live. */
   removeAll(): void {
     this.apply({ removals: [...this.records.values()].map(({ bucket, key: record }) => ({ bucket, record })) })
   }

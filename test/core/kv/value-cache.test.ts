@@ -97,7 +97,7 @@ suite('cache of values', ({ test }) => {
       ['declinate', 'macallums'],
       ['costarring', 'liquid']
     ] as const) {
-      // both pairs collide in FNV-1a
+      // In each pair, the two keys have the same FNV-1a hash.
       cache.put(first, value('1'))
       expect.is(cache.get(second), undefined)
     }

@@ -14,7 +14,7 @@ export const peerOf = (number: number): PeerId => peerOfName(`node${number}`)
 export const addressOf = (number: number, port = 9080): Multiaddr =>
   `/ip4/10.0.${number >> 8}.${number & 255}/tcp/${port}` as Multiaddr
 
-/** Signs and verifies records as the member with this number. */
+/** Returns the functions with which member `number` signs and verifies membership records. */
 export const signaturesOf = (number: number): Signatures => simulatedSignatures('membership tests', peerOf(number))
 
 /** The same record, signed by the member with this number. */
@@ -82,14 +82,14 @@ export class SingleNodeHarness {
     )
   }
 
-  /** Passes `updates` to the core, as gossip sent by member `from`. */
+  /** Passes `updates` to the membership state machine, as gossip sent by member `from`. */
   receiveGossip(from: number, ...updates: MemberRecord[]): void {
     this.core.step(peerOf(from), probe('ack', 0, updates), this.nowMs)
   }
 
   /**
-   * Tells the core that member `from` has declared some members dead, and advances time until the core considers them
-   * dead too.
+   * Tells the membership state machine that member `from` has declared some members dead, and advances time until the
+   * state machine considers them dead too.
    */
   declareDead(from: number, ...verdicts: MemberRecord[]): void {
     this.receiveGossip(from, ...verdicts)
@@ -100,7 +100,10 @@ export class SingleNodeHarness {
     this.core.step(peerOf(from), { kind: 'sync', records }, this.nowMs)
   }
 
-  /** Ticks at every deadline up to `untilMs`, and returns all effects since the last call. */
+  /**
+   * Advances the membership state machine through each of its timer deadlines up to `untilMs`. Returns all effects
+   * (such as messages to send) that it has produced since the last call.
+   */
   run(untilMs: number): MembershipEffects[] {
     const all = [this.#take()]
     while (this.core.nextDeadlineMs <= untilMs) {

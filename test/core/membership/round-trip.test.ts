@@ -3,7 +3,7 @@ import { SingleNodeHarness, peerOf, probe, record } from './records.js'
 import { MembershipSimulation } from './world.js'
 import type { SimulatedMember } from './world.js'
 
-/** Lets the core ping its only other member, which acks after `delayMs`. */
+/** Lets the membership state machine ping its only other member, which acks after `delayMs`. */
 function ackAfter(solo: SingleNodeHarness, delayMs: number): void {
   for (;;) {
     const ping = solo

@@ -15,7 +15,7 @@ export interface WorldSettings {
   readonly lossPerMille?: number
 }
 
-/** A process and its disk. */
+/** One node of the membership simulation: its process, and its disk, which survives a crash. */
 export class SimulatedMember {
   readonly number: number
   readonly peer: PeerId
@@ -41,7 +41,7 @@ export class SimulatedMember {
     this.peer = peerOf(number)
   }
 
-  /** The `Membership` instance (the core) of the running process. */
+  /** The membership state machine of the node's running process. */
   get running(): Membership {
     if (this.core === undefined) throw new Error(`node ${this.number} is not running`)
     return this.core
@@ -78,7 +78,10 @@ export class MembershipSimulation {
   readonly #settings: WorldSettings
   readonly #time = new Timeline()
   readonly #connected = new Set<string>()
-  /** The cores of processes that exited by themselves. Messages that they have already sent still arrive. */
+  /**
+   * The membership state machines of processes that exited by themselves. Messages that they have already sent still
+   * arrive.
+   */
   readonly #exited = new Set<Membership>()
   readonly #arrivalMs = new Map<string, number>()
   /** Whether all messages from one node to another are lost. */
@@ -215,7 +218,10 @@ export class MembershipSimulation {
     }
   }
 
-  /** Gives a node an input and executes the effects. */
+  /**
+   * Calls `input` on a node's membership state machine, and then executes the resulting effects, such as sending
+   * messages.
+   */
   act(node: SimulatedMember, input: (core: Membership) => void): void {
     input(node.running)
     this.#settle(node)

@@ -6,7 +6,10 @@ import { expect, suite } from '../../harness.js'
 const text = (value: string): Buffer => Buffer.from(value, 'utf8')
 const hex = (value: string): Buffer => Buffer.from(value, 'hex')
 
-/** Published by Ian Boyd (stackoverflow.com/a/31929528), checked there against the reference C++. */
+/**
+ * Test vectors for MurmurHash3, published by Ian Boyd (stackoverflow.com/a/31929528) and checked there against the
+ * reference C++.
+ */
 const PUBLISHED: ReadonlyArray<readonly [Buffer, seed: number, hash: number]> = [
   [hex(''), 0, 0x00000000],
   [hex(''), 1, 0x514e28b7],

@@ -8,7 +8,10 @@ const wholeKeyBucket = (value: string): number => murmur3_32(key(value)) >>> 22
 const COUNTS = Array.from({ length: 11 }, (_, bits) => 2 ** bits)
 const anyBucket = fc.nat(BUCKET_COUNT - 1).map(toBucket)
 
-/** These must never change: if a key hashed to another bucket, every existing cluster would lose data. */
+/**
+ * Known keys with their hash buckets. These must never change: if a key hashed to another bucket, every existing
+ * cluster would lose data.
+ */
 const GOLDEN: ReadonlyArray<readonly [key: string, bucket: number]> = [
   ['a', 240],
   ['key', 906],

@@ -47,14 +47,20 @@ const CHEAP = `
   XLEN x; XRANGE x 150 + COUNT 2; XREVRANGE x + - COUNT 2; XREAD COUNT 2 STREAMS x 150; XINFO STREAM x; XDEL x 150;
   XADD x * f v; XTRIM x MINID 5; XSETID x 9999999999999`
 
-/** Commands that access only their keys' own records, plus one garbage record for each tree. */
+/**
+ * Commands whose cost must not depend on the size of a collection. They access only their keys' own records, plus one
+ * record for each deleted B+tree that marks it as garbage.
+ */
 const CONSTANT = `
   TYPE z; EXISTS h l s z x; EXPIRE z 100; TTL z; PERSIST z; RENAME z y; RENAMENX y z; RENAME h z; SET l 1; DEL z; UNLINK x;
   SINTERSTORE s few`
 
 const commandsOf = (text: string): string[] => text.split(';').map((command) => command.trim())
 
-/** @returns how many records each command has read or changed, whichever is more */
+/**
+ * Runs the commands one by one.
+ * @returns for each command, how many records it has read or changed, whichever is more
+ */
 function costs(records: MemoryRecordStore, commands: readonly string[]): number[] {
   return commands.map((command) => {
     expect.match(`${command}: ${records.runCommand(wordsOf(command))}`, /^[^:]*: [^-]/)

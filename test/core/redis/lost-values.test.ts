@@ -3,8 +3,8 @@ import { expect, suite } from '../../harness.js'
 import { MemoryRecordStore } from './memory-record-store.js'
 
 /**
- * Records in which the key `lost` has lost both its value and its header, so it looks like an empty string whatever its
- * type was.
+ * Creates a store in which the key `lost` is damaged beyond repair. Both its value and its header are gone, so it looks
+ * like an empty string whatever its type was.
  */
 function withHole(): MemoryRecordStore {
   const records = new MemoryRecordStore()

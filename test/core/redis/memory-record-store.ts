@@ -6,7 +6,7 @@ import { bytesOf, hasWrites, Keyspace, runProgram, WorkMeter } from '../../../sr
 import type { Protocol, Source, SourceRecord } from '../../../src/core/redis/index.js'
 import { expect } from '../../harness.js'
 
-/** Applies the effects of programs to records in memory, as a replica does. */
+/** An in-memory store of records. It applies the changes that Redis commands produce, as a replica does. */
 export class MemoryRecordStore implements Source {
   readonly database = 1
   readonly generation = 0
@@ -18,7 +18,7 @@ export class MemoryRecordStore implements Source {
   /** How many records the last program has read, and changed. */
   readCount = 0
   changedCount = 0
-  /** The patches of the last program. */
+  /** The changes to records that the last program (a batch of Redis commands) produced. */
   patches: Patch[] = []
   mayOverwrite = true
   readonly #host = { random: new Prng('records'), scripts: undefined }

@@ -3,7 +3,7 @@ import type { GroupTuning } from '../../../src/core/replication/index.js'
 import type { ClusterOptions, PlantedFault } from './virtual-node.js'
 import type { LinkBehaviour } from './message-links.js'
 
-/** Short timeouts, so that there are many elections in a second. */
+/** Raft settings for the chaos runs. The timeouts are short, so that there are many elections in a second. */
 const chaosTuning: Partial<GroupTuning> = {
   heartbeatMs: 10,
   electionTimeoutMsMin: 60,
@@ -13,7 +13,7 @@ const chaosTuning: Partial<GroupTuning> = {
   snapshotTimeoutMs: 200
 }
 
-/** How often each fault is injected in the run with one seed. Probabilities are per thousand. */
+/** The fault rates of one chaos run (a nemesis, in Jepsen's terms). Probabilities are per thousand. */
 export interface Nemesis {
   readonly crashAfterVote: number
   readonly crashAfterAppend: number

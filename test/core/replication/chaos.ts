@@ -91,7 +91,7 @@ class ChaosRunner {
     return !this.#isCalm && this.#random.chance(perMille, 1000)
   }
 
-  /** Injects faults at the moments when they do most harm. */
+  /** Installs hooks that inject faults at the most harmful moments, such as a crash just after a vote. */
   #listen(): void {
     const { hooks, agenda } = this.cluster
     const nemesis = this.#nemesis
@@ -326,8 +326,8 @@ class ChaosRunner {
     }
     for (const node of cluster.nodes) {
       node.slowFlushMs = 0.2
-      // `transferLeadership` without a target (see `#fault`) marks a node as stopping. Until it restarts, such a node
-      // does not become leader.
+      // Restart every node. `transferLeadership` without a target (see `#fault`) marks a node as stopping, and such a
+      // node does not become leader until it restarts.
       cluster.crash(node)
       cluster.start(node)
     }

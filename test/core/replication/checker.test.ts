@@ -2,7 +2,7 @@ import { expect, suite } from '../../harness.js'
 import { runChaos } from './chaos.js'
 import type { PlantedFault } from './virtual-node.js'
 
-/** The error message of the first seed whose run fails because of the fault. */
+/** Runs chaos seeds with a deliberate bug, `fault`, until one fails. Returns that run's error message. */
 function find(fault: PlantedFault, seedsMax: number): string {
   for (let seed = 1; seed <= seedsMax; seed++) {
     try {

@@ -178,7 +178,7 @@ export class SimulatedRaftCluster implements SnapshotCluster {
     content.hardState = { ...content.hardState, term: toTerm(term) }
   }
 
-  /** The terms of the log on a disk. */
+  /** The term of each entry in the log on a node's disk. */
   termsOf(node: VirtualRaftNode): number[] {
     return node.disk.content.entries.map((entry) => entry.term)
   }
@@ -301,7 +301,10 @@ export class SimulatedRaftCluster implements SnapshotCluster {
     this.scheduleTurn(node)
   }
 
-  /** Runs a turn after an input: at once, or after a delay in which more inputs are collected. */
+  /**
+   * Schedules a turn (one pass of the node's main loop) after an input: at once, or after a random delay in which more
+   * inputs are collected.
+   */
   scheduleTurn(node: VirtualRaftNode): void {
     const { turnMsMax } = this.options
     if (turnMsMax === undefined || turnMsMax === 0) {

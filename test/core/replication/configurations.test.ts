@@ -155,7 +155,8 @@ suite('changes of the configuration', ({ test }) => {
     change(harness, 'remove', 1)
     const { term, lastIndex } = harness.flush().group
     harness.step(2, accepted(term, lastIndex))
-    // Commits the removal, but the group's effects have not been taken yet.
+    // This acknowledgement commits the removal. It bypasses the harness, so that the group's effects are not collected
+    // yet.
     harness.group.step(member(3), accepted(term, lastIndex), harness.nowMs)
     expect.is(
       harness.group.changeConfiguration({ kind: 'add-learner', member: member(1) }, harness.nowMs).kind,

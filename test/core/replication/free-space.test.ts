@@ -151,7 +151,8 @@ suite('free space on the disks of a group', ({ test }) => {
       say(harness, 3, freeSpace)
       harness.sent = []
       for (let times = 0; times < 2; times++) {
-        // The first call records the last log index; the second transfers leadership if the followers have reached it.
+        // Report the shortage twice. The first call records the last log index; the second transfers leadership if the
+        // followers have reached it.
         harness.group.setFreeSpace('short', harness.nowMs)
         harness.take()
         harness.pass(100)

@@ -2,12 +2,16 @@ import { toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { accepted, ReplicaHarness } from './replica-harness.js'
 
-/** Counts the heartbeats of 12 intervals. Followers reply at once, and never become quiescent. */
+/**
+ * Counts the heartbeats that the leader sends in 12 heartbeat intervals. Followers reply at once, and never become
+ * quiescent (idle).
+ */
 function countHeartbeats(harness: ReplicaHarness, peerCount: number, followers = [2, 3]): number {
   let count = 0
   for (let interval = 0; interval < 12; interval++) {
     harness.sent = []
-    // Other groups of the node replicate to the remaining peers.
+    // Simulate other Raft groups on this node that replicate to the remaining peers, so that the node has `peerCount`
+    // peers.
     for (let peer = 4; peer < 2 + peerCount; peer++) harness.windows.of(toMemberId(peer), 1 << 20, harness.nowMs)
     harness.pass(100 - (harness.nowMs % 100))
     const round = harness.peekSent('append', 2).at(-1)?.round

@@ -10,7 +10,7 @@ import type {
 } from '../../../protocols/replication/index.js'
 import type { DiskContent, MachineState } from './log-disk.js'
 
-/** The payload of a write: its number. */
+/** Encodes the number of a test write as the payload of its log entry. */
 export const payloadOf = (id: number): Uint8Array => Uint8Array.of(id >>> 24, id >>> 16, id >>> 8, id)
 export const writeOf = (entry: LogEntry): number => entry.payload.reduce((value, byte) => value * 256 + byte, 0)
 

@@ -155,7 +155,10 @@ suite('leadership transfer', ({ test }) => {
     expect.is(harness.takeSent('timeout-now').length > 0, true)
   })
 
-  /** Reports twice that the node is unfit, a heartbeat apart, as its driver does. */
+  /**
+   * Tells the Raft group twice, a heartbeat apart, that its node is unfit (too slow to lead), as the node's main loop
+   * does.
+   */
   const failing = (harness: ReplicaHarness): ReplicaHarness => {
     harness.group.setFitness('unfit', harness.nowMs)
     acknowledgeHeartbeats(harness, 100)

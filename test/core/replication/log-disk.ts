@@ -30,7 +30,10 @@ export class DiskContent {
     this.start = { index: toLogIndex(0), term: toTerm(0), configuration: initialConfiguration }
   }
 
-  /** Deletes everything except the term, the vote, and `index`, the last entry that may have been acknowledged. */
+  /**
+   * Wipes a replica that was removed from its group. Only the term and the vote are kept. `index`, the last entry that
+   * may have been acknowledged, becomes `voteFloor`.
+   */
   retire(index: LogIndex, initialConfiguration: LoggedConfiguration): void {
     this.start = { index: toLogIndex(0), term: toTerm(0), configuration: initialConfiguration }
     this.hardState = { ...this.hardState, commitIndex: toLogIndex(0) }
@@ -92,7 +95,7 @@ export class DiskContent {
   }
 }
 
-/** One batch: all of it becomes durable, or none of it. */
+/** A batch of disk writes. It is atomic: all of it becomes durable, or none of it. */
 class WriteBatch {
   readonly operations: Array<(content: DiskContent) => void> = []
   readonly afterDurable: Array<() => void> = []
@@ -117,7 +120,10 @@ export class SimulatedLogDisk {
   #life = 0
   readonly #startFlush: (done: () => void) => void
 
-  /** @param startFlush calls `done` when the flush is complete */
+  /**
+   * Creates the disk of a new replica.
+   * @param startFlush simulates the duration of one flush: it calls `done` when the flush is complete
+   */
   constructor(initialConfiguration: LoggedConfiguration, startFlush: (done: () => void) => void) {
     this.content = new DiskContent(initialConfiguration)
     this.#startFlush = startFlush
@@ -134,7 +140,10 @@ export class SimulatedLogDisk {
     else newest.afterDurable.push(callback)
   }
 
-  /** Ends a turn. */
+  /**
+   * Called at the end of a turn of the node's main loop. Queues the collected writes as a batch, and starts a flush
+   * unless one is running. With group commit, writes keep collecting while a flush runs.
+   */
   flush(): void {
     if (this.#gathering.operations.length > 0 && !(this.isGrouping && this.#isFlushing)) {
       this.#queue.push(this.#gathering)
@@ -154,7 +163,10 @@ export class SimulatedLogDisk {
     })
   }
 
-  /** Loses what is not durable. `keepsFlight`: the batch in flight was written just in time. */
+  /**
+   * Simulates a crash, which discards all writes that are not durable yet.
+   * @param keepsFlight whether the batch that is being flushed still reaches the disk
+   */
   crash(keepsFlight: boolean): void {
     this.#life++
     const [inFlight] = this.#queue

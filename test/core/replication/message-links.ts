@@ -64,7 +64,7 @@ export class LossyNetwork {
     this.#cut.clear()
   }
 
-  /** New connections: messages from now on do not wait for earlier ones. */
+  /** Simulates new connections on all links: messages sent from now on may overtake those that are still in flight. */
   reconnect(): void {
     this.#lastMs.clear()
   }

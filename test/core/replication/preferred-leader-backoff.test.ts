@@ -12,7 +12,7 @@ function interrupt(cluster: SimulatedRaftCluster): void {
   cluster.network.heal()
 }
 
-/** A group whose preferred voter was isolated once every 8 s, for this many minutes. */
+/** Runs a Raft group for this many minutes, and isolates its preferred leader once every 8 s. Returns the group. */
 function flapping(seed: string, minutes: number): SimulatedRaftCluster {
   const cluster = new SimulatedRaftCluster({ voters: 3, seed, preferred }).startAll()
   cluster.elect()

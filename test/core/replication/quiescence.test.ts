@@ -304,7 +304,8 @@ suite('a quiescent group', ({ test }) => {
 
   test('keeps its leader when a slave reads after a long time', () => {
     const { cluster, leader } = quiescentCluster('long rest')
-    // The group gets no input in this time, so it has not noted the latest node heartbeats when the read begins.
+    // The quiescent group gets no input during these 10 s. So when the read begins, the group has not yet taken note of
+    // the latest node-level heartbeats.
     cluster.runFor(10_000)
     cluster.read(cluster.nodes.find((node) => node !== leader)!)
     cluster.runFor(3000)

@@ -5,7 +5,10 @@ import { append, ReplicaHarness, voteRequest } from './replica-harness.js'
 
 const FAR = toTerm(1_000_000)
 
-/** One of three replicas. It has just learned that its last two entries are committed, and has applied them. */
+/**
+ * Creates the one replica of three that is left after a loss of quorum. It has just learned that its last two entries
+ * are committed, and has applied them.
+ */
 function left(): ReplicaHarness {
   const harness = new ReplicaHarness({ self: 2, boot: { term: 5, log: [4, 5, 5], commit: 1, voteFloor: 7 } })
   expect.ok(harness.group.learnCommitted(toLogIndex(3), toTerm(5)))

@@ -151,7 +151,7 @@ suite('followers that are not needed for a commit', ({ test }) => {
 })
 
 suite('entries that may lag', ({ test }) => {
-  /** Proposes an entry, which the quick follower confirms after 1 ms. */
+  /** Proposes an entry, which member 2, the faster follower, acknowledges after 1 ms. */
   function commit(harness: ReplicaHarness, size = 1, mayLag = true): void {
     harness.group.tick(harness.nowMs)
     harness.propose(size, mayLag)

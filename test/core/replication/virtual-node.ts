@@ -40,7 +40,10 @@ export interface ClusterOptions {
   readonly fault?: PlantedFault
 }
 
-/** Events that chaos runs and scenarios react to. */
+/**
+ * Callbacks for events in the simulated Raft cluster. Chaos runs and scenario tests use them to observe events and
+ * inject faults.
+ */
 export interface ClusterHooks {
   /** Returns true to drop the message. */
   drops?(from: VirtualRaftNode, to: MemberId, message: ReplicationMessage): boolean
@@ -93,7 +96,7 @@ export class VirtualRaftNode {
     this.machine = disk.content.machine
   }
 
-  /** The group of a running node. */
+  /** The node's Raft replica. Throws if the node is down. */
   get up(): ReplicationGroup {
     if (this.group === undefined) throw new Error(`member ${this.member} is down`)
     return this.group

@@ -10,8 +10,8 @@ import { eventually } from '../../process/processes.js'
 import { put, write } from './conformance.js'
 
 /**
- * Whether the backlog counts as large after one 100-byte write, in a fake LevelDB with a 10-byte cache and 1,000-byte
- * write buffers.
+ * Whether LevelDB's compaction backlog counts as large after one 100-byte write, in a fake LevelDB with a 10-byte cache
+ * and 1,000-byte write buffers.
  */
 function isLarge(memoryBytes: number, firstTableCount: number): boolean {
   const properties: Record<string, number> = {

@@ -26,7 +26,10 @@ const inOtherProcess = (directory: string): string =>
     encoding: 'utf8'
   }).stdout
 
-/** Opens the directory at the first moment at which its claim is free. LevelDB must then be closed already. */
+/**
+ * Retries opening the directory until the previous owner's lock (`node.claim`) is released. That owner must have closed
+ * LevelDB by then.
+ */
 async function openWhenFree(directory: string): Promise<NodeDisk> {
   for (;;) {
     try {
@@ -38,8 +41,9 @@ async function openWhenFree(directory: string): Promise<NodeDisk> {
 }
 
 /**
- * The open files of the database, the log and the claim; none where there is no /proc. Others do not count: Node.js
- * loses the descriptor of an asynchronous `open` that is in progress when its thread is terminated.
+ * Lists this process's open files in `directory` that belong to the database, the log or the lock file `node.claim`.
+ * Empty where there is no /proc. Other files are ignored, because Node.js leaks the descriptor of an asynchronous
+ * `open` that is in progress when its thread is terminated.
  */
 const openFilesIn = (directory: string): string[] =>
   (existsSync('/proc/self/fd') ? readdirSync('/proc/self/fd') : [])

@@ -59,7 +59,7 @@ export function text(bytes: Uint8Array | undefined): string | undefined {
 const pairs = (entries: readonly DiskEntry[]): string[] =>
   entries.map(({ key, value }) => `${text(key)}=${text(value)}`)
 
-/** Reads a range from its current position to its end. A disk may have read some of it in advance. */
+/** Consumes the rest of a range iterator, and discards the entries. The disk may have prefetched some of them. */
 export async function readToEnd(begun: AsyncIterator<readonly DiskEntry[]>): Promise<void> {
   while ((await begun.next()).done !== true);
 }

@@ -44,7 +44,8 @@ suite('damage to any one file of a disk', ({ test }) => {
     disk.tick(true)
     await disk.database.writeNoop()
     const older = copyOf(directory)
-    // LevelDB writes a table, and adds that to its manifest.
+    // Write until LevelDB starts a new log and deletes the old one. By then it has written a table and added it to its
+    // manifest.
     const logs = (): string =>
       filesOf(directory)
         .filter((file) => file.endsWith('.log'))

@@ -5,7 +5,7 @@ import { FreeSpaceMeter } from '../../../src/disk/level/free-space.js'
 import { expect, suite } from '../../harness.js'
 
 const RESERVE_BYTES = 1_000_000
-/** More than any disk has. */
+/** A number of bytes that is larger than any disk. */
 const TOO_MANY_BYTES = 2 ** 60
 
 const watched = (): Promise<FreeSpaceMeter> =>

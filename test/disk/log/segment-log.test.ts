@@ -44,11 +44,14 @@ suite('the log in segments', ({ test, beforeEach }) => {
     )
   })
 
-  /** Runs the pending steps. On a full disk they never end, so at most 1000 run. */
+  /** Runs the background steps that the log has scheduled. On a full disk they never end, so at most 1000 run. */
   const settle = (): void => {
     for (let left = log.files.isFull ? 1000 : Infinity; left > 0 && steps.length > 0; left--) steps.shift()?.()
   }
-  /** @returns whether the batch was acknowledged */
+  /**
+   * Writes the operations to the log as one batch.
+   * @returns whether the batch was acknowledged as durable
+   */
   const write = (...operations: DiskOperation[]): boolean => {
     let isDurable = false
     log.disk.write(operations, (error) => {
@@ -127,7 +130,10 @@ suite('the log in segments', ({ test, beforeEach }) => {
     for (let number = 0; number < 320; number += 8) expect.is(log.disk.get(keyOf(number))?.length, 4 + VALUE_BYTES)
   })
 
-  /** Empties a segment with hundreds of dead keys. @returns the most lookups in one step */
+  /**
+   * Lets the log's cleaner reclaim a segment with hundreds of deleted keys.
+   * @returns the most database lookups that the cleaner made in one step
+   */
   const longestStep = (atFirstLookup: () => void): number => {
     log = new VirtualLog(
       (step) => {

@@ -17,11 +17,14 @@ const CHUNK_BYTES = 16 * 1024
 class SimulatedLink {
   readonly window = new BulkCongestionWindow()
   #nowMs = 0
-  /** When the last byte will have left the queue. */
+  /** The time at which the link's queue will be empty, in ms. */
   #emptyMs = 0
   readonly #echoesMs: number[] = []
 
-  /** @returns the rate in bytes per ms, and the longest time that a byte spent in the queue */
+  /**
+   * Simulates the link for `forMs`.
+   * @returns the rate in bytes per ms, and the longest time that a byte spent in the queue
+   */
   run(forMs: number, bytesPerMs: number, roundTripMs: number): { rate: number; queueMs: number } {
     let [sentBytes, queueMs] = [0, 0]
     const mark = (): void => {

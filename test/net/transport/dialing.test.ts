@@ -266,7 +266,7 @@ suite('transport dialling', ({ test, afterEach }) => {
     b.transport.send(a.peer, 'membership', bytes('hello'))
     await until('the stream is open', () => framesOf(a).includes('hello'))
     b.transport.send(a.peer, 'membership', bytes('goodbye'))
-    // More than fits into the flow-control window.
+    // Send more data than fits into the flow-control window.
     for (let i = 0; i < 8; i++) b.transport.send(a.peer, 'kv', Buffer.alloc(50_000))
     await stopTestNodes(b)
     await until('the end of the connection', () => a.of('peer-disconnected').length === 1)

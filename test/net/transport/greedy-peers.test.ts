@@ -20,7 +20,7 @@ suite("a peer that tries to fill a node's memory", ({ test, afterEach }) => {
     const node = await startTestNode()
     const connection = await (await startHostileNode()).connect(addressOf(node))
     const stream = await connection.newStream(DHT_PROTOCOL)
-    // The beginning of a message of 1 MiB.
+    // Send only the beginning of a message: a length prefix of 1 MiB, and the first 20,000 bytes.
     stream.send(Buffer.concat([Buffer.from([0x80, 0x80, 0x40]), Buffer.alloc(20_000)]))
     await until('the stream is reset', () => stream.status === 'reset', 3000)
     expect.is(connection.status, 'open')

@@ -200,7 +200,7 @@ suite('transport robustness', ({ test, afterEach }) => {
     // Counts only the first stream; on a slow machine, that stream might be reset before the loop ends.
     let framesSent = 0
     for (let i = 0; i < 80; i++) {
-      // 400 MB
+      // Sends 400 MB in total: 80 times 50 frames of 100 kB.
       for (let j = 0; j < 50; j++) node.transport.send(hostile.peer, 'kv', Buffer.from(frame))
       const counters = node.transport.counters()
       if (counters.streamsLost === 0) framesSent = counters.framesSent

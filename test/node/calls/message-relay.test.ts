@@ -61,7 +61,7 @@ class RelayTestNetwork {
     )
   }
 
-  /** Lets a member handle a forwarded message. @returns how many frames it sends */
+  /** Lets member `at` handle a relayed message. @returns how many frames that member sends */
   passes(at: number, sender: number, from: number, to: readonly number[]): number {
     const before = this.#frameCount
     this.#nodes

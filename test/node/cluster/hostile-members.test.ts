@@ -172,7 +172,9 @@ class ByzantineMember {
     }
   }
 
-  /** Sends one message. A few of the randomly generated messages are malformed, and are not sent. */
+  /**
+   * Sends one forged message on a random channel. If the generated message happens to be malformed, nothing is sent.
+   */
   lie(): void {
     const channel = this.#pick<Exclude<ChannelName, 'pubsub'> | 'append'>([
       'append',

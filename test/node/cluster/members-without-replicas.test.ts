@@ -12,7 +12,10 @@ import { connect, invite, revoke } from '../closed-world.js'
 
 const isReady = ({ driver }: VirtualNode): boolean => driver?.readiness().ready === true
 
-/** A cluster of members with replicas, and the warnings that they have logged since it was ready. */
+/**
+ * Starts a cluster of the nodes in `names`. `warnings` collects what these nodes log as warnings or errors once the
+ * cluster is ready.
+ */
 async function cluster(
   names: string,
   tuning: Partial<NodeTuning> = {},

@@ -23,7 +23,7 @@ import { expect, suite } from '../../harness.js'
 import { joinedAfterLoss, recover } from '../recovery-scenario.js'
 import { startGrownCluster, mapOn } from '../scaling-world.js'
 
-/** A digest that requests a node's member list. */
+/** A digest (a list of member record versions, here empty) that makes its receiver respond with its member list. */
 const DIGEST: MembershipMessage = { kind: 'digest', reply: true, listed: [], remembered: [] }
 
 /** Starts a one-node cluster, and connects a non-member, which reads the node's handshake. */

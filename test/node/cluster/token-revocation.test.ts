@@ -76,9 +76,9 @@ const STORE_CALLS: Readonly<Record<string, Call>> = {
 }
 
 /**
- * Makes the calls together.
- * @param token the name of the token, which the node checks against its own map
- * @returns `done`, or the codes of the errors
+ * Makes the calls concurrently at node `at`.
+ * @param token the name of the token, which the node checks against its own cluster map
+ * @returns for each call, `done` or the code of its error
  */
 async function outcomes(world: World, at: string, calls: readonly Call[], token?: string): Promise<string[]> {
   const api = world.node(at).driver as NodeApi
@@ -122,7 +122,8 @@ suite('a node that has missed a revocation', ({ test }) => {
     test(`executes no call of the store for that token, ${what}`, async () => {
       const world = await afterMissedRevocation(deaf === 'c' ? 'abc' : 'abcd', deaf)
       expect.is(world.node(deaf).driver?.status().partitions.replicas, deaf === 'c' ? 1 : 0)
-      // Also accept `write_unknown`: the master's rejection of a write may wait for the map until the write times out.
+      // Also accept `write_unknown`: the master's rejection may be held until the node has the newer cluster map, and
+      // the write can time out first.
       for (const outcome of await outcomes(world, deaf, Object.values(STORE_CALLS), 'web'))
         expect.match(outcome, /^(unauthorized|write_unknown)$/)
       expect.is(await valueAt(world, 'a', 'password'), 'new')

@@ -32,7 +32,10 @@ const namesAt = (world: World, at: string): string =>
 const everywhere = (world: World, names: string): boolean =>
   world.running().every(({ name }) => namesAt(world, name) === names)
 
-/** @returns `done`, or the code of the error */
+/**
+ * Requests a change of tokens at node `at`.
+ * @returns `done`, or the code of the error
+ */
 async function change(world: World, at: string, what: TokenChange): Promise<string> {
   let outcome: string | undefined
   world.node(at).driver?.changeTokens(what, { timeoutMs: 3000 }, (failure: KvErrorDetail | undefined) => {

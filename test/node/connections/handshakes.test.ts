@@ -10,7 +10,10 @@ import { fake } from '../fake-context.js'
 const clusterId = clusterIdOf(1)
 const [self, node3] = [peerOf(1), peerOf(3)]
 
-/** A node that takes part in handshakes, and what it sends and does. */
+/**
+ * A `HandshakeManager` in a fake node. It records the messages that the manager sends, and the peers that it
+ * disconnects.
+ */
 class HandshakeNode {
   readonly members = new Set<PeerId>()
   readonly said: Array<readonly [PeerId, ClusterMessage]> = []

@@ -60,8 +60,8 @@ suite('the coordinator', ({ test }) => {
 
   test('moves many small partitions at a time beside large ones, and partitions of 100 KB or 1 MB nearly as fast', () => {
     /**
-     * Counts the coordinator's periodic checks until a new member has its share of the partitions: one count for the
-     * small, one for the large.
+     * Counts the coordinator's periodic checks until a new member has its share of the partitions. Returns one count
+     * for the small partitions, and one for the large ones.
      */
     const checksUntilBalanced = (largeBytes: number, largeCount: number): [small: number, large: number] => {
       const fixture = new CoordinatorFixture(3, 128)
@@ -201,7 +201,7 @@ suite('the coordinator', ({ test }) => {
     fixture.goneSince.set(2, 20_000)
     const held = fixture.load[1]!
     expect.ok(held > 0)
-    // This member would get replicas if the load were balanced now.
+    // Admit a sixth member. It would get replicas at once if the coordinator rebalanced now.
     fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(6), peer: peerOf(6) }).map
     for (let nowMs = 60_000; nowMs < 60_000 + REPLACE_AFTER_MS; nowMs += 500) expect.equal(fixture.commands(nowMs), [])
     fixture.settle(60_000 + REPLACE_AFTER_MS)
@@ -391,6 +391,7 @@ suite('the coordinator', ({ test }) => {
   })
 
   /**
+   * Tests the coordinator after two of six members are lost, which leaves some partitions without a quorum.
    * @param isHeard whether this node was already the coordinator before the machines were lost, and so has the masters'
    * reports from then
    */

@@ -53,8 +53,8 @@ suite('members that crash soon after each start', ({ test }) => {
 
   test('lose their replicas to others if they run, but are unreachable for three of every four seconds', async () => {
     const world = await startGrownCluster('restless network', 'abcd', 4, { tuning })
-    // Isolate c repeatedly until it loses its replicas. That took 32 to 360 s in 24 seeds, depending on which probes
-    // fall into the gaps.
+    // Isolate c repeatedly until it loses its replicas. That took 32 to 360 s in 24 seeds, depending on which
+    // failure-detector probes happen to be sent while c is reachable.
     for (const endMs = world.nowMs + 900_000; isPlaced(world, 'c') && world.nowMs < endMs;) {
       world.partition(['a', 'b', 'd'], ['c'])
       await world.run(3000)

@@ -180,7 +180,8 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const tolerances = (): string =>
       [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
     await world.run(35_000) // a round of probes, after which all members know each other
-    // The tolerance is still undefined on nodes that get no reports from masters. This read makes them request it.
+    // Nodes that get no reports from masters do not know the failure tolerance yet. Reading their status here makes
+    // them request it.
     expect.not.match(tolerances(), '0')
     await world.run(1000)
     expect.is(tolerances(), '1')

@@ -53,7 +53,7 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
     for (const name of 'acd') expect.ok(await world.until(() => isReady(world, name), 20_000))
     for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
     world.network.setLink(world.node('c').address, world.node('b').address, { bandwidth: 200_000 })
-    // The coordinator hears from the master later than from the new node.
+    // Delay the link between a and c, so that the coordinator gets the master's report later than the new node's.
     world.network.setLink(world.node('a').address, world.node('c').address, { delayUs: 50_000 })
     world.start('b')
     expect.ok(
@@ -91,7 +91,7 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
     await world.run(20_000)
     world.wipe('b')
     world.network.setLink(world.node('c').address, world.node('b').address, { bandwidth: 200_000 })
-    // The coordinator hears from the master later than from the new node.
+    // Delay the link between a and c, so that the coordinator gets the master's report later than the new node's.
     world.network.setLink(world.node('a').address, world.node('c').address, { delayUs: 50_000 })
     world.start('b')
     await waitUntilReady(world, 'b', 60_000)

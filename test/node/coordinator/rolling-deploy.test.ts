@@ -28,7 +28,10 @@ function beginLeave(world: World, name: string): void {
   world.node(name).driver?.changeMember(undefined, 'leave', { timeoutMs: 4000, whileRunning: true }, () => {})
 }
 
-/** Waits until all removals of members are due, and expects exactly `names` in the newest member's map. */
+/**
+ * Runs until all pending removals of members are due. Then expects exactly the members `names` in the cluster map of
+ * the last of them.
+ */
 async function expectMembersLater(world: World, names: string): Promise<void> {
   await world.run(2 * REPLACE_AFTER_MS)
   const { members } = mapOn(world, names.slice(-1))
@@ -81,8 +84,8 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
         const roleOf = (name: string): string | undefined => world.node(name).driver?.partitions()[0]?.role
         expect.equal([roleOf('a'), roleOf('b')], ['master', 'slave'])
         const old = role === 'master' ? 'a' : 'b'
-        // Setup: the new nodes catch up only after the old one is told to stop, and then fail at the first change of
-        // voters.
+        // Setup: the new nodes d and e catch up only after the old node is told to stop, and they crash at the first
+        // change of voters.
         world.crash('c')
         await world.run(5000)
         for (const name of 'de') startNew(world, name)

@@ -55,7 +55,10 @@ const held = (world: World): string[] =>
         .join(' ')}`
   )
 
-/** Whether the last plan is done, and every partition is on these nodes, in this order. */
+/**
+ * Whether the last resharding plan is done, and the replicas of every partition are on `names` (comma-separated), in
+ * this order.
+ */
 const isPlaced = (world: World, names: string): boolean =>
   mapOn(world, 'n1').plan?.state === 'done' &&
   world
@@ -138,7 +141,7 @@ suite('a configuration file that has changed', ({ test }) => {
 
   test('waits while another plan is running, and the node says so', async () => {
     const world = await bootstrapCluster('conflicting files')
-    // The plan waits for n4, n5 and n6, which are not running.
+    // This file starts a resharding plan that cannot finish: it needs n4, n5 and n6, which are not running.
     await restart(world, 'n1', file(world, 4, [...LEFT, ...RIGHT], [LEFT, RIGHT]))
     expect.ok(await world.until(() => mapOn(world, 'n2').plan?.state === 'running', 20_000))
     await restart(world, 'n3', file(world, 8, LEFT, [LEFT]))

@@ -267,9 +267,9 @@ suite('a merge', ({ test }) => {
       expect.equal(map.plan && scaling.nextCommands(map, map.plan, nowMs), [])
   })
 
-  // Found by the simulator (--leases 401449): a new coordinator's only report on the left partition dated from before
-  // the split that created the right one. That report showed the hash buckets of both, so the coordinator considered
-  // the merge complete, and the right partition's buckets had no owner.
+  // Found by the simulator (--leases 401449). Two partitions were being merged, but a new coordinator's only report on
+  // the left one dated from before the split that had created the right one. That report showed the hash buckets of
+  // both, so the coordinator considered the merge complete, and the right partition's buckets had no owner.
   test("is complete once the left partition's master has reported it since the decision; the same range from before the split does not count", () => {
     const merged = (mapEpoch: number): boolean => {
       const report: GroupPlacement = {

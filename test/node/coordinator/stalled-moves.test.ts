@@ -16,7 +16,7 @@ class MoveSimulator extends CoordinatorFixture {
   readonly stuck = new Set<number>()
   /** Members whose new replicas are still being filled. */
   readonly filling = new Set<number>()
-  /** Members that vote, but wait for a snapshot. */
+  /** Voters that have no data yet, because they are waiting for a snapshot. */
   readonly stateless = new Set<number>()
   nowMs = 0
   readonly #roles = new Map<PartitionId, GroupRoles>()

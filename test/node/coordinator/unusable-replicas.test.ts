@@ -47,8 +47,8 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
   })
 
   /**
-   * Four partitions, with all disks restored from images taken at different times under load, so some replicas have
-   * writes their leaders lack.
+   * Starts a cluster with four partitions, and restores all disks from images taken at different times under load. Some
+   * replicas then have writes that their leaders lack.
    */
   const restored = async (names: string): Promise<World> => {
     const world = await startGrownCluster(`restored in turn ${names}`, names, 4, {

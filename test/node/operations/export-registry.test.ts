@@ -1,6 +1,6 @@
 /**
- * Tests how long a node holds the export of a backup. What an export contains is checked by the simulator
- * (`store-backups.yaml`).
+ * Tests how long a node keeps an export open: the point-in-time view of a partition that a backup reads page by page.
+ * What an export contains is checked by the simulator (`store-backups.yaml`).
  */
 import { describeKvError, toBucket } from '../../../src/base/index.js'
 import { dataKey } from '../../../src/core/disk-format/index.js'

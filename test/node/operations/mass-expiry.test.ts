@@ -21,7 +21,7 @@ async function countAt(world: World, name: string): Promise<number | string> {
   return response.kind === 'count' ? response.keyCount : response.detail.code
 }
 
-/** Sets keys of database 1, which is one bucket. */
+/** Sets keys that expire after `ms`. They are in database 1, all of whose keys are in one hash bucket. */
 async function set(world: World, keys: readonly string[], ms: number): Promise<void> {
   const operations = keys.map((key) => ({ ...setOf(key, 'v'), expiry: { kind: 'after', ms } as const }))
   expect.is((await transact(world, 'a', operations, { database: 1 })).kind, 'committed')

@@ -77,7 +77,10 @@ function read(source: Source, limits: PageLimits, stopAfter: number): PagePart {
   }
 }
 
-/** Merges a page of 1,000 out of 20,000 keys in 200 runs. @returns the number of rounds, and how many keys were read */
+/**
+ * Merges one scan page of 1,000 keys, out of 20,000 keys that `runOf` distributes over 200 sorted runs.
+ * @returns how many rounds of reads the merge needed, and how many keys were read
+ */
 function costOf(runOf: (index: number) => number): { rounds: number; readCount: number } {
   const sources = Array.from({ length: 200 }, (): FoundKey[] => [])
   for (let index = 0; index < 20_000; index++)

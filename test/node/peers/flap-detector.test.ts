@@ -65,7 +65,10 @@ suite('flapping members', ({ test }) => {
 
   test('the running time of a process that was replaced by a new one counts as absence, however short the gap between the two', () => {
     const flapDetector = new FlapDetector(60_000)
-    /** Restarts the member every `everyMs`. Returns its accumulated downtime in ms that uptime has not offset yet. */
+    /**
+     * Restarts the member every `everyMs`. Returns its downtime balance in ms, which grows while it counts as absent
+     * and shrinks while it counts as present.
+     */
     const owedAfter = (fromMs: number, everyMs: number, untilMs: number): number => {
       for (let nowMs = fromMs; nowMs < untilMs; nowMs += 500)
         flapDetector.update(

@@ -99,7 +99,8 @@ class DoubleBufferedStore {
   }
 
   /**
-   * Replaces the data by the draft.
+   * Replaces the partition's data by the draft: the incoming snapshot that was written to the buckets' spare storage
+   * area.
    * @param isKilled whether the process ends as soon as the replacement is on the disk
    */
   replace(isKilled: boolean): void {

@@ -45,7 +45,10 @@ export async function subscribe(
   return client
 }
 
-/** @returns an array that receives the result when it arrives */
+/**
+ * Publishes a message through `node`.
+ * @returns an array that receives the result when it arrives
+ */
 export function publish(node: VirtualNode, text: string, sizeBytes = 8): PublishResponse[] {
   const responses: PublishResponse[] = []
   const payload = Buffer.alloc(sizeBytes, ' ')

@@ -2,8 +2,8 @@ import { BackgroundThrottle } from '../../../src/node/replicas/proposals/backgro
 import { expect, suite } from '../../harness.js'
 
 /**
- * Simulates ten seconds of background work at `keysPerMs` under client load. @returns the work's share of the time, and
- * its largest step
+ * Simulates ten seconds of throttled background work, which handles `keysPerMs`, under client load.
+ * @returns the fraction of the time spent on that work, and the most keys in one of its steps
  */
 function simulateWork(requestsPerSecond: number, keysPerMs: number): { share: number; largest: number } {
   const throttle = new BackgroundThrottle()

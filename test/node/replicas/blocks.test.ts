@@ -1,6 +1,6 @@
 /**
- * Tests how blocks are proposed. How they are applied is checked by `test/core/kv/blocks.test.ts`, and by the
- * simulator.
+ * Tests how a master proposes blocks: the batches of sorted keys that restore and import write. How they are applied is
+ * checked by `test/core/kv/blocks.test.ts`, and by the simulator.
  */
 import { bucketOf } from '../../../src/core/placement/index.js'
 import type { BlockResponse, StoreApi } from '../../../src/ports/index.js'

@@ -16,8 +16,9 @@ const MAP = createTestMap({ nodeCount: 1, partitionCount: 2, replicaCount: 1 })
 const RIGHT = MAP.partitions[1]!
 
 /**
- * Applies a partition split on a member that has already had a replica of the split's right half.
- * @returns the replicas that it starts, or undefined if it rejects the split
+ * Applies a partition split late, on a member that already had a replica of the new partition (the right half) and has
+ * since been removed from that group.
+ * @returns the replicas that the member starts, or undefined if it rejects the split
  */
 function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
   const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit

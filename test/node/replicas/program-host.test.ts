@@ -16,7 +16,10 @@ const step = (text: string): ProgramStep => ({
   originReplies: []
 })
 
-/** Runs a script that pushes and then throws, between two other pushes. */
+/**
+ * Runs a script that pushes to a list and then throws `thrown`, between two other push commands. Returns the replies
+ * and the log messages.
+ */
 function around(thrown: Error): { readonly replies: readonly string[]; readonly log: readonly string[] } {
   const scripts: ScriptEngine = {
     check() {},

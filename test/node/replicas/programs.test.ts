@@ -202,7 +202,8 @@ suite('programs in a cluster', ({ test }) => {
     const waiters = [await pop(world, master === 'a' ? 'b' : 'a'), await pop(world, master)]
     const { replica } = [...queuesOf(world, master).all()][0]!
     await world.run(59_000)
-    // Detect the end of the blocking wait: the master then requests a read index.
+    // Detect the moment at which the blocked command's wait expires and is renewed: the master then requests a read
+    // index.
     let hasEnded = false
     const read = replica.read.bind(replica)
     replica.read = (...args) => {

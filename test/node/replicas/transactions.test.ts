@@ -20,7 +20,7 @@ const queueOf = (world: World, name: string): RequestQueue =>
   [...(world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.replicas.queues.all()][0]!
 const masterOf = (world: World): string =>
   world.running().find(({ name }) => queueOf(world, name).replica.isMaster)?.name ?? ''
-/** The keys on each node's disk. */
+/** The number of keys on each node's disk. */
 const keyCounts = (world: World): number[] =>
   world.running().map(
     ({ driver }) =>

@@ -10,7 +10,7 @@ import { recover } from '../recovery-scenario.js'
 import { startGrownCluster, waitUntilReady } from '../scaling-world.js'
 
 const PARTITION = toPartitionId(0)
-/** Field 1, with a length that exceeds the payload. */
+/** An undecodable protobuf payload: field 1, with a length that exceeds the payload. */
 const GARBAGE = Buffer.from('0a7f', 'hex')
 
 function replicaOn(world: World, name: string, partition: PartitionId = PARTITION): Replica {

@@ -10,7 +10,10 @@ const origin = namedOrigin(NAMES, { partitions: 1, groups: [NAMES] })
 
 const roleOf = (world: World, name: string): string | undefined => world.node(name).driver?.partitions()[0]?.role
 
-/** Three nodes, of which c was away for so long that it gets the state as a snapshot. */
+/**
+ * Starts three nodes, and keeps c down until it has missed too many writes to catch up from the log. Returns once c has
+ * restarted and is installing a snapshot.
+ */
 async function behind(seed: string): Promise<World> {
   const world = new World({ seed, tuning: { logRetainBytes: 1024, logBytesMin: 1024, lazyFlushMs: 10 } })
   for (const name of NAMES) world.add(name, origin)

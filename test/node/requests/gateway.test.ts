@@ -233,8 +233,8 @@ suite('a gateway', ({ test }) => {
     [500, undefined, 'not while its value may be arriving'],
     [8000, 4000, 'once more has arrived than can be in front of its value']
   ] as const) {
-    // A read-write transaction is resent as cautiously as a read: the master's session does not keep a large value, so
-    // a resent transaction gets no results.
+    // A read-write transaction is resent as cautiously as a read. The master deduplicates retries, but does not
+    // remember large result values, so a resent transaction would get no results.
     for (const what of ['read', 'transaction that reads and writes'])
       test(`resends a pending ${what} to a node that cannot receive inquiries: ${when}`, () => {
         const fixture = new GatewayFixture(1)

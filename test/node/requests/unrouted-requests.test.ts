@@ -56,7 +56,10 @@ class PartlyRoutableGateway {
     )
   }
 
-  /** Sends requests for one of the partitions. @returns how many of them were rejected at once */
+  /**
+   * Sends `count` reads: with `isLost` to the partition that has no reachable replica, otherwise to the other one.
+   * @returns how many of them were rejected at once
+   */
   get(isLost: boolean, count: number): number {
     let rejected = 0
     for (let at = 0; at < count; at++)
@@ -73,7 +76,10 @@ class PartlyRoutableGateway {
     return rejected
   }
 
-  /** Writes a value of 1 MiB to one of the partitions. @returns whether the write was rejected at once */
+  /**
+   * Writes a value of 1 MiB: with `isLost` to the partition that has no reachable replica, otherwise to the other one.
+   * @returns whether the write was rejected at once
+   */
   set(isLost: boolean): boolean {
     let isRejected = false
     this.#gateway.write(

@@ -77,13 +77,14 @@ suite('the background scrub', ({ test }) => {
 suite('a scrub that is requested', ({ test }) => {
   test('does not end before the only good copy of a value was compared with the repaired ones', async () => {
     const world = await startFilledCluster('abc')
-    // Uses many keys, so that one falls into the last scrub pass, after which no other work is left.
+    // Use many keys, so that one of them is checked in the last pass of the scrub, when no other work is left.
     const keys = Array.from({ length: 16 }, (_, at) => `key ${at}`)
     for (const key of keys) await world.set('a', key, 'good')
     await world.run(1500)
     for (const key of keys) for (const name of 'ab') world.node(name).disk.corrupt(recordOn(world, name, key).key, 70)
     for (const { disk } of world.running()) disk.flushFactor = 200 // so that the second comparison takes a while
-    // The members respond at different times, so each response must be correct by itself.
+    // The members respond at different times, so check each response by itself: a member that reports no work left must
+    // also have no uncompared values.
     const members = await scrub(world, undefined, (responses) => {
       for (const { name, progress } of responses)
         if (progress?.leftCount === 0) expect.is(progress.uncomparedCount, 0, name)

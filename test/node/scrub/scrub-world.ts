@@ -54,7 +54,7 @@ export const nodeWith = (world: World, role: 'master' | 'slave'): string =>
   world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)?.name ?? ''
 
 /**
- * Runs a scrub and polls for its result, as `gokeydb scrub` does.
+ * Runs a scrub (a check of all replicas for damaged data) and polls for its result, as `gokeydb scrub` does.
  * @param meanwhile called after the first response
  * @param watch gets every response, and makes the polling continuous
  */
@@ -79,7 +79,7 @@ export async function scrub(
   throw new Error('the scrub does not end')
 }
 
-/** Each finding as `member kind state key`. */
+/** Formats each problem that a scrub has found as `member kind state key`. */
 export const findingsOf = (members: readonly ScrubbedMember[]): string[] =>
   members.flatMap(({ name, progress }) =>
     (progress?.findings ?? []).map(({ kind, state, key = [] }) =>

@@ -10,8 +10,8 @@ import { expect, suite } from '../../harness.js'
 const SPECIAL: Readonly<Record<string, string>> = { '-': NO_VOTE, '!': MISCOUNTED }
 
 /**
- * Parses votes: a word for each member, with a letter for each bucket. `-` is no vote, `!` a wrong count, and `?` a
- * silent member.
+ * Parses the replicas' votes in a scrub (a comparison of their data): a word for each member, with a letter for its
+ * vote on each bucket. `-` is no vote, `!` a wrong count, and `?` a member that did not respond.
  */
 const votesOf = (text: string): Votes =>
   new Map(

@@ -27,7 +27,10 @@ const VERIFIES = 'a master verifies its replica before another one is deleted'
 const keyOf = (at: number): Buffer => Buffer.from(`key ${at}`)
 const storageKey = (at: number, isBack = false): Buffer => dataKey(bucketOf(keyOf(at), 0), keyOf(at), isBack)
 
-/** Three nodes with one partition, whose logs are too short to fill a new replica. */
+/**
+ * Three nodes with one partition, on which tests damage stored values. The logs retain so little that a new replica
+ * needs a snapshot.
+ */
 class DamageTestCluster {
   readonly logged: string[] = []
   readonly world: World
@@ -62,7 +65,10 @@ class DamageTestCluster {
     return disk.get(storageKey(at)) ?? disk.get(storageKey(at, true))
   }
 
-  /** Flips a bit in the last byte of a value: a different bit on each node. */
+  /**
+   * Damages the value of key number `at` on each named node, by flipping a bit in its last byte: a different bit on
+   * each node.
+   */
   damage(at: number, ...names: string[]): void {
     for (const name of names) {
       const bit = 8 * ((this.record(name, at)?.length ?? 0) - 1) + NAMES.indexOf(name)
@@ -84,7 +90,7 @@ class DamageTestCluster {
       .filter(({ value }) => Buffer.from(value).includes(text))
   }
 
-  /** Leaves each node with the only good copy of one key. */
+  /** Damages three keys, each on all nodes but one, so that each node has the only good copy of one key. */
   damageAllButOne(): void {
     for (const [at, good] of NAMES.entries()) this.damage(at, ...NAMES.filter((name) => name !== good))
   }
@@ -133,7 +139,8 @@ class DamageTestCluster {
 const OLD_TEXT = 'old'.repeat(70)
 
 /**
- * Runs the commands as one program, because a slave stops applying at the first program that needs a damaged record.
+ * Runs the commands as one program, so that they share a log entry. This matters because a slave stops applying its log
+ * at the first program that needs a damaged record.
  */
 const logAtOnce = (world: World, at: string, ...commands: string[][]): Promise<unknown> =>
   callStore(world, at, (store, callback) =>
@@ -149,7 +156,7 @@ async function recovered(
   write: (world: World, master: string) => Promise<void>,
   meanwhile?: (nodes: DamageTestCluster, survivor: string) => Promise<void>
 ): Promise<{ world: World; survivor: string }> {
-  // Allow a large log, so that the slave's does not fill up while it cannot apply entries.
+  // Allow a large log, so that the damaged slave's log does not fill up while it cannot apply entries.
   const nodes = await new DamageTestCluster(seed, { logRetainBytes: 2 ** 24, logBytesMax: 1 }).bootstrap()
   const { world } = nodes
   const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
@@ -178,8 +185,8 @@ suite('the last good copy of a value', ({ test }) => {
       await nodes.replace(nodes.withRole(role)[0] ?? '')
       await nodes.restart(...nodes.world.running().map(({ name }) => name))
       await expectAllKeys(nodes.world, 'n4', KEY_COUNT)
-      // Only if the master moved must its successor verify its replica, since it was not the one that sent the
-      // snapshot.
+      // The new replica has to be verified only if the master was the one that moved: its successor is then not the
+      // node that sent the snapshot.
       expect.is(nodes.logged.includes(VERIFIES), role === 'master')
     })
 
@@ -362,8 +369,8 @@ suite('damage in a state that is transferred', ({ test }) => {
 
   test('a recovery leaves out such programs also after a crash between the transaction and them', async () => {
     const write = async (world: World, master: string): Promise<void> => {
-      // Make the state large, so that it is stored after every few entries. A lost value in another bucket then stalls
-      // the recovery.
+      // Make the state large, so that the recovery stores its progress after every few entries. A lost value in another
+      // bucket then stalls the recovery.
       await world.set(master, 'padding', '.'.repeat(300_000))
       await transact(world, master, [needing('short'), NEW_TEXT], { database: 1 })
       for (let count = 0; count < 8; count++) await world.set(master, 'later', 'stored by the recovery')

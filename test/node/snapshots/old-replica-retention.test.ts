@@ -140,7 +140,7 @@ suite('an old replica that a snapshot replaces', ({ test }) => {
         .reduce((sum, { value }) => sum + value.length, 0)
     const sizeBytes = usedBytes()
     const measure = (): void => {
-      // the database needs more space than the values
+      // Simulate storage overhead: each additional byte of values uses up 1.3 bytes of disk space.
       disk.availableBytes = 1.1 * sizeBytes - 1.3 * (usedBytes() - sizeBytes)
       world.events.after(20_000, measure)
     }

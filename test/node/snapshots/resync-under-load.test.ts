@@ -64,7 +64,7 @@ suite('a slave that needs a snapshot', ({ test }) => {
       isCaughtUp = await world.until(checkCaughtUp, everyMs)
     }
     for (let key = 0; isCaughtUp && key < KEYS; key++) {
-      // the slave must stay caught up
+      // Keep writing, to check that the slave stays caught up and needs no second snapshot.
       await set(key)
       await world.until(checkCaughtUp, everyMs)
     }

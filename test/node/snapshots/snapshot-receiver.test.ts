@@ -37,7 +37,9 @@ const mapHeader: SnapshotHeader = {
 class SnapshotReceiverFixture {
   /** Callbacks that wait for a disk write. */
   readonly waiting: Array<() => void> = []
-  /** Completions that wait for a later turn of the event loop. */
+  /**
+   * Results of snapshot installation steps that are to be delivered to the receiver in a later turn of the event loop.
+   */
   readonly #turns: InstallCompletion[] = []
   readonly closed: Array<string | undefined> = []
   /** For each deletion on the disk, whether the receiver waits for it. */
@@ -127,7 +129,7 @@ class SnapshotReceiverFixture {
     this.receiver.frame(1, encodeSnapshotFrame(frame), 0)
   }
 
-  /** The disk finishes all writes. */
+  /** Completes all pending disk writes. */
   settle(): void {
     while (this.waiting.length + this.#turns.length > 0) {
       this.waiting.shift()?.()
@@ -140,7 +142,7 @@ class SnapshotReceiverFixture {
 suite('the receiver of a snapshot', ({ test }) => {
   test('offers a free permit to the next waiting stream if the first one is rejected', () => {
     const fixture = new SnapshotReceiverFixture()
-    // Open two more streams than there are permits, so that two have to wait.
+    // Open two more snapshot streams than the receiver handles at once, so that two have to wait for a permit.
     for (let stream = 2; stream <= 10; stream++) fixture.receiver.onOpened(stream, peerOf(2))
     fixture.isAccepted = false
     fixture.receiver.onClosed(2, 'reset')

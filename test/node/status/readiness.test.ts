@@ -26,7 +26,8 @@ function isCaughtUp(world: World, name: string): boolean {
 }
 
 suite('a node that has restarted', ({ test }) => {
-  // 60 missed values are still in the masters' logs; catching up on 200 needs snapshots.
+  // A node that has missed 60 values can still get them from the masters' logs. One that has missed 200 needs
+  // snapshots.
   for (const count of [60, 200]) {
     test(`is ready at once, but behind until it has the ${count} values that it missed`, async () => {
       const world = await startGrownCluster('behind', 'abc', 4, {

@@ -7,7 +7,10 @@ import { fakeContext } from '../fake-context.js'
 
 const BUCKET = toBucket(0)
 
-/** A history whose chunks stay in memory. */
+/**
+ * Creates an empty `ChangeHistory` (the recent changes kept for watches) on a fake disk that stores nothing, so its
+ * chunks stay in memory.
+ */
 function emptyHistory(freeSpace: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): ChangeHistory {
   const commit = { put() {}, putParts() {}, delete() {}, afterNextFlush() {}, freeSpace }
   return new ChangeHistory(
@@ -20,7 +23,7 @@ function emptyHistory(freeSpace: 'ample' | 'short' = 'ample', historyMemoryBytes
   )
 }
 
-/** The replica applies the change with this revision. */
+/** Adds a change with revision `at` to the history, as a replica does when it applies a write. */
 function apply(history: ChangeHistory, at: number): void {
   const revision = toRevision(at)
   const change = {

@@ -11,8 +11,8 @@ import { startGrownCluster, mapOn } from '../scaling-world.js'
 import { oneKey, prefix, setOf, transact, WatchClient } from '../watch-client.js'
 
 /**
- * Starts a cluster in which database 1 has a change that is in no replica's change history, and a replica is down. So a
- * watch from revision 0 waits five seconds for its reset.
+ * Starts a cluster in which a change to database 1 is in no replica's change history, and one replica is down. A watch
+ * from revision 0 therefore waits five seconds before it gets a `reset` event.
  */
 async function withLostHistory(seed: string): Promise<World> {
   const world = await startGrownCluster(seed, 'abc', 1)

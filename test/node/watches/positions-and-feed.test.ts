@@ -213,15 +213,19 @@ suite('the head revisions of a watch', ({ test }) => {
   })
 })
 
-/** Two keys of the lower half of the buckets, and one of the upper half. */
+/**
+ * Candidate keys. `LOW` and `OTHER_LOW` are two that hash into the lower half of the buckets, and `HIGH` is one in the
+ * upper half.
+ */
 const LETTERS = [...'abcdefghijklmnop']
 const [LOW = '', OTHER_LOW = ''] = LETTERS.filter((key) => bucketOf(Buffer.from(key)) < 512)
 const HIGH = LETTERS.find((key) => bucketOf(Buffer.from(key)) >= 512) ?? ''
 
 /**
- * Two halves of a partition have the head revisions `lowHead` and 1. They then merge, and their log changes `other`,
- * `LOW` and `other` again, with the revisions 2 to 4. A watch of `LOW` has got revision 3 by the time that a new watch
- * of both keys receives the head revisions. @returns the revisions that the new watch gets
+ * Tests a watch that starts during a merge. Two partitions have the head (latest) revisions `lowHead` and 1. They
+ * merge, and the merged log changes the keys `other`, `LOW` and `other` again, with the revisions 2 to 4. An existing
+ * watch of `LOW` has got revision 3 by the time that a new watch of both keys receives the head revisions.
+ * @returns the revisions that the new watch gets
  */
 async function revisionsOfNewWatch(other: string, lowHead: number): Promise<number[]> {
   const map = mapOn(await startGrownCluster('uneven-feed', 'a', 2), 'a')
@@ -377,7 +381,7 @@ suite('a watch after a reset', ({ test }) => {
       0
     )
     for (const head of [0, 1]) {
-      // The head revision is read twice: before and after the state is read.
+      // The watch reads the partition's head (latest) revision twice: before and after it reads the keys.
       step()
       reads[head]?.({ kind: 'head', range, revision: toRevision(head) })
     }

@@ -23,7 +23,10 @@ function make(api: NodeApi, name: CallName, options: object = {}): unknown[] {
   return responses
 }
 
-/** A guarded node that records the options of the calls that reach it, and what the client is charged. */
+/**
+ * Wraps a fake node in the permission checks for `principal`. `reached` has the options of each call that passed the
+ * checks, and `charged` the ms of work that were charged to the client.
+ */
 function guarded(principal: Principal): { api: NodeApi; reached: Map<unknown, CallOptions>; charged: number[] } {
   const reached = new Map<unknown, CallOptions>()
   const charged: number[] = []

@@ -1,6 +1,6 @@
 /**
- * Both front ends in this process, in front of a real node with a simulated disk and clock. The test decides which
- * tokens exist, and every client needs one.
+ * A test fixture that runs the HTTP and Redis servers in this process, in front of a real node with a simulated disk
+ * and clock. The test decides which tokens exist, and every client needs one.
  */
 import { Authenticator, ClientLimiter, newSecret } from '../../../src/server/access/index.js'
 import type { ClientQuota, AuthenticatorOptions } from '../../../src/server/access/index.js'

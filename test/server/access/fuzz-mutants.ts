@@ -107,7 +107,10 @@ const JSON_VALUES = [
   `${'['.repeat(7000)}${']'.repeat(7000)}`,
   `[${'"a",'.repeat(300)}"a"]`
 ]
-/** How often a part is repeated: around the limits of a transaction and of a watch. */
+/**
+ * How many times a mutation repeats a part of a request. The counts lie around the size limits of a transaction and of
+ * a watch.
+ */
 const REPETITIONS = [2, 33, 127, 128, 129, 1000, 1001]
 /** Headers that no valid sample has. */
 const ODD_HEADERS = [
@@ -273,7 +276,8 @@ export class RequestMutator {
   }
 
   #mutate(old: string): string {
-    // A long run with a mismatching end triggers catastrophic backtracking in a careless regular expression.
+    // Sometimes use one character repeated many times, with a different ending. Such input triggers catastrophic
+    // backtracking in a careless regular expression.
     if (this.#prng.chance(1, 30))
       return (
         this.pick(['a', '1', ' ']).repeat(this.#prng.chance(1, 8) ? VALUE_BYTES_MAX : 7000) + this.pick(['', 'a"b'])

@@ -70,8 +70,8 @@ const checks = [
 ]
 
 /**
- * The valid HTTP requests to mutate. The test adds `HEAD` for each `GET` that has one. Changes of the cluster come
- * last, because their mutants leave it in any state.
+ * The valid HTTP requests to mutate. The test adds a `HEAD` request for each `GET` route that supports it. Requests
+ * that change the cluster come last, because their mutated forms can leave the cluster in any state.
  */
 export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'POST /set', [FORM], 'key=k&value=a+b%FF'),

@@ -31,7 +31,10 @@ const ROUND_COUNT = Number(process.env['FUZZ_ROUNDS'] ?? 1)
  * body twice as many.
  */
 const MUTANT_COUNT = 20
-/** After this many turns of the event loop, the node has read the first chunk of a request. */
+/**
+ * When a request is cut in two, the rest is sent after this many turns of the event loop. By then the node has read the
+ * first chunk.
+ */
 const CUT_TURNS = 3
 /**
  * A client without a response after this many turns half-closes its connection. The node must then end incomplete
@@ -48,7 +51,7 @@ const shown = (text: string): string =>
 /** The status code of the last response. */
 const statusOf = (responses: string): number => Number([...responses.matchAll(/HTTP\/1\.1 (\d+) /g)].at(-1)?.[1])
 
-/** The node of one round, as its clients see it. */
+/** The node that one round of fuzzing sends its requests to, accessed as a client would. */
 class FuzzTarget {
   readonly #node: InterceptingNode
   readonly #port: number

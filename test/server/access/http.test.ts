@@ -8,7 +8,7 @@ import { withAuth } from './fixture.js'
 const get = (path: string, token?: string): string =>
   `GET ${path} HTTP/1.1\r\nHost: x\r\n${token === undefined ? '' : `Authorization: Bearer ${token}\r\n`}\r\n`
 
-/** The cursor with another key in it, and a checksum that fits. */
+/** Returns a forged scan cursor: `cursor` with its key replaced by `key`, and with a valid checksum. */
 function edited(cursor: string, key: string): string {
   const bytes = Buffer.concat([
     Buffer.from(cursor, 'base64url').subarray(0, 11),
@@ -62,8 +62,8 @@ suite('tokens over HTTP', ({ test }) => {
 
   test('a block needs permission to write each of its keys, and fails alone', () =>
     withAuth({}, async ({ grant, send }) => {
-      // Builds a block of keys in database 1, which is in bucket 512. Its deadline has passed. All its bytes are ASCII,
-      // so it can be sent as a string.
+      // Builds a block (a bulk write) of keys in database 1, which is in bucket 512. Its deadline has passed. All its
+      // bytes are ASCII, so it can be sent as a string.
       const blockOf = (...names: string[]): SentBlock => {
         const [place, value] = [{ bucket: 512, database: 1, expiresAtMs: undefined }, Buffer.from('v')]
         const keys = encodeSavedKeys(names.map((name) => ({ ...place, key: Buffer.from(name), value })))

@@ -265,8 +265,8 @@ suite('a Redis client over its rate', ({ test }) => {
 })
 
 /**
- * Makes each task use up a time slice, and adds two other clients that always have work, until the returned function is
- * called.
+ * Simulates a busy server until the returned function is called: each task uses up a whole time slice, and two other
+ * clients always have work.
  */
 function crowd(slice: TimeSliceScheduler): () => void {
   const spend = slice.spend.bind(slice)
@@ -320,7 +320,8 @@ suite('a connection that waits for time slices', ({ test }) => {
       const socket = accepted.find(({ localPort }) => localPort === port)!
       const calm = crowd(limits.slice)
       try {
-        // The rest arrives while a small chunk waits, so that the stream holds two chunks.
+        // Send the bulk of the requests while the first, small chunk is still waiting, so that the server's socket
+        // buffers two chunks.
         socket.prependOnceListener('data', () => client.send(request.repeat(100_000)))
         client.send(request.repeat(100))
         for (let count = 0; count < 400; count++) await client.readResponse()

@@ -6,7 +6,7 @@ import { expect, suite } from '../../harness.js'
 const token = (read: string[], write: string[] = [], databases: number[] = []): Principal =>
   new Principal('app', { isAdmin: false, read, write, databases })
 
-/** Filters `names` down to those that the principal may use. */
+/** Returns those of the space-separated pub/sub `names` for which `principal` has `permission`. */
 const allowed = (principal: Principal, permission: Permission, kind: TopicKind, names: string): string =>
   names
     .split(' ')

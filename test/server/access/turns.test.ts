@@ -35,11 +35,11 @@ const KEYS = times(128, (at) => `k${at}`)
 const FORM = 'Content-Type: application/x-www-form-urlencoded'
 
 interface Flood {
-  /** `METHOD TARGET` */
+  /** The HTTP method and request target, such as `GET /status`. */
   readonly request: string
   readonly header?: string
   readonly body?: string
-  /** How many calls of the node one request makes. Default: 1. */
+  /** How many calls to the node's API one HTTP request causes. Default: 1. */
   readonly callCount?: number
   /** Set for a long-lived request, which never completes. */
   readonly isLongLived?: true
@@ -116,7 +116,7 @@ const HTTP_FLOODS: readonly Flood[] = [
   },
   {
     request: 'POST /v1/blocks?session=the-greedy-session',
-    // Each block has the key `k` of database 1, in bucket 512. All bytes are ASCII.
+    // The body is 16 blocks (bulk writes), each with the key `k` of database 1, in bucket 512. All bytes are ASCII.
     body: '\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\0\0\0\x0c\0\x02\0\0\x01\0\x01\0\0\x01kv'.repeat(16),
     callCount: 16
   },
@@ -141,8 +141,8 @@ const REDIS_FLOODS: ReadonlyArray<ReadonlyArray<readonly string[]>> = [
     ['CONFIG', 'GET', ...times(64, () => PATTERN)],
     ['GETRANGE', 'big', '0', '-1']
   ].map((command) => [command]),
-  // Append an ECHO to each sample, because a run of plain GETs or SETs would count as one command. Skip QUIT, which
-  // ends a pipeline.
+  // Append an ECHO to each sample, because consecutive plain GETs or SETs would be batched and count as one command.
+  // Skip QUIT, which ends a pipeline.
   ...REDIS_SAMPLES.filter((sample) => !/^QUIT|\$/.test(sample)).map((sample) => [...commandsOf(sample), ['ECHO', 'a']]),
   [['HELLO', '2', 'AUTH', 'default', 'gkdb_wrong']],
   [['AUTH', 'gkdb_wrong']]
@@ -176,11 +176,12 @@ class CountingNode extends InterceptingNode {
 interface Scene extends AuthFixture {
   readonly node: CountingNode
   readonly greedy: string
-  /** The greedy client's HTTP requests so far. */
+  /** How many HTTP requests of the greedy (flooding) client have got a response so far, and how many of them failed. */
   readonly counts: { responded: number; failed: number }
   /**
-   * Runs turns until `isOver` while a second, well-behaved client keeps writing. The clock advances only when read.
-   * @param spent functions that each count the greedy client's requests so far
+   * Runs the event loop until `isOver`, while a second, well-behaved client keeps writing. The fake clock advances only
+   * when it is read.
+   * @param spent functions that each return how many of the greedy (flooding) client's requests were handled so far
    */
   readonly watch: (
     what: string,
@@ -303,8 +304,8 @@ suite('a pipeline of 128 requests', ({ test }) => {
         const { socket } = connect().write(bytesOf(flood, grant('greedy', { write: ['*'] })).repeat(PIPELINE_COUNT))
         socket.removeAllListeners('data').resume()
         let roundCount = 0
-        // For long-lived requests, stop after 50 rounds, because not all streams begin: node:http stops reading
-        // requests once the queued responses of the pipelined streams fill its buffer.
+        // For long-lived requests, stop after 50 checks instead of waiting for all streams to begin. Some never do:
+        // node:http stops reading requests once the queued responses of the pipelined streams fill its buffer.
         const isOver = (): boolean =>
           isLongLived
             ? heldStreams(limits) > 0 && ++roundCount > 50

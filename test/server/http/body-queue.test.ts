@@ -26,7 +26,7 @@ class BodyQueueFixture {
     return this.#queue.enter(body, sizeBytes, () => this.rejected.push(name))
   }
 
-  /** Fires the oldest timer of this length. */
+  /** Fires the oldest pending timer whose delay is `ms`. */
   fire(ms: number): void {
     const found = [...this.timers].find((timer) => timer.ms === ms)
     if (found !== undefined) this.timers.delete(found)

@@ -25,7 +25,7 @@ suite('a collection', ({ test, before, after }) => {
     await node.close()
   })
 
-  /** The status and the body. */
+  /** Sends a GET, or a POST if there is a `body`. Returns the status and the response body as one string. */
   async function send(path: string, body?: object): Promise<string> {
     const response = await fetch(url + path, body && { method: 'POST', body: JSON.stringify(body) })
     return `${response.status} ${await response.text()}`

@@ -149,7 +149,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       )
     }
     expect.is((await send('OPTIONS', '/nothing')).status, 404)
-    // the default health checks of HAProxy and of cloud load balancers
+    // The three requests below are the default health checks of HAProxy and of cloud load balancers.
     const check = async (line: string): Promise<number> =>
       (await new RawHttpClient(fixture.port).send(`${line} HTTP/1.0\r\n\r\n`).readResponse()).status
     const checks = async (): Promise<number[]> => [

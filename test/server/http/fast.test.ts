@@ -110,7 +110,7 @@ const plain = fc.oneof(
   storeRequests,
   fc.constant(post('/set', '{"key":"j","value":"\u00e4"}', { 'Content-Type': 'application/json' }))
 )
-/** Other requests that keep their connection open. */
+/** Generates requests other than the usual gets and sets. None of them closes its connection. */
 const others = fc.constantFrom(
   Buffer.from('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'),
   Buffer.from('HEAD /get?key=a HTTP/1.1\r\nHost: x\r\n\r\n'),

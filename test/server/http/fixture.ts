@@ -134,7 +134,7 @@ export class RawHttpClient {
   }
 }
 
-/** A POST as bytes. */
+/** Encodes an HTTP/1.1 POST request as raw bytes. The content type is that of a form, unless `headers` overrides it. */
 export function post(path: string, body: string | Uint8Array, headers: Readonly<Record<string, string>> = {}): Buffer {
   const bytes = Buffer.from(body)
   const all = {

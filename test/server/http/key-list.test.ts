@@ -37,8 +37,9 @@ const objectOf = ({ key, revision, value, expiresAtMs }: ScannedKey): object => 
 })
 
 /**
- * Writes a page often enough for it to be cached.
- * @returns a function that says whether the page is still cached, by changing a value as the node never would
+ * Serializes a scan page twice, which makes `writer` cache it.
+ * @returns a function that says whether the page is still cached. It finds out by overwriting a value in place, which a
+ * real node never does
  */
 function keep(writer: ScanPageWriter, keys: readonly ScannedKey[]): () => boolean {
   writer.write(keys, undefined)

@@ -160,8 +160,8 @@ suite('the memory of large responses', ({ test }) => {
       expect.is((await other.readResponse()).status, 429)
       client.socket.resetAndDestroy()
       await client.closed
-      // Node.js stops reading from a connection that has this much unsent data (back-pressure). So it notices the
-      // disconnect only at its next write.
+      // Node.js has stopped reading from the closed connection, because it has too much unsent data (back-pressure).
+      // The server notices the disconnect only at its next write, which this response triggers.
       node.respondToAll()
       node.mode = { kind: 'never' }
       const readers = [other, new RawHttpClient(port)]

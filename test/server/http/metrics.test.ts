@@ -8,7 +8,7 @@ import { withFixture } from './fixture.js'
 
 const EXPIRY = 'gokeydb_tls_certificate_expiry_timestamp_seconds'
 
-/** The samples by their names and labels. */
+/** Fetches the Prometheus metrics, and returns a map from each series (metric name and labels) to its value. */
 async function scrape(url: string): Promise<ReadonlyMap<string, number>> {
   const response = await fetch(`${url}/metrics`)
   expect.equal(

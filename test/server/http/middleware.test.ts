@@ -68,10 +68,10 @@ suite('a middleware', ({ test }) => {
   test('can reject, count and measure the requests of both paths', () =>
     withMiddleware(async ({ planted, node, port }) => {
       const requests = [
-        // served by the fast path, which bypasses node:http
+        // The following requests are served by the server's own fast parser, which bypasses node:http.
         get('GET /get?key=a'),
         post('/set', 'key=a&value=b'),
-        // served by node:http
+        // The following requests are served by node:http, not by the server's own fast parser.
         chunked,
         get('HEAD /get?key=a'),
         get('DELETE /delete?key=a'),
@@ -119,7 +119,7 @@ suite('a middleware', ({ test }) => {
       const malformed = [
         'nonsense\r\n\r\n',
         get('CONNECT /'),
-        // node:http has read the head, and the body is malformed
+        // A request whose headers are valid, so that node:http has read them, but whose chunked body is malformed.
         `${get('POST /set', { ...RIGHT, 'Transfer-Encoding': 'chunked' })}nonsense\r\n`
       ]
       for (const request of malformed) {

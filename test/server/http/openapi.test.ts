@@ -129,8 +129,8 @@ async function itemsOf(response: Response, type: string, what: string): Promise<
 }
 
 /**
- * The plain request, and one more for each example of an optional parameter, each kind of body, and each kind of
- * response.
+ * Lists the requests to test for an OpenAPI operation: one without optional parameters, and one more for each example
+ * of an optional parameter, each kind of body, and each kind of response.
  */
 function documentedCalls({ operationId, parameters, requestBody, responses }: Operation): Call[] {
   const optional = parameters.filter(({ required, example }) => required !== true && example !== undefined)

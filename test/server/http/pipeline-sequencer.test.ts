@@ -9,7 +9,7 @@ const get = (key: string): string => `GET /get?key=${key} HTTP/1.1\r\nHost: x\r\
 interface Pipeline {
   readonly begun: string[]
   settle(place: number): void
-  /** How often the key of a request was read so far. */
+  /** How many times the sequencer has accessed the key of any request so far. */
   keyReads(): number
 }
 

@@ -16,8 +16,8 @@ async function activityAt(world: World, name: string, withinMs: number): Promise
 }
 
 /**
- * Counts the activity RPCs that reach a node. With `isOld` they are dropped, as by a version that skips unknown
- * messages.
+ * Counts the `activity-request` RPCs that reach a node. While the result's `isOld` is true they are dropped, as by an
+ * old version that skips unknown messages.
  */
 function countRpcs(world: World, name: string): { count: number; isOld: boolean } {
   const { driver } = world.node(name)

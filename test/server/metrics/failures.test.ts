@@ -4,7 +4,7 @@ import { expect, suite } from '../../harness.js'
 import { startGrownCluster } from '../../node/scaling-world.js'
 import { samplesOf } from './samples.js'
 
-/** The values of series, added up over the running nodes. */
+/** For each of these Prometheus series, the sum of its values over the running nodes. */
 async function sums(world: World, ...series: string[]): Promise<number[]> {
   const scrapes = await Promise.all(
     world

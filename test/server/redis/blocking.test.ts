@@ -1,4 +1,4 @@
-/** Tests the Redis front end's part in blocking commands. `test/node/` tests their ordering and failovers. */
+/** Tests how the Redis front end handles blocking commands. `test/node/` tests their ordering and failovers. */
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { converse, startRedis } from './fixture.js'

@@ -62,7 +62,8 @@ suite('Redis writes in a cluster that is busy', ({ test }) => {
 
 suite('the limit of Redis writes in flight', ({ test }) => {
   /**
-   * Fills the budget again and again, for a cluster that does this many writes in a second.
+   * Simulates 12 rounds in a cluster that completes `writesPerSecond`. Each round starts as many writes as `budget`
+   * admits, and then completes them all.
    * @returns the ms that each round took
    */
   function rounds(budget: WriteBudget, clock: { ms: number }, writesPerSecond: number): number[] {

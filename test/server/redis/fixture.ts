@@ -25,14 +25,17 @@ import type { Words } from './resp-client.js'
 export interface RedisFixture {
   readonly node: InterceptingNode
   readonly redis: RedisServer
-  /** The port that Redis clients share with HTTP, and their own. */
+  /** `port` serves both Redis and HTTP clients. `ownPort` serves only Redis clients. */
   readonly port: number
   readonly ownPort: number
   /** The messages of the warnings and errors that were logged. */
   readonly log: readonly string[]
   /** A new client, by default on the shared port. `stop` closes it. */
   readonly connect: (port?: number) => RespClient
-  /** Closes all clients, and stops the servers. @throws if the Redis port still counts a command or a byte then */
+  /**
+   * Closes all clients, and stops the servers.
+   * @throws if the Redis server still accounts for a command or for buffered bytes afterwards, which would be a leak
+   */
   readonly stop: () => Promise<void>
 }
 
@@ -45,7 +48,10 @@ export async function startInterceptingNode(): Promise<InterceptingNode> {
   return node
 }
 
-/** @param given a node that exists already, to share it between servers */
+/**
+ * Starts the Redis front end and the HTTP server on loopback, in front of a simulated node.
+ * @param given an existing node to use instead of a new one, so that several servers can share it
+ */
 export async function startRedis(options: Partial<RedisOptions> = {}, given?: InterceptingNode): Promise<RedisFixture> {
   const node = given ?? (await startInterceptingNode())
   const log: string[] = []

@@ -1,4 +1,7 @@
-/** Runs of `GET` take a fast path (`src/server/redis/execution/get-burst.ts`). Clients must not be able to tell. */
+/**
+ * Tests the fast path for consecutive `GET`s in a pipeline (`src/server/redis/execution/get-burst.ts`). To clients, it
+ * must behave exactly like the normal path.
+ */
 import { MIB, toRevision } from '../../../src/base/index.js'
 import type { NearbyValue } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
@@ -10,8 +13,8 @@ import type { RespClient } from './resp-client.js'
 const found = (value: string): NearbyValue => ({ value: Buffer.from(value), revision: toRevision(1) })
 
 /**
- * Waits until the server has seen what was sent to it before: a new client's second reply comes in a later pass of the
- * event loop.
+ * Waits until the server has read everything that was sent to it so far. Two `PING` round trips on the connection
+ * `other` ensure that, because the second reply comes in a later pass of the event loop.
  */
 const seen = (other: RespClient): Promise<void> =>
   converse(other, [

@@ -1,4 +1,4 @@
-/** Clients that try to hold up the node, fill its memory, or catch it in a wrong state. */
+/** Tests Redis clients that try to stall the node, exhaust its memory, or reach it in an unexpected state. */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { silentLogger } from '../../../src/base/index.js'
@@ -15,7 +15,10 @@ import type { RespClient } from './resp-client.js'
 
 const [KIB, MIB] = [1024, 1024 * 1024]
 
-/** A client that has begun to send a value of this size, and so holds capacity for it. */
+/**
+ * Connects a client that announces a `SET` with a value of `bytes` bytes, but never sends the value. The server keeps
+ * that much of its memory budget for commands reserved for this client.
+ */
 async function hog({ connect, redis }: RedisFixture, bytes: number): Promise<RespClient> {
   const before = redis.held.commandBytes
   const client = connect().write(`*3\r\n$3\r\nSET\r\n$1\r\nh\r\n$${bytes}\r\n`)

@@ -32,7 +32,9 @@ export interface StoreCall {
   reply(reply: unknown): void
 }
 
-/** A pending call to `getNearby`. */
+/**
+ * An intercepted call to `getNearby`, the node's bulk read for a burst of consecutive `GET`s. The test completes it.
+ */
 export interface HeldBurst {
   readonly request: NearbyRequest
   /** Lets the node read the keys, and delivers the result. */
@@ -40,7 +42,9 @@ export interface HeldBurst {
   reply(values: readonly NearbyValue[]): void
 }
 
-/** Enough of the cluster's time for a blocked command to be woken, and to take its element. */
+/**
+ * How much simulated time must pass, in ms, for a blocked command such as `BLPOP` to be woken and to take its element.
+ */
 const WAKING_MS = 10
 
 const pass = (call: StoreCall): void => {
@@ -83,7 +87,10 @@ export class InterceptingNode implements RedisNode {
     return this.held.shift()!
   }
 
-  /** Holds the next call to `getNearby`. The test must complete it. */
+  /**
+   * Intercepts the next call to `getNearby`, the node's bulk read for a burst of consecutive `GET`s. The test must
+   * complete the call.
+   */
   nextBurst(): Promise<HeldBurst> {
     return new Promise((resolve) => {
       this.#onBurst = resolve
@@ -135,7 +142,10 @@ export class InterceptingNode implements RedisNode {
     )
   }
 
-  /** While a test intercepts calls, this serves no key, so that each read reaches `onCall` as a transaction. */
+  /**
+   * The node's bulk read for consecutive `GET`s. While a test intercepts calls, it reads no key, so that the server
+   * falls back to ordinary reads, which reach `onCall` as transactions.
+   */
   readonly getNearby: NodeApi['getNearby'] = (request, reply) => {
     const burst = {
       request,

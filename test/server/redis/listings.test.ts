@@ -1,4 +1,4 @@
-/** `KEYS`, `SCAN`, `DBSIZE` and `RANDOMKEY` in the scripts and transactions of a database above 0. */
+/** Tests `KEYS`, `SCAN`, `DBSIZE` and `RANDOMKEY` inside scripts and transactions, in databases other than 0. */
 import { toBucket } from '../../../src/base/index.js'
 import { valueRecordKey } from '../../../src/core/kv/index.js'
 import { KeyJournal } from '../../../src/node/replicas/state-machine/key-journal.js'

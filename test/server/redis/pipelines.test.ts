@@ -1,4 +1,4 @@
-/** `REDIS_SEEDS=1000` runs more seeds. */
+/** Tests pipelines of random Redis commands. `REDIS_SEEDS=1000` runs more seeds. */
 import { Prng } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { nextTurn } from '../../waiting.js'
@@ -33,8 +33,8 @@ suite('random pipelines', ({ test, before, after }) => {
   after(() => fixture.stop())
 
   /**
-   * The commands arrive in chunks of any size. With `isShuffled` the store's calls and results are reordered, but runs
-   * of `GET` skip the fast path.
+   * Sends the commands as one pipeline, split into chunks of random size, and returns the replies. With `isShuffled`,
+   * calls to the store and their results are reordered; consecutive `GET`s then do not use the fast path.
    */
   async function pipelined(
     client: RespClient,

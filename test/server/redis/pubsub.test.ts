@@ -10,7 +10,7 @@ import { CLOSED } from './resp-client.js'
 
 /** A node that can delay the pub/sub results that depend on other nodes. */
 class DelayedReplyNode extends InterceptingNode {
-  /** While defined, collects the delayed callbacks. */
+  /** While this is an array, pub/sub result callbacks are queued in it instead of being called. */
   late: Array<() => void> | undefined
   lastSubscriber: Subscriber | undefined
 

@@ -127,7 +127,7 @@ export class RandomCommandGenerator {
     return commands
   }
 
-  /** Commands that show all that the keys hold. */
+  /** Commands that read the value and the expiry time of every key, to compare final states. */
   get inspection(): Command[] {
     return this.#mix.keys.flatMap((key) => [
       ['GET', key],
@@ -136,8 +136,8 @@ export class RandomCommandGenerator {
   }
 
   #transaction(): Command[] {
-    // Picks a command to run after `WATCH`. For the comparison with Redis, only changes that last are used, because
-    // Redis also notices a change that leaves a key as it was.
+    // Picks a command to run after `WATCH`. In a comparison with Redis, writes that could later be undone are avoided:
+    // Redis also aborts the transaction after changes that leave the key as it was.
     const change = (): Command =>
       this.#mix.isForRedis
         ? this.#pick<Command>([
@@ -178,7 +178,7 @@ export class RandomCommandGenerator {
       ['CLIENT', 'GETNAME'],
       ['CLIENT', 'SETNAME', this.#value()],
       ['NOSUCH', ...this.#some(0, 3, () => this.#pick(['', 'a\r\n', 'x'.repeat(60), 'x'.repeat(200)]))],
-      // No AUTH: after a rejected one the connection has no permissions here, while Redis leaves it as it was.
+      // AUTH is left out: after a failed AUTH, GoKeyDB removes the connection's permissions, while Redis keeps them.
       ['EVALSHA', 'f'.repeat(40), this.#value()],
       ['KEYS', this.#mix.keys[0]!],
       ['KEYS', `*${this.#pick(['a', '[a]', '[^b-z\n]', '\\a', '[a-a', '[\\a]', '[]', '\\', '[a-]'])}`]
@@ -356,8 +356,8 @@ export class RandomCommandGenerator {
 }
 
 /**
- * Integers of 5 to 13 digits in a reply are times here. They may differ by this much, because the two runs are not at
- * the same time.
+ * How much two times in otherwise equal replies may differ, since the two executions do not happen at the same moment.
+ * Any integer of 5 to 13 digits in a reply is taken to be a time.
  */
 const TIME_TOLERANCE = 30_000
 const TIME = /(?<=^|[:[ ])(\d{5,13})(?=$|[\r,\]])/

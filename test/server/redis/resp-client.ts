@@ -96,7 +96,7 @@ export class RespClient {
     })
   }
 
-  /** The bytes that have come, but were not returned yet. */
+  /** The received bytes that have not been returned as a reply yet. */
   get rest(): string {
     return this.#received
   }
@@ -131,7 +131,7 @@ export class RespClient {
     return (await this.next()).shown
   }
 
-  /** The next reply in both forms. */
+  /** Waits for the next reply, and returns it both as short text (`shown`, see `Parsed`) and as raw RESP (`raw`). */
   async next(): Promise<{ readonly shown: string; readonly raw: string }> {
     for (let needed = 1; ;) {
       const found = this.#received.length < needed ? needed : parse(this.#received, 0)

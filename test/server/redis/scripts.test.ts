@@ -1,4 +1,4 @@
-/** Tests the Redis front end's part in scripts. `test/lua/` tests the language. */
+/** Tests how the Redis front end handles script commands. `test/lua/` tests the Lua language itself. */
 import { createHash } from 'node:crypto'
 import { ScriptCache } from '../../../src/server/redis/script-cache.js'
 import { expect, suite } from '../../harness.js'

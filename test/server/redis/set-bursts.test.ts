@@ -1,5 +1,6 @@
 /**
- * Runs of plain `SET` take a fast path (`src/server/redis/execution/set-burst.ts`). Clients must not be able to tell.
+ * Tests the fast path for consecutive plain `SET`s in a pipeline (`src/server/redis/execution/set-burst.ts`). To
+ * clients, it must behave exactly like the normal path.
  */
 import { bucketOf } from '../../../src/core/placement/index.js'
 import { scanSets } from '../../../src/server/redis/resp/runs.js'

@@ -1,4 +1,7 @@
-/** `WATCH` of keys that change and change back. `test/node/replicas/programs.test.ts` has failovers. */
+/**
+ * Tests `WATCH` on keys that change and then change back. `test/node/replicas/programs.test.ts` tests `WATCH` across
+ * failovers.
+ */
 import { expect, suite } from '../../harness.js'
 import { startRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
@@ -8,7 +11,10 @@ const [COMMITS, ABORTS] = ['[1]', 'nil[]']
 /** A pseudo-command that waits until the short TTLs have expired and the master has removed those keys. */
 const WAIT = 'wait'
 
-/** The commands before `WATCH k`, those of another client after it, and the reply to `EXEC`. `|` joins a pipeline. */
+/**
+ * Each case has the commands before `WATCH k`, the commands of another client after it, and the expected reply to
+ * `EXEC`. Commands joined by `|` are sent as one pipeline.
+ */
 const CASES: ReadonlyArray<readonly [before: string[], between: string[], reply: string]> = [
   [[], ['SET k 1', 'DEL k'], ABORTS],
   [[], ['SET k 1|DEL k'], ABORTS],

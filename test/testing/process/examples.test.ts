@@ -1,4 +1,4 @@
-/** The programs run in the checkout, where the package can import itself by its name. */
+/** Tests the example programs. They run in the checkout, where the package can import itself by its name. */
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'

@@ -1,4 +1,4 @@
-/** A running etcd, 3.4 or newer, through the JSON gateway on its client port. */
+/** The import source for a running etcd, 3.4 or newer. Reads through the JSON gateway on etcd's client port. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { backoffMs } from '../../database/index.js'
 import { parseObject, createSender } from '../../http/index.js'
@@ -91,7 +91,10 @@ export async function* read(server: Server, options: SourceOptions): Batches {
   }
 }
 
-/** Adds the times at which the leases of a page expire, or undefined for those that are gone. */
+/**
+ * Queries etcd for when the leases of the keys in `kvs` expire, and adds these times to `expiries` by lease id. A lease that
+ * no longer exists gets undefined.
+ */
 async function learnExpiries(
   gateway: EtcdGatewayClient,
   kvs: NonNullable<Page['kvs']>,

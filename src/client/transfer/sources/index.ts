@@ -25,7 +25,7 @@ const SOURCES: ReadonlyArray<ServerKind | PathKind> = [
 ]
 
 export interface Source {
-  /** The display name, without any password. */
+  /** The source's name for messages, without any password. */
   readonly name: string
   /** Whether all of a server's databases are read. */
   readonly hasManyDatabases: boolean

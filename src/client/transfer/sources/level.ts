@@ -31,7 +31,7 @@ export async function* read(path: string, options: SourceOptions): Batches {
   try {
     yield* readBatches(await copyDatabase(path, scratch), options)
   } catch (cause) {
-    // `level` keeps LevelDB's own message in the cause.
+    // The `level` package wraps LevelDB's own error message in `cause`, so report that.
     throw new Error(withSpaceAdvice((cause as Error).cause ?? cause).replaceAll(join(scratch, 'copy'), path), { cause })
   } finally {
     await rm(scratch, { recursive: true, force: true })
@@ -39,7 +39,7 @@ export async function* read(path: string, options: SourceOptions): Batches {
   }
 }
 
-/** The data files with their sizes and times. */
+/** Lists the data files of a LevelDB directory, with their sizes and modification times. */
 async function listFiles(path: string): Promise<Array<readonly [name: string, size?: number, changedMs?: number]>> {
   const files = []
   for (const name of (await readdir(path)).filter((each) => DATA_FILE.test(each)).sort()) {

@@ -61,7 +61,10 @@ class NdjsonParser {
   #number = 0
   #begun: Buffer[] = []
   #begunBytes = 0
-  /** The latest line of an unfinished collection. Unless `isTaken`, its remaining lines are skipped. */
+  /**
+   * The latest line of a collection that spans several lines and is not complete yet. `isTaken` is false if the
+   * collection is not being imported; its remaining lines are then skipped.
+   */
   #open: { readonly last: CollectionLine; readonly line: number; readonly isTaken: boolean } | undefined
 
   add(chunk: Buffer, batch: ImportBatch): void {

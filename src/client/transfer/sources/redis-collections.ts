@@ -21,9 +21,15 @@ type Replies = readonly Reply[]
 interface CollectionReader {
   readonly length: string
   readAll(key: string): Command
-  /** @param cursor from the page before */
+  /**
+   * The command that reads one page of the collection.
+   * @param cursor what `parsePage` returned for the previous page, or undefined for the first page
+   */
   page(key: string, count: number, cursor: string | undefined): Command
-  /** The page's items, and the next cursor, unless it was the last. */
+  /**
+   * Extracts a page's items from the reply to `page`, and the cursor of the next page, which is undefined after the
+   * last page.
+   */
   parsePage(reply: Replies, count: number, cursor: string | undefined): readonly [Replies, string | undefined]
   elements(items: Replies): Element[]
 }
@@ -212,7 +218,10 @@ interface Page {
   /** How many elements the previous pages contained. `lastTaken` is the last of those elements. */
   readonly takenCount: number
   readonly lastTaken?: Element | undefined
-  /** The replies to `closingCommands`, if this is the last page. */
+  /**
+   * The replies to `closingCommands` (the key's expiry, and a stream's metadata). Undefined unless this is the
+   * collection's last page.
+   */
   readonly closing: Replies | undefined
 }
 

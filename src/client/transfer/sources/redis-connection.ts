@@ -17,7 +17,7 @@ export class ErrorReply {
   }
 }
 
-/** A status is a string, and a bulk string is a `Buffer`. */
+/** A parsed RESP2 reply. A simple string (status) becomes a `string`, and a bulk string becomes a `Buffer`. */
 export type Reply = string | number | Buffer | null | ErrorReply | readonly Reply[]
 /** A command and its arguments as Latin-1 strings: one character per byte. */
 export type Command = readonly string[]
@@ -32,14 +32,17 @@ const NOT_REDIS = 'the reply is not from a Redis server; check the port'
 
 /** An incremental RESP2 reply parser. Chunks may be split anywhere. */
 export class ReplyReader {
-  /** The complete replies. The caller removes them. */
+  /** The replies that have been parsed completely. The caller removes them from this array. */
   readonly replies: Reply[] = []
   readonly #arrays: Array<{ readonly items: Reply[]; readonly length: number }> = []
   #rest: Buffer | undefined
   /** A bulk string that began in an earlier chunk. `sizeBytes` includes its line break. */
   #bulk: { readonly kept: Buffer; readonly sizeBytes: number; doneBytes: number } | undefined
 
-  /** @throws {Error} if this is not RESP2 */
+  /**
+   * Parses the next chunk of bytes from the server, and appends the replies that it completes to `replies`.
+   * @throws {Error} if the bytes are not RESP2
+   */
   add(chunk: Buffer): void {
     const bytes = this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk])
     this.#rest = undefined
@@ -56,7 +59,10 @@ export class ReplyReader {
     }
   }
 
-  /** @returns the position after the consumed bytes */
+  /**
+   * Handles the first line of a RESP2 value. For a bulk string, also consumes as much of its content as `bytes` has.
+   * @returns the position in `bytes` after the consumed bytes
+   */
   #begin(type: string, line: string, bytes: Buffer, at: number): number {
     const number = Number(line)
     if (type === '+') this.#complete(line)
@@ -117,7 +123,10 @@ export class RedisConnection {
     this.#timeoutMs = timeoutMs
   }
 
-  /** Sends the commands as one pipeline, and returns a reply for each. One call at a time. */
+  /**
+   * Sends the commands as one pipeline, and returns a reply for each. Must not be called again before the previous call
+   * has finished.
+   */
   async send(commands: readonly Command[]): Promise<Reply[]> {
     let text = ''
     for (const words of commands) {

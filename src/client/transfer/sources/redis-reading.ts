@@ -1,4 +1,4 @@
-/** What reading strings and reading collections of a Redis have in common. */
+/** Code that the import's readers of Redis strings and of Redis collections share. */
 import { ErrorReply } from './redis-connection.js'
 import type { RedisConnection, Reply } from './redis-connection.js'
 import { expectSuccess } from './redis-servers.js'
@@ -22,7 +22,10 @@ export const wordOf = (key: Buffer): string => key.toString('latin1')
 export const isWrongType = (reply: Reply | undefined): boolean =>
   reply instanceof ErrorReply && reply.text.startsWith('WRONGTYPE')
 
-/** When a key expires, as Unix time in ms, or `MISSING`. Undefined if it does not. */
+/**
+ * Converts the reply of `PTTL` or `PEXPIRETIME` to the key's expiry, as Unix time in ms. Returns `MISSING` if the key
+ * does not exist, and undefined if it never expires.
+ */
 export function expiryOf(reply: Reply | undefined, { expiryCommand }: ReadContext): number | undefined {
   const expiry = Number(expectSuccess(reply, expiryCommand))
   if (expiry === NO_EXPIRY) return undefined

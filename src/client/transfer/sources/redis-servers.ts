@@ -10,7 +10,7 @@ const RESHARDING = 'retry the import when its slots have stopped moving'
 /** One server with keys: a Redis by itself, or a master of a cluster. */
 export interface Shard {
   readonly server: Server
-  /** The server's hash slots as `CLUSTER NODES` lists them. Undefined outside a cluster. */
+  /** The server's hash slots as `CLUSTER NODES` lists them. Undefined if the server is not part of a Redis Cluster. */
   readonly slots: string | undefined
   readonly databases: ReadonlyArray<{ readonly database: number; readonly keyCount: number }>
 }
@@ -68,7 +68,10 @@ async function withConnection<Result>(
 const fetchInfo = async (connection: RedisConnection): Promise<string> =>
   textOf(expectSuccess(await connection.request('INFO'), 'INFO'))
 
-/** The masters that own hash slots. A node shows only its own migrating slots, in brackets. */
+/**
+ * Fetches the masters of a Redis Cluster that own hash slots. In `CLUSTER NODES`, a node shows only its own migrating
+ * slots, in brackets.
+ */
 async function fetchMasters(
   connection: RedisConnection,
   queried: Server

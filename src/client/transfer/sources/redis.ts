@@ -1,4 +1,4 @@
-/** A running Redis or Valkey, or a whole cluster of them. */
+/** The import source for a running Redis or Valkey server, or a whole cluster of them. */
 import { ImportBatch } from '../import-batch.js'
 import { readCollections } from './redis-collections.js'
 import { ErrorReply } from './redis-connection.js'

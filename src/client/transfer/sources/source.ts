@@ -3,14 +3,14 @@ import type { ImportBatch, Selection } from '../import-batch.js'
 
 /** A server's address and credentials. */
 export interface Server {
-  /** A name, or an IP address without brackets. */
+  /** The server's host name, or its IP address without brackets. */
   readonly host: string
   readonly port: number
   readonly isTls: boolean
-  /** Empty if none is given. */
+  /** The user name for logging in at the server. Empty if none is given. */
   readonly user: string
   readonly password: string
-  /** The one database to read. Undefined for all. */
+  /** The number of the only database to read from the server. Undefined means all databases. */
   readonly database: number | undefined
 }
 
@@ -18,7 +18,7 @@ export interface SourceOptions extends Selection {
   readonly stdin: AsyncIterable<Buffer>
   /** The idle timeout of a connection to the server. */
   readonly timeoutMs: number
-  /** PEM of the authorities that a server with TLS is checked against, instead of the system's. */
+  /** The PEM certificates of the CAs that verify a TLS server. They replace the system's CAs. */
   readonly ca?: string | undefined
   readonly certificate?: ClientCertificate | undefined
   /** Reports something unusual to the user. */

@@ -1,4 +1,4 @@
-/** Reads arguments as Redis does, and throws its errors. */
+/** Parses command arguments as Redis does, and throws the same errors as Redis. */
 import { INTEGER_MAX, INTEGER_MIN, STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, replyTooLarge, SYNTAX, wrongArity } from '../errors.js'
@@ -18,13 +18,13 @@ export const word = (arg: ByteString | undefined): string =>
 /** Truncates an argument for an error message. */
 export const truncateForError = (arg: ByteString | undefined): ByteString => arg?.slice(0, 128) ?? ''
 
-/** The value of an option, which must be there. */
+/** Returns a mandatory argument, such as an option's value. Throws a syntax error if the argument is missing. */
 export function required(arg: ByteString | undefined): ByteString {
   if (arg === undefined) throw new CommandError(SYNTAX)
   return arg
 }
 
-/** Undefined unless the text is a signed 64-bit integer. */
+/** Parses a signed 64-bit integer. Returns undefined if the text is not one. */
 export function parseBigint(text: ByteString): bigint | undefined {
   const found = INTEGER.test(text) ? BigInt(text) : undefined
   return found === undefined || found < INTEGER_MIN || found > INTEGER_MAX ? undefined : found
@@ -63,13 +63,16 @@ export function atLeast(min: number, arg: ByteString | undefined, error: string)
 export const count = (arg: ByteString | undefined): number =>
   atLeast(0, arg, 'ERR value is out of range, must be positive')
 
-/** Undefined unless the text is a decimal number or infinity. One beyond the range of a double is rounded. */
+/**
+ * Parses a decimal number or infinity, or returns undefined for any other text. A number beyond the range of a double
+ * is rounded.
+ */
 function parseAnyFloat(text: ByteString): number | undefined {
   const found = text.length > FLOAT_BYTES_MAX ? null : FLOAT.exec(text)
   return found === null ? undefined : Number(found[1] === undefined ? text : text.replace(found[1], 'Infinity'))
 }
 
-/** Undefined unless the text is a decimal number within the range of a double, or infinity. */
+/** Parses a decimal number within the range of a double, or infinity. Returns undefined for any other text. */
 export function parseDouble(text: ByteString): number | undefined {
   const number = parseAnyFloat(text)
   const isRounded = (number === 0 || number === Infinity || number === -Infinity) && /^[^e]*[1-9]/i.test(text)
@@ -105,8 +108,8 @@ export function ranks(start: number, stop: number, size: number): readonly [from
 }
 
 /**
- * The arguments of `LMPOP` and `ZMPOP`, from the number of keys on.
- * @param ends the two words for the end from which elements are taken
+ * Parses the arguments of `LMPOP` or `ZMPOP`, starting at `numkeys`.
+ * @param ends the two keywords that select the end to pop from: `left` and `right`, or `min` and `max`
  */
 export function multiPop(
   args: Args,
@@ -120,7 +123,10 @@ export function multiPop(
   return { keys: args.slice(1, 1 + keyCount), isLast: word(end) === ends[1], count }
 }
 
-/** Builds a reply's elements. @throws {LimitError} before building any, if they cannot fit */
+/**
+ * Builds the `length` elements of an array reply.
+ * @throws {LimitError} before building any, if that many elements cannot fit into the size limit of a reply
+ */
 export function buildList<Element>(length: number, elementAt: (at: number) => Element): Element[] {
   if (length * ELEMENT_BYTES_MIN > STEP_OUTPUT_BYTES_MAX.read) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX.read)
   const elements: Element[] = []

@@ -78,7 +78,7 @@ function set(key: ByteString, value: ByteString | undefined, options: SetOptions
   return old === undefined ? (isSet ? OK : null) : old
 }
 
-/** The keys and values of `MSETEX`. */
+/** Returns the alternating keys and values of `MSETEX`, whose first argument is the number of these pairs. */
 function countedPairs(args: Args): Args {
   const keyCount = Number(parseBigint(required(args[0])) ?? 0)
   if (keyCount < 1 || keyCount > KEY_COUNT_MAX) throw new CommandError('ERR invalid numkeys value')
@@ -96,7 +96,8 @@ function multiSetCommand(name: string, summary: string, run: (args: Args, contex
   )
   return {
     ...command,
-    // Checks here that each key has a value, because that must be detected before the command is split by key.
+    // Check already here that each key has a value. The command may be split by key before it runs, and a missing value
+    // must be detected before that.
     keys(args) {
       if (args.length % 2 !== 0) throw new CommandError(wrongArity(command.name))
       return command.keys(args)

@@ -14,12 +14,17 @@ import type { Protocol, Reply } from '../reply.js'
 import type { ScriptEngine } from '../scripts.js'
 import type { Keyspace } from '../storage/keyspace.js'
 
-/** The arguments, without the command's name. Their number fits the command's arity. */
+/**
+ * A command's arguments, without the command's name. Their number has already been checked against the command's arity.
+ */
 export type Args = Words
 
 /** Records which keys of a database are written. `generation` is that of the database, which a clear raises. */
 export interface Journal {
-  /** Starts recording written keys if necessary, and returns the current position, for `keysSince`. */
+  /**
+   * Returns the journal's current position, to be passed to `keysSince` later. Starts recording the database's written
+   * keys if that has not begun yet.
+   */
   mark(database: number, generation: number): string
   /**
    * The keys written since a position returned by `mark()`, with duplicates. Undefined if that position is too old, or
@@ -28,10 +33,10 @@ export interface Journal {
   keysSince(database: number, generation: number, mark: string): Words | undefined
 }
 
-/** What programs need of the node that runs them. */
+/** The services that a node provides to the programs (sequences of Redis commands) that it runs. */
 export interface Host {
   readonly random: Prng
-  /** Undefined if this node cannot run scripts. */
+  /** The engine that runs Lua scripts. Undefined if this node cannot run scripts. */
   readonly scripts: ScriptEngine | undefined
   readonly counts?: ProgramCounters
   readonly journal?: Journal
@@ -57,14 +62,17 @@ export interface Context {
   readonly host: Host
   readonly program: Program
   readonly step: ProgramStep
-  /** The index of the step in its program, and that of the present command in the step. */
+  /**
+   * The index of the current step (one command or `MULTI`) in its program, and (next field) the index of the current
+   * command in that step.
+   */
   readonly stepIndex: number
   commandIndex: number
   /** The version of RESP in which the reply will be read: the client's, or that of a script. */
   readonly protocol: Protocol
   /** Whether a blocking command may wait. In a transaction or script, it replies as if it had timed out. */
   readonly mayBlock: boolean
-  /** What the step's scripts have published. */
+  /** The Pub/Sub messages that the scripts of the current step have published so far. */
   readonly messages: ProgramMessage[]
   /** All commands, by name. */
   readonly commands: ReadonlyMap<string, Command>
@@ -90,14 +98,20 @@ export interface Command {
   readonly summary: string
   /** Whether the command may change a key. It then runs at the master, and needs write permission for all its keys. */
   readonly isWrite: boolean
-  /** For `COMMAND INFO`: the positions of the first and the last key, and the step between keys. -1 is the last. */
+  /**
+   * For `COMMAND INFO`: the positions of the first and the last key, and the distance between keys. Position -1 stands
+   * for the last argument.
+   */
   readonly positions: readonly [first: number, last: number, step: number]
   /**
    * All keys that the command may access, except those of a script. This method, `blocking` and `run` may throw a
    * `CommandError`.
    */
   keys(args: Args): Args
-  /** Defined only for blocking commands. Returns undefined if these arguments do not block. */
+  /**
+   * Returns what the command waits for if it blocks, or undefined if it does not block with these arguments. Only
+   * blocking commands have this method.
+   */
   blocking?(args: Args): Blocking | undefined
   /** Executes the command. It must detect all errors before it changes anything. */
   run(args: Args, context: Context): Reply

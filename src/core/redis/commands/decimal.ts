@@ -1,6 +1,7 @@
 /**
- * The numbers of `INCRBYFLOAT`. Redis adds them as long doubles and prints 17 decimals, so that 0.1 + 0.2 is 0.3.
- * JavaScript's doubles would give 0.30000000000000004. So they are added exactly here, and rounded to as many decimals.
+ * The arithmetic of `INCRBYFLOAT`. Redis adds numbers as C long doubles and prints 17 decimals, so that 0.1 + 0.2 is
+ * 0.3. JavaScript's doubles would give 0.30000000000000004. So this file adds them exactly, and rounds the sum to 17
+ * decimals.
  */
 
 /** `digits` × 10 ^ `exponent` */
@@ -26,7 +27,10 @@ export function parseDecimal(text: string): Decimal | undefined {
     : { digits: BigInt(sign === '-' ? `-${digits}` : digits), exponent }
 }
 
-/** The sum, without an exponent or trailing zeros. Halves are rounded to even. Undefined if it is out of range. */
+/**
+ * Adds two decimals, and formats the sum without an exponent or trailing zeros. Ties are rounded to even. Returns
+ * undefined if the sum is out of range.
+ */
 export function addDecimals(a: Decimal, b: Decimal): string | undefined {
   if (a === 'infinite' || b === 'infinite') return undefined
   const exponent = Math.min(a.exponent, b.exponent, -DECIMALS)

@@ -22,7 +22,10 @@ export const isTimeUnit = (option: string): option is TimeUnit => Object.hasOwn(
 const invalidTime = (command: string): CommandError =>
   new CommandError(`ERR invalid expire time in '${command}' command`)
 
-/** Parses an expiry, and clamps it between 0 and the store's maximum, which is thousands of years away. */
+/**
+ * Parses an expiry argument, which may also be zero or negative, unlike for `positiveExpiry`. Clamps it between 0 and
+ * the store's maximum, which is thousands of years away.
+ */
 function anyExpiry(arg: ByteString | undefined, unit: TimeUnit, command: string): Expiry {
   const { kind, ms: factor } = TIME_UNITS[unit]
   const ms = bigint(arg) * factor
@@ -61,7 +64,8 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
     const expiry = anyExpiry(args[1], unit, name.toLowerCase())
     const entry = keys.find(key)
     if (entry === undefined) return 0
-    // An expiry of 0 deletes the key. That must not read the clock, because the master may not know the time.
+    // An expiry of 0 deletes the key. Do not read the clock in that case: reading it throws if the master does not know
+    // the time.
     const end = expiry.ms === 0 ? 0 : keys.resolveExpiry(expiry)
     if (!options.every((option) => OPTIONS[option]?.(entry.expiresAtMs ?? Infinity, end))) return 0
     if (end === 0) keys.delete(key)

@@ -27,7 +27,7 @@ function setFields(name: string, key: ByteString, args: Args, context: Context):
   return hashAt(key, context).setAll(pairs)
 }
 
-/** Sets a hash field to `sumOf` its old value, and returns the result. An absent field counts as 0. */
+/** Replaces a hash field's value by `sumOf(old value)`, and returns the new value. An absent field counts as 0. */
 function change<Sum extends bigint | ByteString>(
   [key = '', field = '']: Args,
   context: Context,

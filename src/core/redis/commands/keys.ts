@@ -25,7 +25,10 @@ function deleteAll(key: ByteString, args: Args, context: Context): number {
   return args.filter((each) => context.keys.delete(each)).length
 }
 
-/** @returns whether the key has the new name now */
+/**
+ * Renames a key. If the new name exists, the key is renamed only if `replaces` is true.
+ * @returns whether the key has the new name now
+ */
 function rename([from = '', to = '']: Args, replaces: boolean, { keys }: Context): boolean {
   if (keys.find(from) === undefined) throw new CommandError(NO_SUCH_KEY)
   if (!replaces && keys.find(to) !== undefined) return false
@@ -98,7 +101,10 @@ function estimatedBytes(trees: readonly CountedBTree[]): number {
   return Math.round(bytes)
 }
 
-/** Redis' names for its general-purpose encodings. GoKeyDB has one encoding per type, whatever the size. */
+/**
+ * What `OBJECT ENCODING` reports for each type: the name of the encoding that Redis uses for large values. GoKeyDB has
+ * one encoding per type, whatever the size.
+ */
 const ENCODINGS = {
   string: 'raw',
   hash: 'hashtable',

@@ -50,7 +50,7 @@ function definePop(name: string, isLast: boolean): Command {
   })
 }
 
-/** Pops from the first of the lists that exists. */
+/** Pops elements from the first of the given lists that exists. */
 function popFirst(
   { keys, isLast, count: wanted }: ReturnType<typeof multiPop>,
   context: Context

@@ -1,4 +1,4 @@
-/** What hashes, sets and sorted sets have in common: scans, and random sampling. */
+/** Code that the commands of hashes, sets and sorted sets share: scans, and random sampling. */
 import { Glob } from '../../../base/index.js'
 import type { Prng } from '../../../base/index.js'
 import { INTEGER_MAX, INTEGER_MIN, KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
@@ -46,14 +46,14 @@ export function createMatcher(pattern: ByteString, work: WorkMeter): (name: Byte
   }
 }
 
-// These two tests decide whether a scan ignores `COUNT` and returns a small collection at once. As in Redis 7.0, it
-// does so only for integers or short entries. BullMQ expects paging otherwise.
+// `isInteger` and `isShort` decide whether a scan ignores `COUNT` and returns a small collection at once. As in Redis
+// 7.0, a scan does so only if all entries are integers or short. In other cases, the BullMQ library expects paging.
 const isInteger = ([member]: Pair): boolean => /^-?\d{1,19}$/.test(member)
 const isShort = (pair: Pair): boolean => pair.every(({ length }) => length <= 64)
 
 /**
  * Runs `HSCAN`, `SSCAN` or `ZSCAN`. As in Redis, wrong options are only an error if the key exists.
- * @param elementsOf makes the reply's elements of the entries of the key's `HashTable` that were found
+ * @param elementsOf converts the field-value pairs that the scan has found into the elements of the reply
  */
 export function scan(
   type: 'hash' | 'set' | 'zset',

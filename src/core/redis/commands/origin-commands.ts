@@ -1,4 +1,7 @@
-/** Commands that a program's origin executes for it, such as `KEYS` (`../DESIGN.md`, "Listings"). */
+/**
+ * Commands that a replica cannot run itself, such as `KEYS`. It delegates them to the origin: the node that sent the
+ * program (`../DESIGN.md`, "Listings").
+ */
 import { wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, ListingScope, Words } from '../../../../protocols/kv/index.js'
 import { StepInterruption } from '../errors.js'
@@ -8,7 +11,10 @@ import { COST } from '../work-meter.js'
 import type { Context } from './command.js'
 import { createMatcher } from './members.js'
 
-/** The size limit of a command that is delegated to the origin, because it is stored in the log. */
+/**
+ * The size limit of a command that is delegated to the origin (the node that sent the program). The limit is needed
+ * because such a command is stored in the Raft log.
+ */
 const COMMAND_BYTES_MAX = 16_384
 
 type Page = readonly [cursor: ByteString, keys: Words]
@@ -48,7 +54,10 @@ function requestReply(words: Words, { host, keys, program: { database } }: Conte
   return new StepInterruption({ kind: 'command', words, mark })
 }
 
-/** Updates a `KEYS` or `SCAN` result by rereading only the keys written since the journal position `scope.mark`. */
+/**
+ * Brings the key list of a `KEYS` or `SCAN` up to date. Rereads only the keys that were written since the listing
+ * began, which is position `scope.mark` in the journal of written keys.
+ */
 function correctListing(words: Words, listed: Words, scope: ListingScope, context: Context): Words {
   const { host, keys, program } = context
   const { mark, pattern, type, after, last, expiries } = scope

@@ -80,8 +80,8 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
 }
 
 /**
- * Validates and queues a message that a script publishes. It is only sent after the commit, too late to report an
- * error.
+ * Validates and queues a message that a script publishes. The message is only sent after the commit, when it would be
+ * too late to report an error.
  */
 function publish([name, channel = '', payload = '']: Words, context: Context): Reply {
   const { host, keys, messages, stepIndex: step, commandIndex: command } = context
@@ -104,8 +104,8 @@ function time(words: Words, { keys: { clock } }: Context): Reply {
 }
 
 /**
- * Handles `SELECT` in a script. Its error must be uncatchable: Redlock selects with `pcall`, and would lock in the
- * wrong database.
+ * Handles `SELECT` in a script, which cannot switch databases. The script must not be able to catch that error: the
+ * Redlock library calls `SELECT` with `pcall`, and would go on to lock in the wrong database.
  */
 function select(words: Words, { program: { database } }: Context): Reply {
   if (words.length !== 2) return WRONG_ARITY
@@ -125,7 +125,8 @@ const evaluate =
     if (host.scripts === undefined) throw new CommandError('UNSUPPORTED this node runs no scripts')
     const declared = keysOf(args)
     let context: Context = { ...outer, mayBlock: false }
-    // Remembers a command error that needs a rollback. Errors that the script raises itself, or catches, cause none.
+    // Remembers the last command error that requires undoing the whole script. Nothing is undone if the script catches
+    // that error, or fails with an error of its own.
     let rejection: ByteString | undefined
     const result = host.scripts.run({
       sum,

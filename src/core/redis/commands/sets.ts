@@ -78,7 +78,7 @@ function combineCommands(
   ]
 }
 
-/** The keys of `SINTERCARD`. */
+/** Returns the keys of `SINTERCARD`, whose first argument is their number. */
 function countedKeys(args: Args): Args {
   const keyCount = atLeast(1, args[0], 'ERR numkeys should be greater than 0')
   if (keyCount >= args.length) throw new CommandError("ERR Number of keys can't be greater than number of args")

@@ -1,4 +1,4 @@
-/** `SORT`. Texts compare as their bytes do, whatever the locale. */
+/** The `SORT` command. Strings are compared byte by byte, whatever the locale. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'

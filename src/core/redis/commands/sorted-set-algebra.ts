@@ -50,7 +50,7 @@ function inputAt(key: ByteString, context: Context): Input {
 
 /**
  * The keys of a command's input sets.
- * @param args the arguments from the number of keys on, here and in `parseOperands`
+ * @param args the command's arguments, starting at `numkeys`. `parseOperands` takes the same
  */
 function inputKeys(name: string, args: Args): Args {
   const count = integer(args[0])

@@ -79,7 +79,10 @@ function parseRange(order: Order, [, first = '', last = '']: Args, isReverse = f
   }
 }
 
-/** The range options that a command's name implies. Its arguments supply the rest. */
+/**
+ * The variant of a range command: the options that its name implies, such as the reverse order of `ZREVRANGE`. The
+ * command's arguments supply the other options.
+ */
 interface Form {
   readonly order?: Order
   readonly isReverse?: boolean

@@ -19,7 +19,10 @@ const ADD_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt', 'ch', 'incr'])
 const scoreReply = (score: number | undefined): Reply => (score === undefined ? null : double(score))
 const pairReply = ([member, score]: Scored): Reply[] => [member, double(score)]
 
-/** The options and the members of `ZADD`. @param args those after the key */
+/**
+ * Parses the arguments of `ZADD` into its options and the members to add.
+ * @param args the arguments after the key
+ */
 function additions(args: Args): { readonly options: ReadonlySet<string>; readonly members: Scored[] } {
   const options = new Set<string>()
   let first = 0
@@ -65,7 +68,10 @@ function pop(set: SortedSet, isLast: boolean, wanted: number): Scored[] {
   return members
 }
 
-/** Pops from the first of the sets that exists. */
+/**
+ * Pops members from the first sorted set in `keys` that exists. Returns its key and the members, or undefined if none
+ * exists.
+ */
 function popFirst(
   { keys, isLast, count: wanted }: ReturnType<typeof multiPop>,
   context: Context

@@ -40,7 +40,7 @@ export function nextId(id: StreamId): StreamId {
   return id.slice(0, at) + String.fromCharCode(id.charCodeAt(at) + 1) + FIRST_ID.slice(at + 1)
 }
 
-/** The lowest key above an id, for `CountedBTree.rankOf`. */
+/** The smallest B+tree key that sorts after a stream id, for use as a bound in `CountedBTree.rankOf`. */
 export const above = (id: StreamId): ByteString => `${id}\0`
 
 /** Parses the start or end of a range of stream ids into a search key for `CountedBTree.rankOf`. */

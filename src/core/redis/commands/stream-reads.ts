@@ -104,7 +104,7 @@ function info(subcommand: ByteString, args: Args, context: Context): Reply {
   const { lastId, maxDeletedId, addedCount } = stream.history
   const fields: Record<string, Reply> = {
     length: size,
-    // A placeholder: GoKeyDB has no radix tree, but some clients read this reply by position.
+    // The radix tree fields are placeholders: GoKeyDB has no radix tree, but some clients read this reply by position.
     'radix-tree-keys': 0,
     'radix-tree-nodes': 0,
     'last-generated-id': idText(lastId),

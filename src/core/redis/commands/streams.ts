@@ -1,4 +1,4 @@
-/** Streams, without consumer groups. */
+/** The Redis stream commands. Consumer groups are not supported. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
 import { OK } from '../reply.js'
@@ -28,7 +28,7 @@ interface Options {
   isApproximate: boolean
   limit?: number
   mayCreate: boolean
-  /** The position of the first argument that is no option. */
+  /** The position of the first argument after the options. */
   end: number
 }
 

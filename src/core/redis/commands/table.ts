@@ -20,7 +20,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
   scripting: SCRIPT_COMMANDS
 }
 
-/** The commands that programs can have, by name. */
+/** All commands that a program (Redis commands on the keys of one bucket) may contain, by name. */
 export const PROGRAM_COMMANDS: ReadonlyMap<string, Command> = new Map(
   Object.values(COMMAND_GROUPS)
     .flat()

@@ -48,8 +48,9 @@ export const keyEffect = (
 })
 
 /**
- * Builds the logged effect on one tree record. Garbage records are logged in full instead of as a difference, because
- * the replicas' garbage may differ if one has lost a root.
+ * Builds the log entry's change (effect) for one B+tree record. A record of the garbage stack is logged in full, never
+ * as a difference from its old content. That content may differ between replicas, because a replica that has lost a
+ * collection's root cannot push that root onto its stack.
  */
 export const treeEffect = (
   id: ByteString,

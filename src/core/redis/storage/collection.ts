@@ -15,7 +15,10 @@ export const emptyRoot = (type: CollectionType): Root => ({
   flags: 0
 })
 
-/** The trees of one key. Changes reach the key at the end of the command (`Keyspace.endCommand`). */
+/**
+ * A Redis hash, list, set, sorted set or stream: the B+trees of one key. Changes are written to the key's record at the
+ * end of the command (`Keyspace.endCommand`).
+ */
 export class Collection implements TreeOwner {
   readonly key: ByteString
   readonly type: CollectionType
@@ -57,7 +60,7 @@ export class Collection implements TreeOwner {
     this.flags |= HAS_TREE_RECORDS
   }
 
-  /** Fills this collection, which is empty, with the elements of another one of its type. */
+  /** Fills this empty collection with the elements of `other`, which must have the same type. */
   copyFrom(other: Collection): void {
     this.flags = other.flags
     this.onChanged(false) // even if no items follow, as for an empty stream

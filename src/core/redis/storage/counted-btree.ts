@@ -6,13 +6,16 @@ import { branchItem, leafItem, referenceItem, TreeNode } from './tree-node.js'
 import type { TreeRecordStore } from './tree-record-store.js'
 
 /**
- * Maximum bytes of a tree node; larger ones are split. A key's value holds up to two root nodes, and must stay below
- * the 4 KiB that replicas cache.
+ * Maximum bytes of a tree node; larger ones are split. The record of a collection's key holds up to two root nodes, and
+ * must stay below 4 KiB, the largest value that replicas cache.
  */
 const NODE_BYTES_MAX = 1792
-/** A node that shrinks below this is merged with a neighbour. */
+/** A tree node that shrinks below this many bytes is merged with a neighbour. */
 const NODE_BYTES_MIN = NODE_BYTES_MAX / 4
-/** The size of the parts when a node is split because the tree grows at one of its ends. */
+/**
+ * The target size in bytes of the nodes that result from a split at either end of a growing tree. They are left nearly
+ * full.
+ */
 const FILLED_BYTES = NODE_BYTES_MAX - 256
 /** Maximum bytes of a value that is stored inside its leaf. A longer value gets a record of its own. */
 const INLINE_BYTES_MAX = 512
@@ -216,7 +219,10 @@ export class CountedBTree {
     this.#setRoot(new TreeNode(sorted.join(''), 0), undefined)
   }
 
-  /** Adds levels above a root that is too long, and removes those with a single child. */
+  /**
+   * Makes `root` the tree's root. Adds levels while the root is too large, and removes levels while it has a single
+   * child.
+   */
   #setRoot(root: TreeNode, end: Edit['end']): void {
     while (root.text.length > NODE_BYTES_MAX)
       root = new TreeNode(
@@ -233,8 +239,8 @@ export class CountedBTree {
   }
 
   /**
-   * Inserts many items, with one change for all that go to the same place.
-   * @param items in their order, each with the rank that `rankOf` would give it now
+   * Inserts many items. Items with the same rank are inserted with a single `splice`.
+   * @param items sorted, each with the rank that `rankOf` gives it before any of them is inserted
    */
   insertAll(items: ReadonlyArray<Item & { readonly rank: number }>): void {
     for (let end = items.length, start = end - 1; end > 0; end = start--) {
@@ -301,13 +307,14 @@ export class CountedBTree {
   }
 
   /**
-   * Stores items in as many nodes as they need, under these ids or new ones, and removes the ids that are left over.
-   * @returns the parent's items for these nodes
+   * Splits `unsplit` into as many tree nodes as its items need, and stores these nodes. They reuse the record ids in
+   * `ids`, and get new ids if those are too few. The records of unused `ids` are removed.
+   * @returns the encoded items with which the parent branch refers to the stored nodes
    */
   #place(unsplit: TreeNode, ids: ByteString[], end: Edit['end']): ByteString {
     const parts = unsplit.text === '' ? [] : splitNode(unsplit, end)
-    // The number of leading parts that get new ids. If the tree grows at its beginning, the last parts have the already
-    // stored items, and so keep the old ids.
+    // How many of the first nodes in `parts` get new record ids. If the tree grows at its beginning, the last nodes
+    // hold the items that are already stored, and so keep the old ids.
     const ownIds = end === 'first' ? parts.length - ids.length : 0
     let items = ''
     for (const [at, part] of parts.entries()) {

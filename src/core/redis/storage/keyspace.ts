@@ -25,9 +25,11 @@ import { UndoableRecordMap } from './undoable-record-map.js'
 /** Passed in place of a step's hash tag to allow any key, when the keys are known to lie in this bucket. */
 export const ANY_TAG = Symbol('any tag')
 
-/** How much a step has written, and whether it has added or removed data. */
+/** How much a step (one command or `MULTI`) has written, and whether it has added or removed data. */
 export interface StepCost {
-  /** The full size of the records that the step has written. */
+  /**
+   * The total size in bytes of the records that the step has written. Each counts in full, even if only a part changed.
+   */
   readonly writtenBytes: number
   /** An upper bound on the step's net growth of the stored data in bytes, after garbage collection. */
   readonly grownBytes: number
@@ -41,9 +43,10 @@ export interface StepCost {
 export type Changes = Pick<Effects, 'keys' | 'trees' | 'treeBytes' | 'garbageCount'> & { readonly revision: number }
 
 /**
- * One database in one bucket, as programs see and change it. Writes are only buffered: `takeChanges` returns them for
- * the Raft log, and later programs already see them. Methods that take a key throw a `CommandError` if it is too long
- * or empty, and a `StepInterruption` if it is not colocated with the step's other keys.
+ * One database in one bucket, as programs (sequences of Redis commands) see and change it. Writes are only buffered:
+ * `takeChanges` returns them for the Raft log, and later programs already see them. Methods that take a key throw a
+ * `CommandError` if the key is too long or empty, and a `StepInterruption` if it is not colocated with the other keys
+ * of the current step (one command or `MULTI`).
  */
 export class Keyspace {
   readonly work: WorkMeter
@@ -56,19 +59,25 @@ export class Keyspace {
   readonly #changed = new Set<Collection>()
   /** The values that are lost: their key exists, but no replica has their bytes. */
   readonly #lost = new Set<RecordContent>()
-  /** The keys that earlier programs have written. The source does not have those changes yet. */
+  /**
+   * The keys that earlier programs have written through this keyspace. The applied state (`Source`) does not have those
+   * changes yet.
+   */
   readonly #written = new Set<ByteString>()
   #tag: ByteString | typeof ANY_TAG | undefined
-  /** Whether the current step has removed data, and whether it has added data (see `StepCost`). */
+  /** Whether the current step has removed data, and (next field) whether it has added data (see `StepCost`). */
   #hasRemoved = false
   #hasAdded = false
-  /** Whether any step of the program that was not undone has removed data, and whether any has added data. */
+  /** Whether the program has removed data, and (next field) whether it has added data. Undone steps do not count. */
   #programHasRemoved = false
   #programHasAdded = false
   #totalsBeforeStep: TreeTotals
   #totalsBeforeProgram: TreeTotals
 
-  /** @param mayOverwrite whether all replicas support patches with `Patch.overwrites` */
+  /**
+   * @param mayOverwrite whether all replicas can apply patches that overwrite single bytes of a record
+   * (`Patch.overwrites`)
+   */
   constructor(source: Source, clock: ProgramClock, work: WorkMeter, mayOverwrite = false) {
     this.work = work
     this.clock = clock
@@ -126,8 +135,9 @@ export class Keyspace {
   }
 
   /**
-   * For `WATCH`, before a step changes anything: whether a key that is in the same state as at this revision of the
-   * partition may have changed in between. There are no false negatives.
+   * For `WATCH`: whether a key may have changed since the partition's revision `since`, although its state is now the
+   * same as then (such as a key that was created and deleted again). There are no false negatives. Must be called
+   * before the step changes anything.
    */
   mayHaveChanged(key: ByteString, since: number): boolean {
     if (this.#written.has(key) || this.#keys.beforeProgram.has(key)) return true
@@ -140,12 +150,18 @@ export class Keyspace {
     return this.#source.generation
   }
 
-  /** The keys that may differ from those of the source, with duplicates. */
+  /**
+   * The keys that programs have written through this keyspace, and that may therefore differ from the applied state
+   * (`Source`). May contain duplicates.
+   */
   get writtenKeys(): ByteString[] {
     return [...this.#written, ...this.#keys.beforeProgram.keys(), ...this.#keys.beforeStep.keys()]
   }
 
-  /** Counts the keys, including the programs' pending changes. Keys that have just expired may still count. */
+  /**
+   * Counts the keys, including the changes of programs that are not applied yet. Keys that have just expired may still
+   * count.
+   */
   countKeys(): number {
     let count = this.#source.keyCount
     for (const key of new Set(this.writtenKeys)) {
@@ -155,7 +171,7 @@ export class Keyspace {
     return count
   }
 
-  /** The number of elements of a collection that `peek` has returned. */
+  /** The number of elements in a collection, given the `Entry` that `peek` has returned for its key. */
   sizeOf({ content }: Entry): number {
     return content.root(this.work).nodes[0]?.size ?? 0
   }
@@ -205,7 +221,7 @@ export class Keyspace {
     return true
   }
 
-  /** Changes nothing but the expiry of a key that exists. If `expiresAtMs` has passed, that deletes it. */
+  /** Changes only the expiry of an existing key. If `expiresAtMs` has passed, the key is deleted. */
   setExpiry(key: ByteString, expiresAtMs: number | undefined): void {
     this.endCommand()
     if (this.#isPast(expiresAtMs)) return void this.delete(key)
@@ -215,7 +231,10 @@ export class Keyspace {
     this.#keys.set(key, { ...entry, expiresAtMs })
   }
 
-  /** Moves a key that exists, with its expiry, over another one. It costs the same for a collection of any size. */
+  /**
+   * Renames the existing key `from` to `to`, and replaces any key `to`. The expiry is kept. The cost does not depend on
+   * the size of a collection.
+   */
   rename(from: ByteString, to: ByteString): void {
     this.endCommand()
     const entry = this.find(from)!
@@ -292,7 +311,10 @@ export class Keyspace {
     this.#trees.collect(count)
   }
 
-  /** @param revision the partition's newest revision */
+  /**
+   * Starts a program (a sequence of steps, each one command or `MULTI`).
+   * @param revision the partition's newest revision
+   */
   beginProgram(revision: number): void {
     this.#trees.revision = revision + 1
     this.#hasRemoved = this.#hasAdded = this.#programHasRemoved = this.#programHasAdded = false
@@ -300,7 +322,10 @@ export class Keyspace {
     this.#totalsBeforeProgram = { ...this.#trees.totals }
   }
 
-  /** @param tag in database 0, the hash tag of all keys that the step may access (`ProgramStep.tag`) */
+  /**
+   * Starts a step: one command or `MULTI`, which can be undone as a whole.
+   * @param tag in database 0, the hash tag of all keys that the step may access (`ProgramStep.tag`)
+   */
   beginStep(tag: ByteString | typeof ANY_TAG | undefined): void {
     this.#tag = tag
     this.#hasRemoved = this.#hasAdded = false
@@ -336,8 +361,9 @@ export class Keyspace {
   }
 
   /**
-   * Whether the step has removed elements from a collection that an earlier step has written.
-   * @param isChosen selects the keys to check. `isOwn` says whether the earlier step belongs to the present program
+   * Whether the current step (one command or `MULTI`) has removed elements from a collection that an earlier step has
+   * written through this keyspace.
+   * @param isChosen selects the keys to check. `isOwn` says whether the earlier step belongs to the current program
    */
   removesFromWritten(isChosen: (key: ByteString, isOwn: boolean) => boolean): boolean {
     for (const [key, old] of this.#keys.beforeStep) {
@@ -350,7 +376,10 @@ export class Keyspace {
     return false
   }
 
-  /** The bytes that would be logged for the step alone. They are at most `StepCost.writtenBytes`. */
+  /**
+   * The bytes that the current step's changes would take in the Raft log, without those of the program's other steps.
+   * Never more than `StepCost.writtenBytes`.
+   */
   get loggedStepBytes(): number {
     return changesBytes({
       keys: this.#keys.stepChanges(keyEffect),
@@ -359,8 +388,9 @@ export class Keyspace {
   }
 
   /**
-   * Whether the program has removed a key or an element, and added none. Such a program may run even while the state
-   * must shrink: there is only so much data to remove.
+   * Whether the program has removed a key or an element, and added none. Such a program may run even while the
+   * partition's data must shrink (`mustShrink`). It cannot be repeated forever, because there is only so much data to
+   * remove.
    */
   get hasOnlyRemoved(): boolean {
     return this.#programHasRemoved && !this.#programHasAdded
@@ -399,7 +429,10 @@ export class Keyspace {
     return { keys, trees: this.#trees.versions.takeChanges(treeEffect), treeBytes, garbageCount, revision }
   }
 
-  /** Ends a program that is one call of a batch. @returns the partition's newest revision */
+  /**
+   * Ends a program that is one client's call within a batch, and adds its changes to `merger`.
+   * @returns the partition's newest revision
+   */
   mergeChanges(merger: ChangeMerger): number {
     const revision = this.#endProgram()
     this.#keys.takeChanges((key, before, after) => merger.addKey(key, before, after, revision))
@@ -417,7 +450,10 @@ export class Keyspace {
     return { keys, trees, treeBytes, garbageCount, revision }
   }
 
-  /** Records which keys the program has written, and returns the partition's newest revision after it. */
+  /**
+   * Records which keys the program has written, and returns the partition's newest revision once the program's changes
+   * are included.
+   */
   #endProgram(): number {
     let isRevised = this.#trees.totals.idCount > 0
     for (const [key, before] of this.#keys.beforeProgram) {

@@ -14,8 +14,8 @@ const KEPT_BYTES_MIN = 48
 const NO_BYTES = new Uint8Array(0)
 
 /**
- * The bytes of a record, which never change. Stored ones are read when they are first used, and nodes and roots are
- * encoded only if their text is needed.
+ * The immutable bytes of a record, loaded or encoded lazily. A stored record is read from the disk on first use. A
+ * B+tree node or a collection's root is encoded only if its bytes are needed.
  */
 export class RecordContent {
   readonly length: number
@@ -46,7 +46,7 @@ export class RecordContent {
     return content
   }
 
-  /** Whether `node` can return without a disk read. */
+  /** Whether the record is already cached as a B+tree node, so that `node()` needs no disk read. */
   get hasNode(): boolean {
     return this.#node !== undefined
   }
@@ -67,14 +67,15 @@ export class RecordContent {
     return (this.#root ??= decodeRoot(this.text(work)))
   }
 
-  /** The text, or undefined if it has not been read from disk yet. */
+  /** The record's bytes, or undefined if they have not been read from disk yet. */
   #loadedText(): ByteString | undefined {
     return (this.#text ??= this.#node?.text ?? (this.#root && encodeRoot(this.#root)))
   }
 
   /**
-   * Returns the record's bytes. Each call counts as work, because they are then compared or copied.
-   * @param usedBytes how many of them the caller compares at most. Reading them from the disk counts in full
+   * Returns the record's bytes, and charges `work` for them on each call, because the caller will compare or copy them.
+   * @param usedBytes the maximum number of bytes that the caller will compare. Only these are charged, unless the
+   * record has to be loaded first
    * @throws what reading throws, and {LimitError}
    */
   text(work: WorkMeter, usedBytes = this.length): ByteString {
@@ -83,8 +84,9 @@ export class RecordContent {
   }
 
   /**
-   * Computes the patch from `before` to this content, which must be new. Relies only on bytes that were already read.
-   * Only a content from `ofRoot`, or from `ofNode` with a branch, may return `Patch.overwrites`.
+   * Computes the patch that turns `before` into this content, which must be newly written. Never reads from the disk:
+   * it compares only with bytes that are already loaded. The patch may have `Patch.overwrites` only if this content was
+   * made by `ofRoot`, or by `ofNode` from a branch.
    */
   patchFrom(before: RecordContent | undefined): Patch {
     if (before === this) return { keptStart: this.length, keptEnd: 0, bytes: NO_BYTES }

@@ -26,7 +26,10 @@ export function encodeRoot({ nodes, flags }: Root): ByteString {
 /** The size in bytes that `encodeRoot` would produce. */
 export const rootBytes = ({ nodes }: Root): number => nodes.reduce((sum, node) => sum + node.sizeBytes + 3, 0)
 
-/** `TreeNode.diffCounts` for a root. If it returns false, the caller must discard the visited bytes. */
+/**
+ * Like `TreeNode.diffCounts`, for the root nodes of a collection: visits the bytes that may differ from `before`.
+ * Returns false if more than element counts have changed; the caller must then discard the visited bytes.
+ */
 export function diffRootCounts(root: Root, before: Root, visit: (offset: number, byte: number) => void): boolean {
   if (root.flags !== before.flags || root.nodes.length !== before.nodes.length) return false
   let start = 0

@@ -14,8 +14,9 @@ export interface SourceRecord {
 export type TreeRecord = Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'>
 
 /**
- * The applied state of one database in one bucket, which does not change while programs run. Whatever its functions
- * throw ends the program, which then has changed nothing. `ProgramStateReader` of src/node implements it.
+ * The applied state of one database in one bucket, from which programs (sequences of Redis commands) read. It does not
+ * change while they run. If one of its functions throws, the program ends and has changed nothing. `ProgramStateReader`
+ * of src/node implements it.
  */
 export interface Source {
   readonly database: number
@@ -29,7 +30,10 @@ export interface Source {
   /** Reads a key's record, even if the key has expired. */
   key(key: ByteString): SourceRecord | undefined
   treeRecord(id: ByteString): TreeRecord | undefined
-  /** An upper bound on the revision of the key's latest change of this kind (`Tombstones` of src/core/kv). */
+  /**
+   * An upper bound on the revision at which the key was last deleted, or at which its expiry last changed, depending on
+   * `kind`. For `WATCH` (`Tombstones` of src/core/kv).
+   */
   tombstone(kind: 'deletions' | 'expiries', key: ByteString): number
   /** Whether a key of database 0 lies in this bucket, and either its hash tag or the whole key equals `tag`. */
   hasTag(key: ByteString, tag: ByteString): boolean
@@ -40,7 +44,7 @@ export type TreeSource = Pick<Source, 'treeBytes' | 'garbageCount' | 'treeRecord
 
 /** The clock that programs see, as Unix time in ms. Its methods throw if the master does not know the time. */
 export interface ProgramClock {
-  /** Whether a key with this expiry has expired. */
+  /** Whether an expiry time has passed on this clock, so that a key with that expiry has expired. */
   hasPassed(expiresAtMs: number): boolean
   /** The current time, from which TTLs are counted. */
   timeMs(): number

@@ -28,7 +28,10 @@ export const referenceItem = (key: ByteString, id: ByteString, length: number): 
 export const branchItem = (id: ByteString, child: TreeNode): ByteString =>
   item(child.keyAt(0), id + encodeFixedUint(child.size, COUNT_BYTES))
 
-/** One edit of a leaf. It refers to no node, so a long chain of edits keeps no old text in memory. */
+/**
+ * One edit of a B+tree leaf, linked to the edit before it. An edit holds no reference to a `TreeNode`, so a long chain
+ * of edits does not keep the leaf's old versions in memory.
+ */
 interface LeafEdit {
   readonly previous: LeafEdit | undefined
   readonly keptStart: number
@@ -42,7 +45,9 @@ export class TreeNode {
   readonly height: number
   /** The encoded node. If `#original` is set, the per-child element counts in it are still those of that node. */
   readonly #base: ByteString
-  /** The branch from which this node differs only in counts. */
+  /**
+   * Set if this node was made by `withCount`: the branch from which it differs only in its children's element counts.
+   */
   #original: TreeNode | undefined
   #text: ByteString | undefined
   #offsets: number[] | undefined
@@ -64,7 +69,7 @@ export class TreeNode {
     return (this.#text = bytes.toString('latin1'))
   }
 
-  /** The length of `text`. */
+  /** The size of the encoded node (`text`) in bytes. */
   get sizeBytes(): number {
     return this.#base.length
   }
@@ -74,7 +79,7 @@ export class TreeNode {
     return (this.#offsets ??= parseOffsets(this.#base))
   }
 
-  /** Of a branch: the number of elements below each child. */
+  /** For a branch node: the number of elements in each child's subtree. */
   get counts(): readonly number[] {
     if (this.#counts !== undefined) return this.#counts
     const counts = this.offsets.slice(1)
@@ -178,8 +183,8 @@ export class TreeNode {
   }
 
   /**
-   * The patch from an earlier version of this leaf. Undefined unless this leaf derives from it through `withItems`
-   * alone.
+   * The patch that turns `before`, an earlier version of this leaf, into this leaf. Undefined unless this leaf was made
+   * from `before` by calls of `withItems` alone.
    */
   diffItems(before: TreeNode): Patch | undefined {
     const last = this.#edit
@@ -217,7 +222,10 @@ export class TreeNode {
     return true
   }
 
-  /** The offset of item `at`. Needs no parsing at the two ends, where lists and streams grow. */
+  /**
+   * The byte offset of item `at` in the encoded node. The offsets at the node's two ends, where lists and streams grow,
+   * are found without parsing.
+   */
   #offsetAt(at: number): number {
     return at === 0 ? 0 : at === this.length ? this.sizeBytes : this.offsets[at]!
   }

@@ -16,20 +16,20 @@ import { UndoableRecordMap } from './undoable-record-map.js'
  */
 const FEW_COUNT = 8
 /**
- * In the budget of garbage collection, removing this many large elements counts as reading one node, which takes as
- * long.
+ * Garbage collection has a budget of tree node reads. Removing this many references (large elements with records of
+ * their own) takes as long as one read, and so counts as one.
  */
 const REFERENCES_PER_READ = 4
 
 const countedBytes = (content: RecordContent | undefined): number =>
   content === undefined ? 0 : treeRecordBytes(content.length)
 
-/** The counters that an undo must restore along with the records. */
+/** The counters of a `TreeRecordStore`. Undoing a step or a program restores them along with the records. */
 export interface TreeTotals {
   /** Bytes of B+tree records, including those of deleted trees that are still on disk. */
   treeBytes: number
   garbageCount: number
-  /** The part of `treeBytes` that the programs so far have queued for garbage collection. */
+  /** The part of `treeBytes` that the programs run so far have pushed onto the garbage stack, to be freed later. */
   pushedBytes: number
   /** The number of tree record ids that the current program has allocated. */
   idCount: number
@@ -43,17 +43,18 @@ export class TreeRecordStore {
   readonly versions: UndoableRecordMap<RecordContent>
   readonly work: WorkMeter
   /**
-   * Whether all replicas support `Patch.overwrites`. If not, changed branches and roots are kept as encoded text, whose
-   * patches do not use it.
+   * Whether all replicas can apply patches that overwrite single bytes (`Patch.overwrites`). If not, changed branches
+   * and roots are kept as encoded bytes instead of parsed nodes, so that their patches have no overwrites.
    */
   readonly mayOverwrite: boolean
   totals: TreeTotals
   /**
-   * The revision that the current program gets if it changes anything. It is unique, so new record ids begin with it.
+   * The revision that the current program gets if it changes anything. No other program has that revision, so it serves
+   * as the prefix of new record ids.
    */
   revision = 0
   readonly #source: TreeSource
-  /** How many more nodes `release` may read. */
+  /** The remaining budget of the current garbage collection: how many more tree nodes `release` may read. */
   #readCount = 0
 
   constructor(source: TreeSource, work: WorkMeter, mayOverwrite = false) {
@@ -136,7 +137,10 @@ export class TreeRecordStore {
     this.totals.pushedBytes += countedBytes(garbage)
   }
 
-  /** A lazy placeholder for a stored record, needed if its removal is undone. */
+  /**
+   * Returns the content of a stored record without reading it yet. A record that is removed needs such a content,
+   * because the removal may be undone.
+   */
   #unread(id: ByteString, length: number): RecordContent {
     return new RecordContent(length, undefined, () => {
       const stored = this.#source.treeRecord(id)
@@ -153,15 +157,19 @@ export class TreeRecordStore {
   }
 
   /**
-   * Whether a record is lost on all replicas. Its subtree is then unreachable, and stays on disk. Garbage may also be
-   * missing, after a recovery from a replica that had lost its root.
+   * Whether a tree record is lost on all replicas. Its subtree is then unreachable, and stays on disk. A missing record
+   * counts as lost too: after a recovery from a replica that had lost a collection's root, a record of the garbage
+   * stack may be missing.
    */
   #isLost(id: ByteString): boolean {
     if (this.versions.has(id)) return this.versions.get(id) === undefined
     return this.#source.treeRecord(id)?.isLost ?? true
   }
 
-  /** Removes garbage, from the top of the stack, until about this many records were read. */
+  /**
+   * Frees the records of deleted trees, starting at the top of the garbage stack, until about `count` records have been
+   * read.
+   */
   collect(count: number): void {
     this.#readCount = count
     try {

@@ -1,4 +1,7 @@
-/** The current versions of records by name, with undo logs for the current step and program. */
+/**
+ * A cache of records by name, whose changes can be undone: either those of the current step (one command or `MULTI`),
+ * or those of the whole program (a sequence of steps).
+ */
 export class UndoableRecordMap<Value extends object> {
   /** Undo logs: the previous values of the records changed by the current step, and by the program's earlier steps. */
   readonly beforeStep = new Map<string, Value | undefined>()
@@ -50,7 +53,10 @@ export class UndoableRecordMap<Value extends object> {
     this.#restore(this.beforeProgram)
   }
 
-  /** Returns the program's changes and clears its undo log. Its last step must already be kept or undone. */
+  /**
+   * Returns the changes of the current program (a sequence of steps), and clears the program's undo log. The last step
+   * must already have been kept or undone.
+   */
   takeChanges<Change>(change: (name: string, before: Value | undefined, after: Value | undefined) => Change): Change[] {
     const changes = this.#changes(this.beforeProgram, change)
     if (this.beforeProgram.size > 0) this.beforeProgram.clear()

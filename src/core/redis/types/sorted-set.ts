@@ -7,7 +7,7 @@ import { HashTable } from './hash-table.js'
 const SCORE_BYTES = 8
 /** Maximum bytes of a set member that go into the B+tree key. The rest is stored as the item's value. */
 const PREFIX_BYTES = 120
-/** Sorts after every member prefix. */
+/** A string that sorts after the first `PREFIX_BYTES` of any member, for use as an upper bound in tree searches. */
 const AFTER_ALL = '\xff'.repeat(PREFIX_BYTES + 1)
 
 const scratch = Buffer.alloc(SCORE_BYTES)
@@ -36,7 +36,10 @@ const itemOf = (score: ByteString, member: ByteString): Item => ({
   value: member.slice(PREFIX_BYTES)
 })
 
-/** Members with scores: a table from member to score, and a tree in the order of scores, and then of members. */
+/**
+ * A Redis sorted set. It is stored twice: as a hash table from member to score, and as a B+tree ordered by score and
+ * then by member.
+ */
 export class SortedSet {
   readonly #table: HashTable
   readonly #order: CountedBTree

@@ -14,9 +14,12 @@ import type { KvMachine } from '../../replicas/state-machine/kv-machine.js'
 import { WatchedExpiryFinder } from './watched-expiry-finder.js'
 import type { Round } from './watched-expiry-finder.js'
 
-/** One round reads from at most this many buckets. */
+/** One round (batch of disk reads) of the search for expired records reads from at most this many buckets. */
 const ROUND_BUCKETS_MAX = 64
-/** The bytes that a record with a short key adds to `expiryBytes`. */
+/**
+ * The bytes that the expiry index record of a short key adds to the index's size (`expiryBytes`). Used to estimate the
+ * number of records from that size.
+ */
 const SHORT_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 4
 /**
  * Approximate limit on the value bytes that one log entry removes, because every replica reads a value to remove it.
@@ -30,7 +33,7 @@ interface ExpiryCursor {
    * database's tombstones.
    */
   from: Uint8Array
-  /** No record at or after `from` expires before this time. */
+  /** No record of the expiry index at or after the key `from` expires before this time. */
   dueMs: number
   /** Whether the last read found more expired records than its limit. */
   hasBacklog: boolean
@@ -44,10 +47,16 @@ interface ExpiryCursor {
 export class DeadRecordFinder {
   readonly #machine: KvMachine
   readonly #expiries = new Map<Bucket, ExpiryCursor>()
-  /** For each bucket and cleared database, the record key at which reading its old generations resumes. */
+  /**
+   * For each bucket and cleared database, the record key at which the search for its records from before the clear
+   * resumes.
+   */
   readonly #cleared = new Map<string, Uint8Array>()
   readonly #watched: WatchedExpiryFinder
-  /** The kinds of rounds, in the order in which they are tried. */
+  /**
+   * The searches for removable records (among expired, cleared and watched keys), in the order in which `round` tries
+   * them.
+   */
   readonly #kinds: Array<(countMax: number) => Round | undefined> = [
     (countMax) => this.#expiredRound(countMax),
     (countMax) => this.#clearedRound(countMax),
@@ -60,8 +69,8 @@ export class DeadRecordFinder {
   }
 
   /**
-   * The buckets in which something may have expired by this time, the longest overdue first. Not to be called while a
-   * round is being read.
+   * The buckets in which a key may have expired by `timeMs`, the longest overdue first. Not to be called while the
+   * reads that `round` has planned are in flight.
    */
   dueBuckets(timeMs: number): Bucket[] {
     const { counts, newExpiries } = this.#machine
@@ -86,8 +95,8 @@ export class DeadRecordFinder {
   }
 
   /**
-   * The next round of at most `countMax` removals, or undefined if nothing is dead. Expired, cleared and watched keys
-   * take turns, so that none starves.
+   * Plans the disk reads that find up to `countMax` records to remove. Returns undefined if there is nothing to remove.
+   * The searches for expired, cleared and watched keys take turns, so that none starves.
    */
   round(countMax: number): Round | undefined {
     for (const [at, kind] of this.#kinds.entries()) {

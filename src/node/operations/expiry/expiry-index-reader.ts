@@ -6,7 +6,10 @@ import type { BucketRead, BucketResult } from '../../persistence/range-reader.js
 import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
 import { reportDamage } from './expiry-reaper.js'
 
-/** How often the replicas are checked, and how long the reader pauses after a read, in ms. */
+/**
+ * How often the replicas are checked for expiries that have to be read from the index, in ms. `PAUSE_MS` is the pause
+ * after a read.
+ */
 const CHECK_EVERY_MS = 1000
 const PAUSE_MS = 10
 /**

@@ -18,11 +18,17 @@ const CHECK_EVERY_MS = 1000
  * many ms, because a failover loses any unlogged advance.
  */
 const SLOW_UNLOGGED_MS_MAX = 1000
-/** While there is something to remove, rounds begin this many ms apart at the least. */
+/**
+ * The minimum time, in ms, between two passes that start removals, while there are expired or cleared records to
+ * remove.
+ */
 const STEP_EVERY_MS = 10
 /** Maximum number of this node's partitions that search for expired records at the same time. */
 const ROUNDS_MAX = 8
-/** The rounds in progress remove at most this many records together. More would only make clients wait longer. */
+/**
+ * The maximum number of expired records whose removal is in flight, over all partitions of this node. More would only
+ * make clients wait longer.
+ */
 const IN_FLIGHT_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
 /**
  * After each periodic check, a partition may remove this many records, and this many watched keys, without being
@@ -42,15 +48,18 @@ interface Job {
   readonly sliceVersion: number
   readonly dead: DeadRecordFinder
   isReading: boolean
-  /** The index of the job's newest entry. The next round begins once it is applied. */
+  /** The index of the last log entry that this job has proposed. The next removals begin once that entry is applied. */
   lastIndex: number
-  /** The maximum number of records that the job's latest round removes. */
+  /** The maximum number of records in the job's latest batch of removals. */
   countMax: number
-  /** The kinds of rounds that the job may still begin without being throttled. */
+  /**
+   * The kinds of removals (of any expired keys, or of watched ones) for which the job may still begin one small batch
+   * without being throttled.
+   */
   readonly prompt: Set<keyof typeof PROMPT_COUNTS>
   /**
-   * The baseline for detecting a growing backlog: its size and time when it last had not grown, or when the job became
-   * active.
+   * The baseline for detecting a growing backlog of records to remove: the backlog's size and the time when it last had
+   * not grown, or when the job became active.
    */
   progress: Progress
 }
@@ -80,12 +89,15 @@ export class ExpiryReaper {
   readonly #node: ClusterContext
   readonly #watched: WatchedKeysRpc
   #jobs = new Map<RequestQueue, Job>()
-  /** The jobs that may have something to remove, in the order in which they get their next round. */
+  /** The partitions' jobs that may have records to remove, in round-robin order. */
   readonly #active = new Set<Job>()
   #checkAtMs = 0
   #queryAtMs = 0
   #forgetAtMs = 0
-  /** For each replica with removable sessions: the start time of their newest write, as of the last `#forget`. */
+  /**
+   * For each replica with write deduplication sessions that may be removed: the start time of the newest write in those
+   * sessions, as of the last call of `#forget`.
+   */
   #newestMs = new Map<RequestQueue, number>()
   #stepAtMs = 0
   /** The test clock's time up to which all due expiries have been logged. Undefined without a test clock. */
@@ -199,7 +211,11 @@ export class ExpiryReaper {
     }
   }
 
-  /** Starts the job's next round of removals. @returns whether a round has begun */
+  /**
+   * Starts reading the next batch of records to remove from the job's partition.
+   * @param spareCount how many removals the throttle allows now
+   * @returns whether a read has begun
+   */
   #begin(job: Job, spareCount: number): boolean {
     job.countMax = Math.max(spareCount, PROMPT_COUNTS.watched)
     let round = job.prompt.delete('watched') ? job.dead.watchedRound(job.countMax) : undefined
@@ -260,7 +276,7 @@ export class ExpiryReaper {
     else this.#end(job)
   }
 
-  /** Drops a job. The next periodic check starts again with new cursors. */
+  /** Drops a partition's removal job. The next periodic check creates a new one, with new read cursors. */
   #end(job: Job): void {
     this.#active.delete(job)
     if (this.#jobs.get(job.queue) === job) this.#jobs.delete(job.queue)

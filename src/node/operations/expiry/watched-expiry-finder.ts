@@ -9,7 +9,10 @@ import type { KvMachine } from '../../replicas/state-machine/kv-machine.js'
 import { spanOf } from '../scans/key-spans.js'
 import { nameOf } from './watched-keys.js'
 
-/** The maximum numbers of key ranges that one round starts to read (at one seek each), and that it resumes. */
+/**
+ * Limits on one round (batch of disk reads) of the search for expired watched keys: how many key ranges it begins to
+ * read, at one seek each, and how many partly read ranges it resumes.
+ */
 const BEGUN_COUNT_MAX = 256
 const CONTINUED_COUNT_MAX = 16
 /**
@@ -18,17 +21,26 @@ const CONTINUED_COUNT_MAX = 16
  */
 const RECORD_COUNT_MIN = 4
 const ROUND_BYTES_MAX = 1024 * 1024
-/** The maximum number of unfinished ranges to remember. Others restart in the next pass. */
+/**
+ * The maximum number of partly read key ranges whose position is remembered. Further ranges are read from their start
+ * in the next search.
+ */
 const UNFINISHED_COUNT_MAX = 4096
 
-/** Reads that find dead records, and the function that turns their results into removals. */
+/**
+ * One round of the search for expired or cleared records: the disk reads, and the function that turns their results
+ * into removals.
+ */
 export interface Round {
   readonly reads: readonly BucketRead[]
-  /** @throws {DecodeError} */
+  /**
+   * Turns the results of `reads` into the records to remove.
+   * @throws {DecodeError}
+   */
   removals(results: readonly BucketResult[]): Removal[]
 }
 
-/** The records of a watched key or prefix in one bucket, as far as they are still to be read. */
+/** The key range that is still to be read for one watched key or prefix in one bucket. */
 interface Range extends KeyRange {
   readonly id: string
   readonly bucket: Bucket
@@ -69,7 +81,8 @@ export class WatchedExpiryFinder {
   }
 
   /**
-   * The next round of at most `countMax` removals, or undefined if nothing is left to read.
+   * Plans the disk reads that find up to `countMax` expired watched keys to remove. Returns undefined if nothing is
+   * left to read.
    * @param isDue whether a bucket may still have expired keys
    */
   round(countMax: number, isDue: (bucket: Bucket) => boolean): Round | undefined {

@@ -7,7 +7,7 @@ import { BroadcastRpc } from '../../calls/broadcast-rpc.js'
 import { createIdGenerator } from '../../calls/pending-call-table.js'
 import type { ClusterContext } from '../../peers/cluster-context.js'
 
-/** How long the replies are awaited, in ms. */
+/** How long a master waits for the members to reply with their watched keys, in ms. */
 const WAIT_MS_MAX = 300
 /** The maximum number of watched keys and prefixes that a master collects from all members together. */
 const COUNT_MAX = 4 * WATCHED_COUNT_MAX
@@ -42,7 +42,10 @@ export class WatchedKeysRpc {
     })
   }
 
-  /** @param done called once, possibly synchronously, with the distinct keys and prefixes */
+  /**
+   * Collects the keys and prefixes that are watched by the clients of this node and of the connected members.
+   * @param done called once, possibly synchronously, with the distinct keys and prefixes
+   */
   query(nowMs: number, done: (watched: readonly WatchedKeys[]) => void): void {
     const { cluster } = this.#node
     const found = new Map<string, WatchedKeys>()

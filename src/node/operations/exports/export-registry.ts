@@ -60,8 +60,8 @@ interface OpenExport {
   readonly counts: PartitionCounters
   readonly isDiskFilling: () => boolean
   /**
-   * Called for damage beyond single records. Triggers a resync if the replica still has the damaged state. The next
-   * export then comes from another replica.
+   * Called for damage that is not limited to single records. Triggers a resync of the replica, if it still has the
+   * damaged state. The next export then comes from another replica.
    */
   readonly onDamage: (reason: string) => void
   /**
@@ -72,7 +72,7 @@ interface OpenExport {
   releaseAtMs: number
 }
 
-/** Where a page begins: at the record key `from`, after `passedCount` records of the bucket. */
+/** Where a page of an export begins: at the record key `from`, after `passedCount` records of the bucket. */
 interface ExportPosition {
   readonly bucket: Bucket
   readonly passedCount: number
@@ -158,8 +158,8 @@ export class ExportRegistry {
   }
 
   /**
-   * Calls `settle` once, now or later. A failure other than `overloaded` means that the export cannot be read any
-   * more.
+   * Responds to a query that reads a page of an export or releases it, by calling `settle` once, now or later. A
+   * failure other than `overloaded` means that the export cannot be read any more.
    */
   respond(query: HeldQuery, settle: (result: RequestResult) => void): void {
     const { exportNumber, cursor, isRelease } = query
@@ -391,7 +391,8 @@ function collect(
 }
 
 /**
- * The replacement for a damaged record, without a value if the value is lost. A string says why the export has to end.
+ * Returns the record to export in place of a damaged one. It has no `value` if the value is lost. If the fetch has
+ * failed, returns a string that says why the export has to end.
  */
 function toReplacement(
   { key }: Damage,

@@ -12,11 +12,14 @@ import type { PageLimits, PagePart, RunRead } from './page-merge.js'
 import { toFoundKey, CACHED_RANGE_BYTES } from './cached-range.js'
 import type { CachedKeys, CachedRange, CacheScope } from './cached-range.js'
 
-/** Each read of a bucket in a scan requests this many times the keys of the one before, as far as memory allows. */
+/**
+ * Each read of a bucket in a scan requests this many times as many keys as the previous read of that bucket, as far as
+ * memory allows.
+ */
 const GROWTH_FACTOR = 3
 /**
- * A bucket with expired keys is read further ahead: by this many records per expired key, and at most
- * `EXPIRED_AHEAD_MAX` per round.
+ * In a bucket with expired keys, a scan reads extra records: this many per expired key that it has met. The buckets
+ * that are read together get at most `EXPIRED_AHEAD_MAX` extra records in total.
  */
 const EXPIRED_FACTOR = 3
 const EXPIRED_AHEAD_MAX = 10_000
@@ -33,7 +36,8 @@ export interface PlannedRead {
   readonly disk: BucketRead | undefined
   readonly known: CachedKeys
   /**
-   * The cached range that the read will fill, the preceding range, and the keys carried over from the preceding range.
+   * Set if the result of the disk read may be cached. `cachedRange` is the range that the read will fill, `before` is
+   * the cached range that precedes it, and `keys` are carried over from `before`.
    */
   readonly next?: {
     readonly cachedRange: CachedRange
@@ -46,7 +50,10 @@ const NOTHING_KNOWN: CachedKeys = { keys: [], end: 'cached-range' }
 const ALL_KEYS = spanOf({})
 const NO_KEYS: PagePart = { keys: [], after: undefined }
 
-/** Executes one query's bucket reads: from cached ranges first, and from the disk beyond their ends. */
+/**
+ * Reads buckets for one scan query. Keys come from the cached key ranges as far as those reach, and from the disk
+ * beyond them.
+ */
 export class BucketReader {
   readonly #cache: ListingCache
   readonly #queue: RequestQueue
@@ -105,8 +112,9 @@ export class BucketReader {
   }
 
   /**
-   * Returns the result from the cache, if possible. In a multi-bucket scan it may have fewer keys than requested,
-   * because the merge may need no more. A single-bucket page is from one point in time.
+   * Serves a bucket read from the cache, or returns undefined if the disk is needed. In a multi-bucket scan, the result
+   * may have fewer keys than requested, because the page may need no more from this bucket. In a single-bucket scan it
+   * has to be complete, so that the page is from one point in time.
    */
   fromMemory(request: RunRead<Bucket>, timeMs: number): PagePart | undefined {
     this.#share ??= request
@@ -116,8 +124,9 @@ export class BucketReader {
   }
 
   /**
-   * Plans a read. Must be called on the same state that the disk read will see. @param readCount the number of reads in
-   * the round
+   * Plans the read of one bucket: which keys come from the cache, and which from the disk. Must be called on the same
+   * state that the disk read will see.
+   * @param readCount how many bucket reads are sent to the disk together, including this one
    */
   plan(request: RunRead<Bucket>, readCount: number): PlannedRead {
     const { database, reverse, after } = this.#query
@@ -151,15 +160,15 @@ export class BucketReader {
     return { request, disk, known, next: { cachedRange, before, keys } }
   }
 
-  /** Cancels a planned read whose result will not be cached. */
+  /** Drops the cached range that a planned read was going to fill. Called if the read's result will not be cached. */
   cancel({ next }: PlannedRead): void {
     if (next !== undefined) this.#cache.drop(next.cachedRange)
   }
 
   /**
    * Completes a planned read and returns its keys, or undefined if the disk skipped the read to limit its memory.
-   * @param timeMs the time when the read was planned, which decides what has expired; `loggedMs` is the logged time of
-   * that moment
+   * @param timeMs the time when the read was planned, which decides what has expired
+   * @param loggedMs the partition's time according to its Raft log, at that same moment
    */
   end(planned: PlannedRead, result: BucketResult | undefined, timeMs: number, loggedMs: number): PagePart | undefined {
     const { request, known, next } = planned
@@ -221,8 +230,9 @@ export class BucketReader {
   }
 
   /**
-   * The limits of a disk read. A query's first read of a bucket is sized by the scan's progress and the cache's memory,
-   * not by the merge's request, which overestimates to save rounds.
+   * The limits of a disk read. For a query's first read of a bucket, they depend on how far the scan has come and on
+   * the cache's memory. The amount in `request` is not used as it is, because `PageMerge` overestimates it to avoid
+   * further reads.
    */
   #limitsOf(
     request: RunRead<Bucket>,
@@ -239,7 +249,8 @@ export class BucketReader {
     const span = spanAfter(this.#query.span, request.after, request.reverse)
     if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
     const share = this.#share ?? request
-    // Read at least a quarter of the bucket's byte allowance, which is what an average page takes from one bucket.
+    // Read at least a quarter of the bucket's share of the page's byte limit. An average page takes that much from one
+    // bucket.
     return {
       span,
       countMax: Math.max(Math.min(countMax, share.countMax), aheadCount),

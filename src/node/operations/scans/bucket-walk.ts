@@ -5,8 +5,8 @@ import { countOfFullPage } from './page-merge.js'
 import type { PageLimits, PagePart, Run, RunRead } from './page-merge.js'
 
 /**
- * The most by which the read-ahead over buckets may grow from one round to the next. It grows when a round has not
- * filled the page, based on the share of keys that matched so far.
+ * If a round of reads has not filled the page, the next round reads more buckets ahead, based on the share of keys that
+ * have matched so far. This read-ahead (the "reach") grows by at most this factor per round.
  */
 const REACH_FACTOR = 4
 
@@ -22,12 +22,15 @@ export class BucketWalk {
   readonly #keys: FoundKey[] = []
   #sizeBytes = 0
   #reach = 1
-  /** The sum of `keyCountOf` over the finished buckets. */
+  /** The sum of the key count bounds (`keyCountOf`) of the buckets that are completely read. */
   #passedCount = 0
-  /** The first bucket of the previous round. */
+  /** The first unfinished bucket at the previous call of `nextReads`. */
   #roundBucket: Bucket | undefined
 
-  /** @param keyCountOf at most how many keys a bucket has. It decides how many buckets are read together */
+  /**
+   * @param keyCountOf returns an upper bound on the number of keys in a bucket. The bound decides how many buckets are
+   * read together
+   */
   constructor(limits: PageLimits, buckets: readonly Bucket[], keyCountOf: (bucket: Bucket) => number) {
     this.#limits = limits
     this.#keyCountOf = keyCountOf
@@ -37,7 +40,10 @@ export class BucketWalk {
     this.#roundBucket = this.bucket
   }
 
-  /** The bucket to which the `after` of `page` belongs. Undefined if all buckets are finished. */
+  /**
+   * The first bucket that is not completely read. The `after` key that `page` returns belongs to this bucket. Undefined
+   * if all buckets are finished.
+   */
   get bucket(): Bucket | undefined {
     return this.#runs[0]?.source
   }
@@ -56,7 +62,8 @@ export class BucketWalk {
     const { span, reverse } = this.#limits
     const reads: Array<RunRead<Bucket>> = []
     const likelyReach = Math.max(1, this.#passedCount / this.#keys.length)
-    // While one bucket takes several rounds, reading later buckets is wasted work.
+    // Do not read ahead while the same bucket takes several rounds of reads: the results of later buckets would be
+    // discarded.
     this.#reach = this.bucket === this.#roundBucket ? 1 : Math.min(likelyReach, this.#reach * REACH_FACTOR)
     this.#roundBucket = this.bucket
     let leftCount = Math.ceil(remaining.countMax * this.#reach)
@@ -69,7 +76,10 @@ export class BucketWalk {
     return reads
   }
 
-  /** Takes the results of a round in order. Results after an unfinished bucket are dropped. */
+  /**
+   * Adds the keys that one of the `nextReads` has returned for the bucket `run`. Must be called in the order of those
+   * reads. The keys are ignored if an earlier bucket is not completely read yet, or if the page is full.
+   */
   add(run: Run<Bucket>, { keys, after }: PagePart): void {
     const remaining = this.#remaining
     if (remaining === undefined || run !== this.#runs[0]) return
@@ -84,7 +94,10 @@ export class BucketWalk {
     this.#passedCount += this.#keyCountOf(run.source)
   }
 
-  /** The keys so far. `after` is undefined if nothing of `bucket` has been read. */
+  /**
+   * The keys of the page so far, and the key after which to continue in `bucket`. `after` is undefined if nothing of
+   * that bucket has been read.
+   */
   page(): PagePart {
     return { keys: this.#keys, after: this.#runs[0]?.after }
   }

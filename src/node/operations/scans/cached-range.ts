@@ -19,7 +19,8 @@ import type { PageLimits } from './page-merge.js'
 /** A packed key begins with: key size(2) ‖ value size(4) ‖ form(1) ‖ revision(8) ‖ expiry(8), or NaN for none. */
 const HEAD_BYTES = 23
 /**
- * The tag that says what is stored with a packed key. For a collection, it is `collection` plus the tag of its type.
+ * The tag that says what is stored with a key in the packed buffer: only the `key`, its `value`, or the value's size
+ * (`head`). For a collection, the tag is `collection` plus the tag of its type.
  */
 const FORM = { key: 0, value: 1, head: 2, collection: 3 } as const
 /** Estimated memory overheads in bytes: per cached range, per key in it, and per key that a later write adds. */
@@ -92,7 +93,7 @@ export class CachedRange {
   span: KeySpan
   /** The number of keys requested from the disk. */
   readCount = 0
-  /** How much memory one of the keys from the disk takes. */
+  /** The average memory, in bytes, of the keys that were read from the disk into this range. */
   meanKeyBytes = HEAD_BYTES
   /** How many consecutive ranges, starting with this one, stay cached after a scan has moved past them. */
   keptCount = 0
@@ -155,8 +156,9 @@ export class CachedRange {
   }
 
   /**
-   * The first keys of `span`, which has to begin within the cached range.
-   * @param loggedMs the logged time. It never falls, so keys that have expired by then are dropped permanently
+   * Returns the first cached keys of `span`, up to the limits. `span` has to begin within the cached range.
+   * @param loggedMs the partition's time according to its Raft log. It never decreases, so keys that have expired by
+   * then are dropped permanently
    */
   read(span: KeySpan, { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>, loggedMs: number): CachedKeys {
     const { reverse } = this.subject
@@ -183,7 +185,10 @@ export class CachedRange {
     return { keys, end: keys.length === countMax || sizeBytes > bytesMax ? 'limit' : 'cached-range' }
   }
 
-  /** Divides the cached range where `span` begins: the last key before it, and all keys from there on. */
+  /**
+   * Returns the cached keys from the start of `span` on (`keys`), and the last cached key before that start (`passed`).
+   * Does not change the range.
+   */
   divide(span: KeySpan): { readonly passed: Uint8Array | undefined; readonly keys: FoundKey[] } {
     const count = this.#countBefore(startOf(span, this.subject.reverse))
     return {
@@ -192,7 +197,7 @@ export class CachedRange {
     }
   }
 
-  /** Takes an applied write of a client's key. `stored` is undefined for a deletion. */
+  /** Updates the range after a write of a client's key was applied. `stored` is undefined for a deletion. */
   write(key: Uint8Array, stored: StoredValue | undefined): void {
     if (!isInSpan(this.span, key)) return
     if (this.#early !== undefined) {

@@ -52,14 +52,17 @@ export const isEmptySpan = ({ from, to }: KeySpan): boolean => to !== undefined 
 export const isInSpan = ({ from, to }: KeySpan, key: Uint8Array): boolean =>
   (to === undefined || compareKeys(key, to) < 0) && compareKeys(key, from) >= 0
 
-/** A boundary of a span, just below the key with these bytes. Undefined is above all keys. */
+/** A boundary of a key span. It lies just below the key with these bytes. Undefined means above all keys. */
 type Edge = Uint8Array | undefined
 
-/** The edges at which a scan enters and leaves a span. */
+/** The boundary at which a scan enters a key span. `endOf` gives the boundary at which it leaves the span. */
 export const startOf = (span: KeySpan, reverse: boolean): Edge => (reverse ? span.to : span.from)
 export const endOf = (span: KeySpan, reverse: boolean): Edge => (reverse ? span.from : span.to)
 
-/** Returns the span with a new start. @param start undefined only in reverse */
+/**
+ * Returns the span with a new start, in scan order.
+ * @param start may be undefined (above all keys) only if `reverse` is true
+ */
 export const withStart = (span: KeySpan, start: Edge, reverse: boolean): KeySpan =>
   reverse ? { from: span.from, to: start } : { from: start as Uint8Array, to: span.to }
 

@@ -20,7 +20,10 @@ const SEEN_COUNT_MAX = 2048
  * update it.
  */
 const SWEEP_MS = 60_000
-/** The share of the memory that scans in progress divide among their buckets. The rest is for repeated listings. */
+/**
+ * The share of the cache's memory that scans in progress may use for read-ahead, divided among their buckets. The rest
+ * is for repeated listings.
+ */
 const AHEAD_SHARE = 0.6
 /** The read-ahead limit in bytes. At this size, a read's fixed cost is already negligible. */
 const AHEAD_BYTES_MAX = 128 * 1024
@@ -41,7 +44,7 @@ export class ListingCache implements WriteBufferObserver {
   #sweepAtMs = 0
   #sizeBytes = 0
 
-  /** @param bytesMax 0 disables the cache */
+  /** @param bytesMax the memory limit of the cache; 0 disables it */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
@@ -63,7 +66,7 @@ export class ListingCache implements WriteBufferObserver {
     this.#sweepAtMs = nowMs + SWEEP_MS
   }
 
-  /** Whether a query with this description was made lately. */
+  /** Whether the query that `text` describes was made recently. Also remembers the query for later calls. */
   isRepeated(text: string): boolean {
     const hash = textHash(text)
     if (this.#seen.has(hash)) return true
@@ -136,8 +139,9 @@ export class ListingCache implements WriteBufferObserver {
   }
 
   /**
-   * Fills a cached range, unless it has been dropped meanwhile, and drops the cached ranges that lie within it.
-   * @param before the cached range that it continues
+   * Fills a cached range with the keys read from disk, unless the range has been dropped meanwhile. Also drops the
+   * cached ranges that lie within it.
+   * @param before the preceding cached range of the same scan
    */
   fill(cachedRange: CachedRange, { keys, after }: PagePart, before?: CachedRange): void {
     if (!this.#cachedRanges.has(cachedRange)) return

@@ -40,7 +40,10 @@ export interface ListingSize {
 interface Listing {
   /** Names the listing's queue: its client, and whether it is small or large. */
   readonly queue: string
-  /** The weights of a queue's running listings add up to at most 1, unless only one is running. */
+  /**
+   * The share of its queue's capacity that the listing takes while it runs. The weights of a queue's running listings
+   * add up to at most 1, unless only one is running.
+   */
   readonly weight: number
   /** If the listing has not started by this time, it is rejected. */
   readonly deadlineMs: number

@@ -15,24 +15,27 @@ export interface PageLimits {
 }
 
 /**
- * Some keys in order, and the key after which more may follow: the last one that was examined. Undefined if no more
- * follow.
+ * The result of reading one source of a scan: some keys in order, and `after`, the last key that was examined. Reading
+ * continues after that key. `after` is undefined if the source has no more keys.
  */
 export interface PagePart {
   readonly keys: readonly FoundKey[]
   readonly after: Uint8Array | undefined
 }
 
-/** A sorted sequence of keys that no other run has: a bucket, or the buckets of a partition. */
+/**
+ * One input of the merge: a sorted source of keys, with its read position. A source is a bucket, or the buckets of a
+ * partition. No key is in two sources.
+ */
 export interface Run<Source> {
   source: Source
-  /** The run has been read up to this key. */
+  /** The source has been read up to this key. */
   after: Uint8Array | undefined
   /** Whether this run (a sorted source of keys) has no more keys for the page. */
   isDone: boolean
 }
 
-/** The next read of a run. */
+/** The limits of the next read from one sorted source of keys (`run`). */
 export interface RunRead<Source> extends PageLimits {
   readonly run: Run<Source>
 }
@@ -49,7 +52,7 @@ export class PageMerge<Source> {
   readonly #compare: (one: Uint8Array, other: Uint8Array) => number
   #open: Array<Run<Source>> = []
   #keys: FoundKey[] = []
-  /** The keys of the reads since the last round. */
+  /** The lists of keys that were passed to `add`, and are not merged into the page yet. */
   #added: Array<readonly FoundKey[]> = []
   /** The page's last key, if the page is full. */
   #horizon: Uint8Array | undefined
@@ -68,8 +71,8 @@ export class PageMerge<Source> {
   }
 
   /**
-   * The reads of the next round, the most urgent first. None if the page is complete. The caller may leave out all but
-   * the first.
+   * The reads to make next, one per source that may still have keys for the page. The source that is furthest behind
+   * comes first, and the caller may leave out all but that one. Empty if the page is complete.
    */
   nextReads(): Array<RunRead<Source>> {
     this.#settle()
@@ -82,9 +85,11 @@ export class PageMerge<Source> {
     const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
     const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
     return open.map((run, at) => {
-      // Request at least 1 key. The remainder can only be lower if a peer has sent keys out of order.
+      // Request at least 1 key. The number of keys that the page still needs can only be lower if a peer has sent keys
+      // out of order.
       const remainingCount = Math.max(1, countMax - this.#countUpTo(run.after))
-      // The source that is furthest behind may supply the whole rest of the page, as when the keys share a {tag}.
+      // The source that is furthest behind may be queried for the whole rest of the page, because all keys may be in one
+      // source, for example if they share a hash {tag}.
       const isLagging = at === 0 && run.after !== this.#limits.after
       return {
         run,
@@ -97,7 +102,7 @@ export class PageMerge<Source> {
     })
   }
 
-  /** Takes the result of a read. */
+  /** Adds the keys that one of the `nextReads` has returned, and records how far its source (`run`) has been read. */
   add(run: Run<Source>, { keys, after }: PagePart): void {
     run.after = after ?? run.after
     run.isDone = after === undefined
@@ -105,8 +110,8 @@ export class PageMerge<Source> {
   }
 
   /**
-   * The keys that are certain so far: the whole page, once no reads are left. Undefined if some run has not been read
-   * at all.
+   * The keys that are certain to be in the page so far. This is the whole page once `nextReads` is empty. Undefined if
+   * some source has not been read at all.
    */
   page(): PagePart | undefined {
     this.#settle()
@@ -116,7 +121,10 @@ export class PageMerge<Source> {
     return { keys: this.#keys.slice(0, this.#countUpTo(slowest.after)), after: slowest.after }
   }
 
-  /** Cuts the keys down to one page, and closes the runs that can add nothing to it. */
+  /**
+   * Merges the newly added keys into the page and trims it to the limits. Then stops reading the sources that can add
+   * nothing to the page.
+   */
   #settle(): void {
     const compare = this.#compare
     if (this.#added.length > 0) {

@@ -29,8 +29,8 @@ const CONCURRENCY = { runningMax: 8, waitingMax: 4096 }
  */
 const BUSY_MS_MAX = 200
 /**
- * A scan runs this many rounds before its time limit applies, unless it meets expired keys. On a busy node, stopping
- * earlier would only throw reads away.
+ * A scan runs this many rounds of disk reads before its time limit applies, unless it meets expired keys. On a busy
+ * node, stopping earlier would only throw reads away.
  */
 const USUAL_ROUNDS_MAX = 4
 
@@ -61,7 +61,10 @@ export class ReplicaScanServer {
   readonly #node: ClusterContext
   readonly #listings: ListingCache
   readonly #permits = new Semaphore((held) => held < CONCURRENCY.runningMax)
-  /** Callbacks that each deliver one large page. Their scans keep their permits until then. */
+  /**
+   * Callbacks that each deliver one large page of a scan. Until its callback has run, a scan still counts against the
+   * concurrency limit.
+   */
   readonly #largePages: Array<() => void> = []
   /** `readBytes`: the keys and values that scans have read from the disk. */
   readonly totals = { readBytes: 0 }
@@ -113,7 +116,10 @@ function firstExpiryMs(response: RequestResult): number {
   return response.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
 }
 
-/** One query, from its first round of disk reads to its response. Each round sees the replica's state at one moment. */
+/**
+ * One scan query at a replica, from its first disk reads to its response. The reads are made in rounds, and each round
+ * sees the replica's state at one moment.
+ */
 class ReplicaScan {
   readonly #node: ClusterContext
   readonly #reader: BucketReader
@@ -183,7 +189,7 @@ class ReplicaScan {
     )
   }
 
-  /** Begins the next round, or responds. */
+  /** Begins the scan's next round of reads, or responds if the page is complete or the scan has to end early. */
   next(): void {
     const {
       work,
@@ -205,7 +211,7 @@ class ReplicaScan {
     }
   }
 
-  /** Whether the scan should return a partial result now. Called once per round. */
+  /** Whether the scan should return a partial result now. Called once per round of disk reads. */
   #shouldPause(nowMs: number): boolean {
     if (this.#roundCount === 0) return false
     this.#hasResult ||= this.#result() !== undefined
@@ -225,8 +231,8 @@ class ReplicaScan {
   }
 
   /**
-   * Keys that expire at this time or earlier are hidden. Records must be checked against the time at which they were
-   * read, because they may be renewed later.
+   * The time against which the scan checks expiry: keys that expire at this time or earlier are hidden. A record must
+   * be checked against the time at which it was read, because its expiry may be extended later.
    */
   get #timeMs(): number {
     const { queue, moment } = this.#task
@@ -280,7 +286,10 @@ class ReplicaScan {
     return this.#task.query.withValues && !hasExpired(stored, timeMs) && !this.#lost.has(recordText(bucket, key))
   }
 
-  /** Repeats the round once these records are repaired, or known to be lost. */
+  /**
+   * Requests the repair of these damaged records, and repeats the scan's reads once all are repaired or known to be
+   * lost.
+   */
   #repair(records: readonly DamagedRecord[]): void {
     let openCount = records.length
     let error: string | undefined

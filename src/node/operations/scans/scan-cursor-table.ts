@@ -24,9 +24,9 @@ const MEMBERS = 2 ** 13
  */
 const PLACES_PER_GENERATION = 2 ** 24
 /**
- * How many unused scan cursors are remembered. Used ones, kept in case a page is retried, have their own limit;
- * together they take at most 11 MiB. With a shared limit, one fast scan would make all slow scans restart their buckets
- * repeatedly.
+ * How many scan cursors are remembered that no client has used yet. Cursors that were used are kept in case the page is
+ * retried, and have their own limit. Both kinds together take at most 11 MiB. With a shared limit, one fast scan would
+ * evict the cursors of all slow scans, which would then restart their buckets repeatedly.
  */
 const KEPT_COUNT_MAX = 10_000
 const USED_COUNT_MAX = 1000
@@ -82,7 +82,7 @@ export interface NumericCursor {
   readonly place: number
 }
 
-/** Undefined unless the text is an integer below 2^53, in decimal. */
+/** Parses a numeric scan cursor. Returns undefined unless the text is a decimal integer below 2^53. */
 export function parseNumericCursor(text: string): NumericCursor | undefined {
   const number = Number(text)
   if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(number)) return undefined
@@ -105,8 +105,9 @@ export class ScanCursorTable {
   constructor(node: NodeContext, calls: RpcDispatcher, gateway: Gateway) {
     this.lookups = new PeerRequestTable(calls, gateway, LOOKUP_RETRY_MS)
     this.#node = node
-    // Members without replicas start at a random cursor number: they all have the same member number and generation,
-    // and may get each other's cursors.
+    // Members without replicas start at a random cursor number. They all have the same member number and generation
+    // (start count), so their cursors could collide otherwise, and a client may send one such member's cursor to
+    // another.
     this.#lastPlace =
       node.options.hasNoReplicas === true
         ? new Prng(`${node.options.seed}/places`).below(PLACES)

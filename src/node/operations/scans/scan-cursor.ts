@@ -46,7 +46,10 @@ export function encodeCursor(cluster: ClusterId, subject: ScanParameters, { buck
 export const NO_CURSOR = 'is not a cursor; pass on the cursor of the page before, unchanged'
 export const OTHER_SCAN = 'belongs to a scan with another database, prefix, range, direction or order'
 
-/** @returns the position at which the scan resumes, or the end of a sentence that says what is wrong with the cursor */
+/**
+ * Decodes a scan cursor, and checks that it belongs to this cluster and this scan.
+ * @returns the position at which the scan resumes, or the end of a sentence that says what is wrong with the cursor
+ */
 export function decodeCursor(cluster: ClusterId, subject: ScanParameters, text: string): ScanPosition | string {
   if (text.length > TEXT_LENGTH_MAX) return NO_CURSOR
   const bytes = Buffer.from(text, 'base64url')

@@ -7,15 +7,18 @@ const IDLE_PER_SECOND = 0.01
 /** Background work always gets at least this share of the time, so that it cannot starve. */
 const SHARE_MIN = 1 / 3
 /**
- * The key limit for all background steps in progress at `FULL_PER_SECOND` client requests. A request may have to wait
- * for all those steps, and a replica applies this many keys in some 4 ms. The limit rises in proportion as requests get
- * rarer.
+ * The maximum total number of keys in all background steps in progress while the node is under full load
+ * (`FULL_PER_SECOND` client requests). A request may have to wait for all those steps, and a replica applies this many
+ * keys in some 4 ms. The limit rises in inverse proportion as the request rate falls.
  */
 const BUSY_KEY_COUNT = 256
 const QUIET_KEY_COUNT = 65_536
-/** The longest pause after a step, in ms. */
+/** The longest pause after a step of background work, in ms. */
 const PAUSE_MS_MAX = 400
-/** A step counts as over after this many ms, so that a partition without a quorum does not hold up the others. */
+/**
+ * A step of background work counts as over after this many ms at the latest, so that a partition without a quorum does
+ * not hold up the other partitions.
+ */
 const STEP_MS_MAX = 1000
 
 interface Step {
@@ -50,8 +53,8 @@ export class BackgroundThrottle {
   }
 
   /**
-   * How many keys a step may have that begins now, or 0 if it has to wait. Work that cannot be divided may take more,
-   * and is followed by a longer pause.
+   * How many keys a step of background work may process if it begins now, or 0 if it has to wait. Work that cannot be
+   * divided may process more, and is followed by a longer pause.
    */
   freeKeyCount(nowMs: number): number {
     this.tick(nowMs)
@@ -59,12 +62,18 @@ export class BackgroundThrottle {
     return Math.max(0, this.keyCountMax - this.#steps.reduce((sum, { keyCount }) => sum + keyCount, 0))
   }
 
-  /** Counts a step until `isOver`, which usually means that its entry is applied. */
+  /**
+   * Registers a step of background work. Its keys count against the limit until `isOver` returns true, which usually
+   * means that the step's log entry is applied.
+   */
   begin(keyCount: number, nowMs: number, isOver: () => boolean): void {
     this.#steps.push({ keyCount, beganMs: nowMs, isOver })
   }
 
-  /** To be called several times a second. */
+  /**
+   * Updates the average rate of client requests, and starts the pause that follows each finished step of background
+   * work. To be called several times a second.
+   */
   tick(nowMs: number): void {
     const passedMs = Math.max(0, nowMs - this.#atMs)
     this.#perSecond =

@@ -74,7 +74,9 @@ interface Offer {
    */
   readonly isUncommitted?: () => boolean
   untilMs: number
-  /** The program with which the command takes the element, once that program has arrived. */
+  /**
+   * The write (a pop) with which the blocked command takes the offered element. Undefined until that write has arrived.
+   */
   claim: PendingWrite | undefined
 }
 
@@ -195,7 +197,11 @@ export class BlockedCommandTable {
     }
   }
 
-  /** @returns whether the program claims an open offer. It is then kept here until `takeClaims` */
+  /**
+   * Registers `work` as the pop with which the blocked command `ticket` takes the element that was offered to it.
+   * @returns whether there is such an offer, and it was not claimed before. If so, `work` is kept here until
+   * `takeClaims`
+   */
   claim(work: PendingWrite, ticket: number): boolean {
     const name = ticketOf(work.peer, ticket)
     const offer = this.#offers.get(name)
@@ -244,7 +250,10 @@ export class BlockedCommandTable {
     return held
   }
 
-  /** Whether `takeClaims` or `offer` has something to do outside these buckets. */
+  /**
+   * Whether `takeClaims` has work to do (or `offer`, if `mayOffer` is set) in a bucket that is not among the `held`
+   * ones.
+   */
   isDue(held: ReadonlySet<Bucket>, mayOffer: boolean): boolean {
     for (const { bucket } of this.#offers.values()) if (!held.has(bucket)) return true
     if (mayOffer) for (const { bucket } of this.#due) if (!held.has(bucket)) return true
@@ -287,8 +296,8 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Notes that a program has changed a key. @returns whether commands are blocked on the key, and were not already due
-   * to be checked
+   * Notes that a program has changed a key.
+   * @returns whether commands are blocked on the key, and were not already due to be checked
    */
   changed(database: number, key: Uint8Array): boolean {
     const queue = this.#queues.size === 0 ? undefined : this.#queues.get(nameOf(database, keyText(key)))
@@ -359,9 +368,10 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Expires waits and offers. A process that misses an offer may be frozen or gone, so all its commands must resend
-   * their queries: otherwise it would stall the bucket once per command. Commands of that node's next process stay, or
-   * later ones would overtake them.
+   * Ends the waits of blocked commands, and the offers of elements to them, that have timed out. A process that misses
+   * an offer may be frozen or gone. So all its blocked commands must resend their wait queries: otherwise the process
+   * would stall the bucket once per command. Commands from a newer process of the same node keep waiting, so that later
+   * commands do not overtake them.
    * @param timedOut has to settle the request
    */
   expire(nowMs: number, timedOut: (work: PendingRead) => void): void {

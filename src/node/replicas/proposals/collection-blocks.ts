@@ -1,4 +1,4 @@
-/** The master's side of a block of collections (`src/core/kv/BLOCKS.md`, "Collections"). */
+/** How a master executes a block (a bulk write) that contains collections (`src/core/kv/BLOCKS.md`, "Collections"). */
 import { keyText, textHash, toRevision } from '../../../base/index.js'
 import { crc32 } from '../../../core/disk-format/index.js'
 import { checkBlockPreconditions, encodeFirstResult, IDEMPOTENCY_BYTES_MAX } from '../../../core/kv/index.js'
@@ -40,8 +40,8 @@ const rejectionResult = ({ keyIndex, isTooLarge, reason }: BlockRejection, revis
 })
 
 /**
- * Writes a program's block, unless its idempotency slot or its deadline forbids that.
- * @param revision the partition's newest
+ * Executes a program's block (a bulk write of collections), unless its idempotency slot or its deadline forbids that.
+ * @param state its `revision` is the partition's newest revision
  * @throws as `runProgram` does
  */
 export function runBlock(
@@ -66,8 +66,8 @@ export function runBlock(
   if (state.freeSpace !== 'ample') return { output: 'disk-full' }
   const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
   const { hasAdded, hasRemoved } = keys.stepCost
-  // The idempotency slot records a rejection too. Otherwise a late duplicate could succeed while the client resends the
-  // elements.
+  // Store the result in the request's idempotency slot even if the block is rejected. Otherwise a late duplicate could
+  // succeed while the client resends the elements.
   const result: StoreResult =
     'reason' in done
       ? rejectionResult(done, revision)

@@ -96,7 +96,10 @@ export class CommitDelay {
     return isFlushing || this.#isDelaying
   }
 
-  /** Reports a waiting write that `origin` has batched. All such writes of an origin count as one client's write. */
+  /**
+   * Counts a waiting write that the node `origin` has batched from several client calls. All such writes of one node
+   * count as the write of a single client.
+   */
   addBatched(origin: PeerId): void {
     this.#batchedCount++
     this.#batchOrigins.add(origin)

@@ -29,14 +29,14 @@ export class IdempotencyReserve {
   #taken = new Map<number, number>()
   #takenBefore = new Map<number, number>()
   #periodEndsMs = -Infinity
-  /** The records of the entries that are not applied yet, oldest first. */
+  /** The sizes of the idempotency records in log entries that are not applied yet, oldest first. */
   readonly #proposed: Array<{ readonly index: number; readonly bytes: number }> = []
   #proposedBytes = 0
 
   /**
    * Whether the client may add an idempotency record for this transaction. If so, the record is counted.
-   * @param storedValueBytes the stored values that the transaction returns
-   * @param log `storedBytes`: those of all records as of `appliedIndex`
+   * @param storedValueBytes the size of the stored values that the transaction returns
+   * @param log its `storedBytes` is the size of all idempotency records as of `appliedIndex`
    */
   admits(
     client: number,

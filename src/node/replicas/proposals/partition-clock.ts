@@ -2,7 +2,10 @@ import { TIME_MS_MAX } from '../../../../protocols/kv/index.js'
 import type { CommandEntry } from '../../../../protocols/kv/index.js'
 import type { TimeEstimate } from '../../../ports/index.js'
 
-/** A logged time, and the monotonic time at which it was seen here. */
+/**
+ * The reference point from which `PartitionClock` runs at half speed: a logged time, and the monotonic time at which
+ * this node saw it.
+ */
 interface Anchor {
   readonly loggedMs: number
   readonly atMs: number
@@ -36,8 +39,8 @@ export class PartitionClock {
   }
 
   /**
-   * Ends the half-speed mode that a master uses while the logged time is ahead of its own. Otherwise this clock would
-   * be ahead of the next master's clock, which starts later, and would expire keys early.
+   * Ends the half-speed mode that a master uses while the logged time is ahead of the node's estimate. The next master
+   * starts its own half-speed clock later, so this one would be ahead of it, and would expire keys early.
    */
   mastershipLost(): void {
     this.#anchor = undefined

@@ -26,7 +26,10 @@ export type RequestResult =
       readonly code: KvFailureCode
       readonly master: MemberId | undefined
       readonly reason: string
-      /** See `KvResponseMessage`. */
+      /**
+       * Set if the write is too old to deduplicate: the time up to which the partition has forgotten client sessions.
+       * See `KvResponseMessage`.
+       */
       readonly forgottenMs?: number
     }
 
@@ -47,11 +50,11 @@ export interface PendingWrite {
   /** The lowest sequence number among the writes of `peer` that were unfinished when `peer` sent this one. */
   readonly floor: number
   readonly operation: LoggedWrite
-  /** See `Command.beganMs`. */
+  /** When `peer` accepted the write, as Unix time in ms. See `Command.beganMs`. */
   readonly beganMs?: number | undefined
   /** The epoch of the map by which `peer` has checked the client's permissions. */
   readonly epoch: number
-  /** The client's number (`clientNumberOf`). Only for a write with an idempotency key. */
+  /** A number that identifies the client across nodes (`clientNumberOf`). Only for a write with an idempotency key. */
   readonly client?: number | undefined
   /** Whether `peer` has routed the write in a batch (`RoutingBatcher`). */
   readonly isBatched?: boolean | undefined
@@ -66,7 +69,7 @@ export interface ReadableReplica {
   countRead(bytes: number): void
 }
 
-/** One read at a replica. `settle` is called exactly once, with the result. */
+/** A read request that waits at a replica. `settle` is called exactly once, with the result. */
 export interface PendingRead {
   readonly bucket: Bucket
   /** The key of a plain get. Not used if there is a `query`. */
@@ -74,7 +77,10 @@ export interface PendingRead {
   readonly query?: Query | undefined
   /** If defined, called instead of `settle` once the read index is applied, to read directly from the replica. */
   readKeys?(replica: ReadableReplica): void
-  /** Whether the master has logged its time for this read (`ExpiryReadBarrier`). */
+  /**
+   * Whether the master has already committed a timestamp for this read, to settle which keys have expired
+   * (`ExpiryReadBarrier`).
+   */
   isTimeLogged?: boolean
   readonly deadlineMs: number
   settle(result: RequestResult): void
@@ -157,6 +163,6 @@ export interface QueueServices {
    * committed, or else the reason why it was not.
    */
   logTime(bucket: Bucket, deadlineMs: number, done: (error: string | undefined) => void): void
-  /** See `QueryExecutor.respond`. */
+  /** Serves a read that has a `query` instead of a plain key. See `QueryExecutor.respond`. */
   serveQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
 }

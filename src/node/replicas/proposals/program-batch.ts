@@ -26,7 +26,10 @@ const BATCH_MAX = { count: 1024, bytes: 512 * 1024 } as const
  */
 const PROGRAM_OVERHEAD_BYTES = 256
 
-/** A program needs the time, which its master does not know yet. */
+/**
+ * Thrown if a program (a sequence of Redis commands) needs the current time, and the master has no reliable estimate of
+ * it yet.
+ */
 export class UnknownTimeError extends Error {
   override readonly name = 'UnknownTimeError'
 }
@@ -43,7 +46,10 @@ interface ExecutedProgram {
   readonly slot: Effects['slot']
 }
 
-/** Whether a program is one of the node's internal ones, which collect garbage or drop outputs. */
+/**
+ * Whether a program is one of the node's internal ones, which garbage-collect deleted collections or drop replies that
+ * were kept for retries.
+ */
 const isCleanup = ({ collectCount, received }: Program): boolean => collectCount !== undefined || received !== undefined
 
 const slotText = (bucket: Bucket, slot: Uint8Array): string => `${bucket} ${keyText(slot)}`
@@ -54,7 +60,7 @@ const slotText = (bucket: Bucket, slot: Uint8Array): string => `${bucket} ${keyT
  */
 export class ProgramBatch {
   readonly work = new WorkMeter()
-  /** The blocking commands that have found nothing. */
+  /** The blocking commands that ran in this batch and found no element to return. */
   readonly unserved = new Set<PendingWrite>()
   /** Blocking commands that found an element but may not take it, because it is not currently offered to them. */
   readonly lateClaims = new Set<PendingWrite>()
@@ -68,7 +74,7 @@ export class ProgramBatch {
   readonly #executed: ExecutedProgram[] = []
   /** The sequence numbers of the programs that have run, by origin. */
   readonly #origins = new Map<PeerId, { readonly generation: Generation; readonly sequences: Set<number> }>()
-  /** The idempotency slots of the blocks that were written. The state does not have their records yet. */
+  /** The idempotency keys of the bulk writes (blocks) in this batch. The state machine has no records for them yet. */
   readonly #slots = new Set<string>()
   #revision: number
   #bytes = 0
@@ -99,7 +105,7 @@ export class ProgramBatch {
     return this.#executed.length >= BATCH_MAX.count || this.#bytes >= BATCH_MAX.bytes
   }
 
-  /** The requests whose programs have run. */
+  /** The requests whose programs (Redis commands) have run in this batch. */
   get requests(): PendingWrite[] {
     return this.#executed.map(({ work }) => work)
   }
@@ -115,7 +121,7 @@ export class ProgramBatch {
     return origin !== undefined && (origin.generation !== generation || origin.sequences.has(sequence))
   }
 
-  /** The state after the programs so far. */
+  /** Returns the keys of one bucket and database, including the changes of the programs that have run in this batch. */
   readonly keyspaceOf = (bucket: Bucket, database: number): Keyspace => {
     const id = database * BUCKET_COUNT + bucket
     let keys = this.#keyspaces.get(id)
@@ -128,6 +134,7 @@ export class ProgramBatch {
   }
 
   /**
+   * Runs one program (a sequence of Redis commands) on top of the earlier ones in this batch.
    * @param mustShrink whether the log takes only programs that remove something, and add nothing
    * @returns what the program has changed, or undefined if it needs free space, or does not shrink the state;
    * `deferred` if it has to run in a later program batch, after the blocked commands that this one wakes
@@ -166,8 +173,8 @@ export class ProgramBatch {
       this.#waiters.deferred.add(work)
       return 'deferred'
     }
-    // While the state must shrink, only removals, cleanups and import blocks that write nothing may run. Such a block
-    // could be a retry, which must get its original result.
+    // While the state must shrink, only removals, cleanups and bulk writes (blocks) that write nothing may run. Such a
+    // block could be a retry, which must get its original result.
     const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
     if (outcome === 'disk-full' || (mustShrink && !isExempt)) {
       keys.undoProgram()
@@ -196,7 +203,10 @@ export class ProgramBatch {
     return changes
   }
 
-  /** A program yields to blocked commands only once, so that constant pushes cannot starve it. */
+  /**
+   * Whether a program may be deferred until blocked commands have run. That is allowed only once, so that constant
+   * pushes cannot starve the program.
+   */
   #mayDefer(work: PendingWrite, { ticket }: Program): boolean {
     return this.#waiters.count > 0 && ticket === undefined && !this.#waiters.deferred.has(work)
   }

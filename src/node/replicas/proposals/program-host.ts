@@ -4,7 +4,10 @@ import { ProgramCounters } from '../../../core/redis/index.js'
 import type { Host } from '../../../core/redis/index.js'
 import { isMissingInput } from './program-batch.js'
 
-/** Creates the host services for the programs that this node runs. */
+/**
+ * Creates the services that programs (Redis commands and scripts) need from this node, such as random numbers and
+ * counters.
+ */
 export function newProgramHost(
   seed: string,
   parts: Pick<Required<Host>, 'scripts' | 'journal' | 'countReceivers'>,
@@ -17,7 +20,7 @@ export function newProgramHost(
     counts: new ProgramCounters(),
     onDefect(error) {
       if (isMissingInput(error)) throw error
-      // Log only at powers of two, because a client can repeat its command.
+      // Log only the 1st, 2nd, 4th, 8th … occurrence, because a client can repeat its command.
       if (Number.isInteger(Math.log2(++count)))
         log.error('a Redis command has met a bug, and was undone; please report this', {
           error: (error instanceof Error ? error.stack : undefined) ?? String(error),

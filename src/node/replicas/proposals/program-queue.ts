@@ -14,8 +14,8 @@ import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from
 import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
 
 /**
- * The most bytes of program outputs that a session retains for one origin node. Beyond that, the master runs none of
- * that node's programs.
+ * The most bytes of replies to programs (Redis commands) that a partition keeps for one origin node, to respond to retries.
+ * Beyond that, the master runs none of that node's programs.
  */
 const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
 /**
@@ -24,8 +24,7 @@ const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
  */
 const GATHER_MS = 300
 /**
- * A program yields to a chain of at most this many blocked commands that wake each other, because the chain may be
- * endless.
+ * Blocked commands can wake each other in an endless chain. So a program is postponed for at most this many of them.
  */
 const CHAIN_LENGTH_MAX = 8
 /**
@@ -59,14 +58,17 @@ export class ProgramQueue {
   readonly #proposer: ProgramProposer
   readonly #waiters = new BlockedCommandTable()
   #programs: PendingWrite[] = []
-  /** How often each program has waited for a chain of blocked commands (`CHAIN_LENGTH_MAX`). */
+  /** How often each program has been postponed for blocked commands that wake each other (see `CHAIN_LENGTH_MAX`). */
   readonly #chainLengths = new WeakMap<PendingWrite, number>()
   /**
    * The term and `sliceVersion` under which the blocked commands were accepted. None is woken before `gathersUntilMs`,
    * since more may still arrive from the previous master.
    */
   #mastership = { term: -1, sliceVersion: -1, gathersUntilMs: 0 }
-  /** The partition's least size since the disks' reserve was used up. */
+  /**
+   * The partition's smallest size since the disks' reserve of free space was used up. Infinity while there is a
+   * reserve.
+   */
   #leastSizeBytes = Infinity
 
   constructor(queue: ProposingQueue, limits: ProgramLimits, proposer: ProgramProposer) {
@@ -80,7 +82,7 @@ export class ProgramQueue {
     return this.#programs.length + this.#waiters.count
   }
 
-  /** Whether the state has applied the whole log, so that a program batch may run. */
+  /** Whether the replica has applied its whole log. Only then may a batch of programs (Redis commands) run. */
   get isDrained(): boolean {
     const { group, serves } = this.#queue.replica
     return serves && group.appliedIndex === group.lastIndex
@@ -113,12 +115,15 @@ export class ProgramQueue {
     if (ticket === undefined || !this.#waiters.claim(work, ticket)) this.#programs.push(work)
   }
 
-  /** See `BlockedCommandTable.delays`. */
+  /**
+   * Whether a write has to wait because an element of its key is offered to a blocked command. See
+   * `BlockedCommandTable.delays`.
+   */
   delays(work: PendingWrite): boolean {
     return this.#waiters.delays(work)
   }
 
-  /** Lets a blocking command wait until it should be tried. */
+  /** Registers a blocking command (such as `BLPOP`), and settles `work` once the command should be tried. */
   wait(work: PendingRead, query: WaitQuery, nowMs: number): void {
     const { replica, machine } = this.#queue
     if (!replica.isMaster) return work.settle(notMaster(replica.master))
@@ -148,7 +153,10 @@ export class ProgramQueue {
     }
   }
 
-  /** Detects a change of term or buckets. To be called about once a second, and before blocked commands are handled. */
+  /**
+   * Detects that this master has a new term or other buckets, and then rejects the blocked commands whose keys have
+   * moved. To be called about once a second, and before blocked commands are handled.
+   */
   checkMastership(nowMs: number): void {
     const { replica, machine } = this.#queue
     const { term } = replica.group
@@ -161,7 +169,11 @@ export class ProgramQueue {
     this.#waiters.reject((bucket) => !machine.owns(bucket), failed('misrouted', MOVED))
   }
 
-  /** To be called in every turn in which something waits here. @param timedOut has to settle the request */
+  /**
+   * Times out blocked commands, or rejects everything that waits if this replica is no longer the master. To be called
+   * in every turn in which something waits here.
+   * @param timedOut gets each blocked command whose wait is over, and has to settle it
+   */
   tick(nowMs: number, timedOut: (work: PendingRead) => void): void {
     const { replica } = this.#queue
     if (!replica.isMaster) return this.settleAll(notMaster(replica.master))
@@ -183,7 +195,10 @@ export class ProgramQueue {
     this.#waiters.reject(() => true, response)
   }
 
-  /** Runs a program batch, proposes its effects, and wakes blocked commands. Only at a master that `isDrained`. */
+  /**
+   * Runs a batch of programs (Redis commands), proposes their effects, and wakes blocked commands. May only be called
+   * at a master that has applied its whole log (`isDrained`).
+   */
   run(nowMs: number): void {
     const { replica, machine, clock } = this.#queue
     const { programThrottle, services } = this.#limits
@@ -193,7 +208,8 @@ export class ProgramQueue {
     const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
     const claimed = new Set<Bucket>()
-    // The buckets in which a woken command has moved its element to a key on which other commands are blocked.
+    // The buckets with a chain of blocked commands: a woken command has moved its element to a key on which other
+    // commands are blocked.
     const chained = new Set<Bucket>()
     this.#programs = []
     for (const work of waiting) {
@@ -230,7 +246,7 @@ export class ProgramQueue {
     if (stamp !== undefined) this.#proposer.timeLogged()
   }
 
-  /** The free space level that applies to the next program batch. */
+  /** How much free disk space the next batch of programs may assume. */
   #freeSpace(): FreeSpace {
     const { replica, machine } = this.#queue
     if (replica.group.hasReserve) {
@@ -248,7 +264,10 @@ export class ProgramQueue {
     return length < CHAIN_LENGTH_MAX
   }
 
-  /** @returns whether the program may have woken a blocked command */
+  /**
+   * Runs one program as part of `batch`, unless it is rejected or has to wait.
+   * @returns whether the program may have woken a blocked command
+   */
   #runOne(batch: ProgramBatch, work: PendingWrite, nowMs: number): boolean {
     const program = programOf(work)
     let wakes = false

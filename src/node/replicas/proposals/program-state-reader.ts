@@ -16,7 +16,7 @@ export class ProgramStateReader implements Source {
   readonly garbageCount: number
   readonly #machine: KvMachine
   readonly #bucket: Bucket
-  /** The tag of each key that was looked up, or undefined if it lies in another bucket. */
+  /** Caches the hash tag of each key that was looked up. Undefined for a key in another bucket. */
   readonly #tags = new Map<ByteString, ByteString | undefined>()
 
   constructor(machine: KvMachine, bucket: Bucket, database: number) {

@@ -1,6 +1,9 @@
 /** The work budget per turn for programs, in units of about 1 µs. Once it is spent, no further program starts. */
 const TURN_WORK_MAX = 30_000
-/** A turn whose programs do more work than this (in units of about 1 µs) is followed by a pause of the same length. */
+/**
+ * If the programs of one turn do more work than this (in units of about 1 µs), programs are then paused for as long as
+ * that work took.
+ */
 const LONG_WORK = 60_000
 
 /** Shares this node's event loop between the programs of all its partitions and everything else, such as heartbeats. */
@@ -16,11 +19,15 @@ export class ProgramThrottle {
 
   spend(work: number, nowMs: number): void {
     this.#spent += work
-    // Twice the duration, for the work itself and an equal pause: `nowMs` was read before the work.
+    // Pause for as long as the work took. `nowMs` was read before the work, so the pause ends twice that duration
+    // later.
     if (this.#spent > LONG_WORK) this.pausedUntilMs = nowMs + (2 * this.#spent) / 1000
   }
 
-  /** @returns whether programs may be waiting for another turn */
+  /**
+   * Resets the work budget for the next turn.
+   * @returns whether the budget was used up, so that programs may be waiting for another turn
+   */
   endTurn(): boolean {
     const wasFull = this.left <= 0
     this.#spent = 0

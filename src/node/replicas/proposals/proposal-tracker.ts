@@ -17,8 +17,8 @@ const LATE = failed('mastership_lost', 'the deadline passed before a quorum had 
  */
 export class ProposalTracker {
   /**
-   * The waiting writes, by origin and sequence number. The Map is replaced whenever it is empty: each table that an old
-   * Map has discarded keeps its writes alive until the next full garbage collection.
+   * The waiting writes, by origin and sequence number. The Map is replaced whenever it is empty. In V8, the hash tables
+   * that a long-lived Map discards keep their entries alive until the next full garbage collection.
    */
   #byPeer = new Map<PeerId, Map<number, PendingWrite>>()
 

@@ -29,8 +29,8 @@ const READ_WAIT_MS_MAX = 1000
  */
 const READ_AGE_MS_MAX = 5000
 /**
- * A scan may show a key for this many ms after its expiry. A master logs the time every second where keys are due, so
- * normally no scan has to wait. The contract allows 2 s, the rest of which is for delivering the response.
+ * A scan may show a key for this many ms after its expiry. A master logs a timestamp every second while keys are due to
+ * expire, so normally no scan has to wait. Clients are guaranteed 2 s; the remainder is for delivering the response.
  */
 const SCAN_OVERDUE_MS_MAX = 1500
 
@@ -55,7 +55,7 @@ const LINEARIZABLE: ReadMoment = { isLocal: false, ageMsMax: 0 }
 
 /** The set of all queues of the node. `RequestQueues` implements this interface. */
 export interface RequestQueueOwner {
-  /** Whether this node cannot do a master's work at the moment, usually because its disk hangs. */
+  /** Whether this node is unfit to be a master at the moment, usually because its disk hangs. */
   readonly isUnfit: boolean
   /**
    * What is left of this turn's byte budget for reads (`NodeTuning.turnReadBytesMax`). The queues subtract the size of
@@ -153,7 +153,7 @@ export class RequestQueue implements ReplicaListener {
     return this.#writes.programs.count > 0
   }
 
-  /** See `WriteProposer.isDraining`. */
+  /** Whether programs and other writes are waiting for the log to be applied. See `WriteProposer.isDraining`. */
   get isDraining(): boolean {
     return this.#writes.isDraining
   }
@@ -171,12 +171,12 @@ export class RequestQueue implements ReplicaListener {
     return this.#writes.programs.nextDeadlineMs
   }
 
-  /** Whether blocks wait for `releaseBlocks`. */
+  /** Whether throttled bulk writes (blocks) wait for `releaseBlocks`. */
   get hasBlocks(): boolean {
     return this.#writes.heldCount > 0
   }
 
-  /** See `WriteProposer.releaseBlocks`. */
+  /** Releases as many waiting bulk writes (blocks) as the throttle allows. See `WriteProposer.releaseBlocks`. */
   releaseBlocks(nowMs: number): boolean {
     return this.#writes.releaseBlocks(this.#owner.backgroundThrottle, nowMs)
   }
@@ -458,7 +458,7 @@ export class RequestQueue implements ReplicaListener {
     if (work.query === undefined || work.query.kind === 'transaction' || work.query.kind === 'program')
       this.#owner.backgroundThrottle.requestCount++
     if (!this.replica.serves) {
-      // the previous read has found the state to be damaged
+      // An earlier read has found the state to be damaged.
       work.settle(failed('misrouted', NO_STATE))
       return
     }

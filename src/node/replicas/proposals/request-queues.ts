@@ -11,7 +11,10 @@ import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
 import { BackgroundThrottle } from './background-throttle.js'
 
-/** Milliseconds between two checks of writes that are held back while slaves catch up (`LogThrottle`), and of blocks. */
+/**
+ * Milliseconds between two checks of writes that are held back: while slaves catch up (`LogThrottle`), or because they
+ * are throttled bulk writes.
+ */
 const HELD_CHECK_MS = 20
 /**
  * Milliseconds between two checks for proposed writes whose deadline has passed. The checks can be rare, because they
@@ -38,7 +41,10 @@ export class RequestQueues implements RequestQueueOwner {
   readonly #queues = new Map<PartitionId, RequestQueue>()
   /** The queues with waiting requests. */
   readonly #busy = new Set<RequestQueue>()
-  /** The queues whose programs waited for their log to be applied when this turn's writes were submitted. */
+  /**
+   * The queues whose programs (Redis commands) could not run when this turn's writes were submitted, because the
+   * partition's log was not fully applied.
+   */
   #draining: RequestQueue[] = []
   /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
   #holdEndsMs = Infinity
@@ -127,7 +133,10 @@ export class RequestQueues implements RequestQueueOwner {
       this.#holdEndsMs = Math.min(this.#holdEndsMs, nowMs + HELD_CHECK_MS)
   }
 
-  /** A queue that released blocks moves to the back, so that partitions are served round-robin. */
+  /**
+   * Releases throttled bulk writes (blocks). A queue that released some moves to the back, so that partitions are
+   * served round-robin.
+   */
   #releaseBlocks(nowMs: number): void {
     let served: RequestQueue[] | undefined
     for (const queue of this.#busy) {

@@ -29,17 +29,20 @@ import { hasIdempotencyKey, needsFreeSpace, needsTime, repeatableOf } from '../s
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
 /**
- * On a full disk, a partition still accepts new idempotency slots while its idempotency records take fewer bytes than
- * this. The client library needs a slot for every delete, even one that finds no key.
+ * On a full disk, a partition still accepts new idempotency slots (reusable idempotency keys) while its idempotency
+ * records take fewer bytes than this. The client library needs a slot for every delete, even one that finds no key.
  */
 const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
-/** A key of a block counts as at least this many bytes of its entry, so that the entry's size bounds its work. */
+/**
+ * Each key of a bulk write (block) counts as at least this many bytes of its log entry. So the limit on an entry's size
+ * also limits the work of applying it.
+ */
 const BLOCK_KEY_BYTES_MIN = 64
 
 /** Whether a write may enter the log. */
 export type Admission =
   | { readonly kind: 'admit' }
-  /** The write is checked again for a later entry. */
+  /** The write has to wait, and is considered again for a later log entry. */
   | { readonly kind: 'wait'; readonly reason: string }
   /** The replica cannot read something that the write needs. */
   | { readonly kind: 'unreadable'; readonly error: Error }
@@ -83,7 +86,7 @@ export interface EntryDraft {
   isNew: boolean
 }
 
-/** The stored values that a transaction touches. */
+/** A summary of the stored values that a transaction touches: their size, and whether any may have expired. */
 interface Touched {
   readonly readBytes: number
   /** The bytes of the touched values that the transaction returns or rewrites. */
@@ -135,7 +138,7 @@ export class WriteAdmission {
     this.#proposed = proposed
   }
 
-  /** Whether `decide` would let any write wait for now. */
+  /** Whether `decide` would make every write wait at the moment. */
   holdsWrites(nowMs: number): boolean {
     return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
   }
@@ -161,8 +164,8 @@ export class WriteAdmission {
   }
 
   /**
-   * Whether a write may be the next of this entry. The first rule that applies decides. A write that is let through has
-   * used up its part of the rate for large values, and of the reserve for idempotency keys.
+   * Decides whether a write may be added to the log entry that is being built. The first rule that applies decides. An
+   * admitted write has been charged to the rate limit for large values, and to the reserve for idempotency keys.
    */
   decide(work: PendingWrite, entry: EntryDraft, nowMs: number): Admission {
     const { machine, replica, clock } = this.#queue
@@ -275,7 +278,10 @@ export class WriteAdmission {
     return this.#reserve.admits(client, transaction, keptBytes, log, nowMs)
   }
 
-  /** Whether the transaction has an idempotency slot whose record exists, so that it adds none. */
+  /**
+   * Whether the transaction reuses an idempotency slot (a reusable idempotency key) that already has a record, and so
+   * needs no new one.
+   */
   #reusesSlot(bucket: Bucket, transaction: Transaction): boolean {
     try {
       return (
@@ -350,9 +356,9 @@ export class WriteAdmission {
 
   /**
    * Checks that the records a write needs are readable before it is proposed: an entry that needs lost bytes would stop
-   * every replica. Plain writes and the keys of blocks need only record headers, which even lost records have. So they
-   * are checked only if a repair may be in progress, or if the only voter's disk may fail. A block's idempotency slot
-   * is always read.
+   * every replica. Plain writes and bulk writes (blocks) need only their keys' record headers, which even lost records
+   * have. So their keys are checked only if a repair may be in progress, or if the only voter's disk may fail. A
+   * block's idempotency record is always read.
    */
   #checkReadable({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
     try {

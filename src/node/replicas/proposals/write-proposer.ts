@@ -21,11 +21,11 @@ const ENTRY_COMMANDS_MAX = 1024
  */
 const ENTRY_BYTES_MAX = 256 * 1024
 /**
- * Further blocks wait while a partition has this many bytes of them in flight in its log. That is enough to keep the
- * slaves busy, and leaves most of the log's limit for uncommitted bytes to clients.
+ * Further bulk writes (blocks) wait while a partition has this many bytes of them in flight in its log. That is enough
+ * to keep the slaves busy, and leaves most of the limit on uncommitted bytes to other writes.
  */
 const OPEN_BLOCK_BYTES_MAX = 1024 * 1024
-/** For `BackgroundThrottle`, this many bytes of a block count as one more key. */
+/** `BackgroundThrottle` counts keys. Every this many bytes of a bulk write (block) count as one more key. */
 const BYTES_PER_KEY = 64
 
 type WritingQueue = ProposingQueue & { write(work: PendingWrite): void }
@@ -42,12 +42,15 @@ export class WriteProposer implements ProgramProposer {
   readonly admission: WriteAdmission
   readonly #throttle: ProgramLimits['programThrottle']
   #writes: PendingWrite[] = []
-  /** Blocks wait here until the background throttle releases them into `#writes`. */
+  /** Bulk writes (blocks) wait here until the background throttle releases them into `#writes`. */
   #blocks: PendingWrite[] = []
-  /** Groups of blocks that were released together. Each stays until its last block completes. */
+  /**
+   * The throttle's steps in progress: groups of bulk writes (blocks) that were released together. Each stays until its
+   * last block completes.
+   */
   #steps: Array<{ readonly bytes: number; readonly isOver: () => boolean }> = []
   readonly proposed = new ProposalTracker()
-  /** The index of the newest entry with a write that needs the time. */
+  /** The log index of the newest entry with a write that needs a timestamp. */
   #timedIndex = 0
 
   constructor(queue: WritingQueue, limits: ProgramLimits) {
@@ -62,7 +65,7 @@ export class WriteProposer implements ProgramProposer {
     return this.#writes.length + this.programs.dueCount
   }
 
-  /** The number of blocks that wait for `releaseBlocks`. */
+  /** The number of throttled bulk writes (blocks) that wait for `releaseBlocks`. */
   get heldCount(): number {
     return this.#blocks.length
   }
@@ -80,7 +83,10 @@ export class WriteProposer implements ProgramProposer {
     return this.admission.holdsWrites(nowMs) || this.isDraining
   }
 
-  /** Whether programs wait until the log is applied. Other writes wait with them, or the log might never drain. */
+  /**
+   * Whether programs (Redis commands) are waiting for the whole log to be applied. New writes then wait too, or that
+   * might never happen.
+   */
   get isDraining(): boolean {
     const { programs } = this
     return programs.dueCount > 0 && (!programs.isDrained || this.#queue.replica.group.isTransferringLeadership)
@@ -93,7 +99,8 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Moves as many blocks to the waiting writes as the throttle allows. A slave releases all, so that they are rejected.
+   * Moves as many bulk writes (blocks) to the waiting writes as the throttle allows. A slave releases all, so that they
+   * are rejected.
    * @returns whether any block was released
    */
   releaseBlocks(backgroundThrottle: BackgroundThrottle, nowMs: number): boolean {
@@ -108,7 +115,7 @@ export class WriteProposer implements ProgramProposer {
     while (this.#blocks.length > 0 && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
       const { block } = this.#blocks[0]!.operation as PendingWrite['operation'] & { op: 'block' }
       const count = blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
-      // Stop at the throttle's key limit. Only a block that is too large for any step may exceed it.
+      // Stop at the throttle's key limit. Only a block (bulk write) that is larger than the whole limit may exceed it.
       if (keyCount + count > freeCount && (keyCount > 0 || freeCount < backgroundThrottle.keyCountMax)) break
       last = this.#blocks.shift()!
       bytes += block.keys.length
@@ -213,8 +220,8 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Settles a write that is not admitted to the entry. A duplicate may instead wait for the result of its earlier
-   * attempt.
+   * Settles a write that `WriteAdmission` keeps out of the log. A duplicate may instead wait for the result of its
+   * earlier attempt, and a write that needs a damaged record waits for the repair.
    */
   keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void {
     if (admission.kind === 'reject') work.settle(failed(admission.code, admission.reason))
@@ -230,10 +237,10 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Encodes a log entry. It carries the time only if one of its writes needs it, or if something in the partition is
-   * going to expire.
-   * @param needed the time with which such a write was accepted. It is not read again, because it may have become
-   * unknown since
+   * Encodes a log entry. It carries a timestamp only if one of its writes needs one, or if something in the partition
+   * is going to expire.
+   * @param needed the timestamp with which such a write was admitted. The clock is not read again, because the
+   * cluster's time may have become unknown since
    */
   #encode(origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Uint8Array {
     const {

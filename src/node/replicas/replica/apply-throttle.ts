@@ -20,7 +20,7 @@ const OWN_BYTES_MIN = 256 * 1024
  * reached its limit.
  */
 const STEP_ENTRIES = 4
-/** Smaller states are not throttled, because they have little to rewrite. */
+/** A replica whose state is smaller than this is not throttled, because it has little data to rewrite. */
 const THROTTLED_STATE_BYTES_MIN = 256 * 1024
 /**
  * The most bytes of log that all paused replicas together may hold in memory. Beyond that, entries are applied without
@@ -68,7 +68,7 @@ export class ApplyThrottle {
     return [...this.#waiting].reduce((sum, each) => sum + each.group.logBytes, 0) > WAITING_LOG_BYTES_MAX ? Infinity : 0
   }
 
-  /** Calls `apply`, and counts what it writes beyond the bytes of its entries. */
+  /** Calls `apply`, and counts its write amplification: the bytes that it writes beyond the size of `entries`. */
   measure(replica: ThrottledReplica, entries: readonly LogEntry[], apply: () => void): void {
     let expectedBytes = this.#writeBuffer.writtenBytes
     apply()

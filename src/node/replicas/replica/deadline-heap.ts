@@ -18,8 +18,8 @@ interface Entry<Item> {
 export class DeadlineHeap<Item extends Due> {
   readonly #heap = new BinaryHeap<Entry<Item>>((one, other) => one.atMs < other.atMs)
   /**
-   * An item can have several entries in the heap. Only the entry with the time stored here is valid, and the others are
-   * ignored.
+   * The valid deadline of each item. An item can have several entries in the heap. Only the entry with the time stored
+   * here counts, and the others are ignored.
    */
   readonly #atMs = new Map<Item, number>()
 

@@ -22,8 +22,8 @@ export class LogBudget {
   }
 
   /**
-   * The log space that is divided among the replicas, in bytes. It has to fit in memory, so the rest of
-   * `logRetainBytes` is only for entries that slaves need.
+   * The log space that is divided among the replicas, in bytes: the part of `logRetainBytes` that fits in memory. The
+   * rest of `logRetainBytes` is only for entries that lagging slaves need.
    */
   get #sharedBytes(): number {
     return Math.min(this.#tuning.logRetainBytes, this.#tuning.logMemoryBytes)
@@ -34,7 +34,7 @@ export class LogBudget {
     return this.#replicas.logBytes >= this.#sharedBytes
   }
 
-  /** One replica's share, in bytes. */
+  /** One replica's share of the node's log space, in bytes. */
   get shareBytes(): number {
     const { logBytesMin, logBytesMax } = this.#tuning
     return Math.min(logBytesMax, Math.max(logBytesMin, this.#sharedBytes / Math.max(1, this.#replicas.all.length)))

@@ -42,12 +42,15 @@ export class LogRetention {
     return this.#records.bytes > URGENT_LOG_FACTOR * this.#budget.shareBytes
   }
 
-  /** Whether a replica without a state, whose new entries all stay in memory, has to stop taking them. */
+  /**
+   * Whether a replica that waits for a snapshot has to stop accepting log entries. Without a state it cannot apply
+   * them, so they all stay in memory.
+   */
   get isFull(): boolean {
     return this.#records.bytes > SNAPSHOT_LOG_FACTOR * this.#budget.shareBytes && this.#budget.exceedsMemory
   }
 
-  /** Writes were appended to the log. */
+  /** To be called when clients' writes have been appended to the log. */
   proposed(): void {
     this.#throttle.proposed()
   }

@@ -81,12 +81,15 @@ export class LogThrottle {
     return snapshot
   }
 
-  /** The transfer of the snapshot to this slave has ended, successfully or not. */
+  /** To be called when the transfer of the snapshot to this slave has ended, successfully or not. */
   end(to: MemberId): void {
     this.#snapshots.delete(to)
   }
 
-  /** Writes were appended to the log. */
+  /**
+   * To be called when clients' writes have been appended to the log. Restarts the time for which writes may be held
+   * back.
+   */
   proposed(): void {
     this.#heldMs = Infinity
   }
@@ -105,9 +108,9 @@ export class LogThrottle {
       progress += sentBytes
     }
     if (progress !== this.#progress) {
-      // The start of a lag counts as progress, so that writes wait for the slave at first. But it updates the slave's
-      // last-progress time, which all partitions share, only if that time is at least `TURN_MS_MAX` old. Otherwise a
-      // slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
+      // When a slave starts to lag, count that as progress, so that writes wait for the slave at first. But update the
+      // slave's last-progress time, which all partitions share, only if that time is at least `TURN_MS_MAX` old.
+      // Otherwise a slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
       for (const [member, atMs] of this.#slaveProgressMs)
         if (nowMs - atMs >= TURN_MS_MAX) this.#slaveProgressMs.delete(member)
       if (this.#progress !== undefined || !this.#slaveProgressMs.has(slave)) this.#slaveProgressMs.set(slave, nowMs)

@@ -1,8 +1,8 @@
 /** Events of a replica that concern the requests waiting for it. `RequestQueue` implements this interface. */
 export interface ReplicaListener {
-  /** The reads that were requested with `id` may now be served from the applied state. */
+  /** The read index that was requested under `id` has been applied, so its reads may be served now. */
   readReady(id: number): void
-  /** The reads that were requested with `id` were not confirmed, and have to be requested again. */
+  /** The read index that was requested under `id` was not confirmed. Its reads have to request a new one. */
   readRejected(id: number): void
   /**
    * This replica is no longer the master. Any of its proposed writes that are not yet applied may or may

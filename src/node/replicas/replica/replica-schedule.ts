@@ -6,7 +6,7 @@ import type { NodeTuning } from '../../../ports/index.js'
 import type { NodeEvents } from '../../context/node-events.js'
 import { DeadlineHeap } from './deadline-heap.js'
 
-/** A replica, as the schedule uses it. */
+/** The methods of a replica that `ReplicaSchedule` calls. */
 export interface ScheduledReplica {
   readonly nextDeadlineMs: number
   tick(nowMs: number): void

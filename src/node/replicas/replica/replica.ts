@@ -48,7 +48,7 @@ export interface ReplicaOwner {
    * a replica on this node; `start` retries such recoveries.
    */
   startAgain(): void
-  /** How often replicas have become masters, and have ceased to be. */
+  /** How often this node's replicas have won and lost mastership. */
   readonly masterships: { won: number; lost: number }
 }
 
@@ -98,7 +98,10 @@ export class Replica {
   #recordsBatch: BatchNumber
   /** The index of the last applied entry whose changes are durable in the stored state. */
   #durableApplied: LogIndex
-  /** The last entry of the newest log record that is known to be damaged. */
+  /**
+   * The log has to be compacted through this index, to drop a damaged log record. It is the last entry of the newest
+   * such record.
+   */
   #droppedIndex = toLogIndex(0)
   #failure: string | undefined
   /**
@@ -116,7 +119,10 @@ export class Replica {
    * replace it.
    */
   #rereadAtMs = Infinity
-  /** Set while the replica has stopped at a damaged record, and expects to continue from its own disk. */
+  /**
+   * Set while the replica has stopped applying its log because of a damaged record, and expects to resume without a
+   * snapshot. Says whether the record's repair is still `awaited`, or `done`.
+   */
   #repair: 'awaited' | 'done' | undefined
   /**
    * While this replica is stuck before a split or merge that it cannot execute: the index of the last applied entry.
@@ -176,7 +182,7 @@ export class Replica {
     return this.#group
   }
 
-  /** The group's state, for reading. Inputs go through the replica. */
+  /** A read-only view of the Raft group. To give the group an input, use this replica's methods. */
   get group(): GroupView {
     return this.#group
   }
@@ -296,7 +302,7 @@ export class Replica {
    * continues from this replica.
    */
   settle(): void {
-    // Retry the split or merge; skip it if still blocked.
+    // If the replica is stuck before a split or merge, retry that entry. It is skipped if it still cannot be executed.
     if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs)
     this.#heldIndex = undefined
     const { lastIndex } = this.#group
@@ -348,7 +354,7 @@ export class Replica {
     this.#touch().read(id, nowMs)
   }
 
-  /** The node's disk has more or less free space than before. */
+  /** Tells the Raft group how much free space the node's disk has now. */
   setFreeSpace(freeSpace: FreeSpace, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().setFreeSpace(freeSpace, nowMs)
   }
@@ -387,7 +393,7 @@ export class Replica {
   }
 
   /**
-   * Returns true if this replica accepts the offer.
+   * Offers this replica a snapshot from `from`, and returns whether it accepts.
    * @param keepsState if true, it keeps using its old state until the snapshot is complete
    */
   offerSnapshot(from: MemberId, header: SnapshotHeader, keepsState: boolean, nowMs: number): boolean {
@@ -619,8 +625,9 @@ export class Replica {
   }
 
   /**
-   * Tries to postpone the write-back, which frees memory and, through deletions, disk space. @returns false if it has
-   * to begin now
+   * Tries to postpone storing the applied changes. That is not allowed while memory or disk space is short, because
+   * storing frees memory and, through deletions, disk space.
+   * @returns false if the write-back has to begin now
    */
   #postponeWriteBack(): boolean {
     const { commit, node } = this.#parts
@@ -638,7 +645,7 @@ export class Replica {
     this.#parts.writeBacks.enqueue(this)
   }
 
-  /** See `DirtyReplica.continueWriteBack`. */
+  /** Encodes about `bytesMax` more of the write-back in progress. See `DirtyReplica.continueWriteBack`. */
   continueWriteBack(bytesMax: number): number {
     if (this.#frozen === undefined) return 0
     const { writeBack, index, storedBytes } = this.#frozen
@@ -651,8 +658,10 @@ export class Replica {
   }
 
   /**
-   * Commits the write-back in progress, because states have to reach the disk in their order.
-   * @returns the position of the last later change, which the caller has to store; undefined if there is none
+   * Prepares to store a newer state: first completes any write-back in progress, because states have to reach the disk
+   * in order.
+   * @returns the log position of the last change that is still unstored, which the caller has to store; undefined if
+   * there is none
    */
   #takeUnstored(): AppliedPosition | undefined {
     this.continueWriteBack(Infinity)
@@ -684,7 +693,8 @@ export class Replica {
   }
 
   /**
-   * A record of this replica outside its buckets is damaged. Writes its vote, positions and counts again from memory.
+   * Rewrites this replica's metadata (vote, log positions and counts) from memory, because one of these records is
+   * damaged on disk.
    * @returns false if that is not possible now
    */
   storeAgain(): boolean {
@@ -704,7 +714,10 @@ export class Replica {
     return { ...applied, log: { lastIndex, configuration: this.#group.configurationAt(applied.index) } }
   }
 
-  /** Records that the next disk batch stores the state at `index`. Once that is durable, compacts the log. */
+  /**
+   * Records that the next disk batch stores the state as of log index `index`. Once the batch is durable, compacts the
+   * log.
+   */
   #noteStored(index: LogIndex, storedBytes: number): void {
     this.#stateBatch = this.#parts.commit.gathering
     const hasShrunk = this.#unstored.hasShrunk(storedBytes)
@@ -725,7 +738,9 @@ export class Replica {
     else this.#warnings.unreadableValue(reason, this.#nowMs)
   }
 
-  /** The state can be read, but is wrong. This replica waits for a snapshot, as if it could not read it. */
+  /**
+   * Requests a snapshot to replace a state that is readable but wrong. The state is treated as if it were unreadable.
+   */
   replaceState(reason: string): void {
     this.#failState(reason)
   }

@@ -74,7 +74,7 @@ export function canResync({
 }: Pick<ReplicationGroup, 'role' | 'isVoter' | 'configuration' | 'followers'>): boolean {
   if (role !== 'leader') return !isVoter || voters.length > 1
   const successorCount = followers.filter(({ isLearner, isCaughtUp }) => !isLearner && isCaughtUp).length
-  // A successor needs a majority of the votes. If this replica is a voter, it counts towards that majority: it can
+  // The next master needs a majority of the votes. If this replica is a voter, it counts towards that majority: it can
   // still vote without its state.
   return successorCount > 0 && 2 * (successorCount + Number(isVoter)) > voters.length
 }

@@ -18,10 +18,12 @@ const STEP_MS_MAX = 10
 /** A new write-back immediately gets this many ms' worth of encoding budget, so a small one is committed at once. */
 const FIRST_STEP_MS = 2
 
-/** A replica, as the scheduler uses it. */
+/** The part of a replica that `WriteBackScheduler` uses to write its dirty records to the disk. */
 export interface DirtyReplica {
   readonly machine: Pick<Machine, 'dirtyBytes' | 'dirtyCount'>
-  /** Freezes or stores the dirty records. */
+  /**
+   * Starts to write the dirty records to the disk: either freezes them for `continueWriteBack`, or stores them at once.
+   */
   beginWriteBack(): void
   /**
    * Encodes about `bytesMax` of the frozen records, and commits them after the last one.
@@ -30,7 +32,7 @@ export interface DirtyReplica {
   continueWriteBack(bytesMax: number): number
 }
 
-/** What has been applied since the last write-back began. */
+/** The bytes of log entries and of dirty records that have accumulated since the last write-back began. */
 interface Backlog {
   logBytes: number
   dirtyBytes: number
@@ -48,11 +50,11 @@ export class WriteBackScheduler {
   readonly #backlogs = new Map<DirtyReplica, Backlog>()
   /** The replicas that may have a write-back in progress, oldest first. */
   readonly #encoding = new Set<DirtyReplica>()
-  /** How much the backlogs have grown since the last step. */
+  /** How many bytes of unstored changes the replicas have added since the last call of `step`. */
   #growthBytes = 0
   #steppedMs = 0
 
-  /** @param batchBytesMax `Disk.batchBytesMax` */
+  /** @param batchBytesMax the size at which a disk batch should be written (`Disk.batchBytesMax`) */
   constructor(
     tuning: Pick<NodeTuning, 'logMemoryBytes' | 'writeBackBytesPerMs'>,
     budget: LogBudget,
@@ -88,13 +90,16 @@ export class WriteBackScheduler {
       replica.beginWriteBack()
   }
 
-  /** To be called when a replica has frozen its dirty records. */
+  /**
+   * Schedules the encoding of a replica's dirty records. To be called when the replica has frozen them for a
+   * write-back.
+   */
   enqueue(replica: DirtyReplica): void {
     const bytesMax = FIRST_STEP_MS * this.#bytesPerMs
     if (replica.continueWriteBack(bytesMax) >= bytesMax) this.#encoding.add(replica)
   }
 
-  /** To be called when a replica freezes, stores or drops its changes. */
+  /** Stops tracking a replica's unstored changes. To be called when the replica freezes, stores or drops them. */
   forget(replica: DirtyReplica): void {
     const backlog = this.#backlogs.get(replica)
     this.#total.logBytes -= backlog?.logBytes ?? 0
@@ -103,7 +108,10 @@ export class WriteBackScheduler {
     this.#encoding.delete(replica)
   }
 
-  /** To be called in every turn, after entries have been applied. */
+  /**
+   * Begins write-backs while the node is over its limits, and encodes the next portion of those in progress. To be
+   * called in every turn, after entries have been applied.
+   */
   step(nowMs: number): void {
     while (this.#total.logBytes > this.#totalMax.logBytes) this.#beginLargest('logBytes')
     while (this.#total.dirtyBytes > this.#totalMax.dirtyBytes) this.#beginLargest('dirtyBytes')

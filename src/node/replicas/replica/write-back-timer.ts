@@ -6,14 +6,20 @@ import type { AppliedPosition } from '../state-machine/machine.js'
  * its peak size.
  */
 const SHRUNK_SHARE = 3 / 4
-/** The fractional parts of the first n multiples of this number are spread evenly between 0 and 1, for any n. */
+/**
+ * Spreads the partitions' write-backs over a period. The fractional parts of the first n multiples of this number are
+ * spread evenly between 0 and 1, for any n.
+ */
 const GOLDEN_RATIO = 0.618034
 /**
  * Staggers a partition's write-backs across members: the offset between successive members, as a fraction of the
  * period.
  */
 const MEMBER_SHARE = 1 / 20
-/** A replica is busy if it has applied this many entries in a period. */
+/**
+ * A replica counts as busy if it applies this many entries in one write-back period (`delayMs`). Its write-back may
+ * then be postponed.
+ */
 const BUSY_ENTRY_COUNT = 64
 /** The changes of a busy replica wait for up to this many periods, because later ones often overwrite them. */
 const BUSY_PERIODS_MAX = 5
@@ -24,12 +30,15 @@ const BUSY_PERIODS_MAX = 5
  */
 export class WriteBackTimer {
   readonly #delayMs: number
-  /** The offset within each period of `delayMs` at which changes are stored, in ms. */
+  /**
+   * This replica's offset within each period of `delayMs`, in ms. It stores its changes at that offset, so that
+   * replicas do not all store at once.
+   */
   readonly #momentMs: number
   /** The log position of the last unstored change, or undefined if there is none. */
   #upTo: AppliedPosition | undefined
   #dueMs = Infinity
-  /** The entries that were applied in this period. */
+  /** The number of log entries applied in the current period of `delayMs`. */
   #entryCount = 0
   #periodsLeft = BUSY_PERIODS_MAX
   /** The largest size of the state on the disk since it last shrank. */
@@ -79,7 +88,7 @@ export class WriteBackTimer {
   }
 
   /**
-   * Called when the changes are being stored.
+   * Marks the pending changes as stored. Called when they go to the disk.
    * @returns the log position of the last change, or undefined if there is none
    */
   take(): AppliedPosition | undefined {

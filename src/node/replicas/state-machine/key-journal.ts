@@ -9,12 +9,15 @@ const SIZE_BYTES_MAX = 8 * 1024 * 1024
 const ENTRY_OVERHEAD_BYTES = 72
 
 /**
- * The keys that this node's replicas have recently written, in the databases whose keys programs have listed
- * (`src/core/redis/DESIGN.md`, "Listings"). Other databases cost nothing.
+ * A journal of the keys that this node's replicas have recently written. It covers only the databases whose keys a
+ * Redis command has listed (`src/core/redis/DESIGN.md`, "Listings"). Other databases cost nothing.
  */
 export class KeyJournal implements Journal, WriteBufferObserver {
   readonly #id: string
-  /** The tracked databases, each with the position of its latest mark. */
+  /**
+   * The databases whose writes are journalled, each with the journal position that was last saved for it (its latest
+   * mark).
+   */
   readonly #tracked = new Map<number, number>()
   readonly #entries: Array<{ readonly database: number; readonly key: ByteString }> = []
   /** The position of the journal's oldest entry. Marks (saved positions) before it are invalid. */
@@ -55,7 +58,10 @@ export class KeyJournal implements Journal, WriteBufferObserver {
     if (this.#tracked.size > 0) block.forEachWrite((write) => this.onWrite(write))
   }
 
-  /** Invalidates all marks. Skips a position, so that a mark at the very end is invalid too. */
+  /**
+   * Empties the journal, and invalidates all marks (saved positions). Skips one position, so that a mark at the very
+   * end is invalid too.
+   */
   forget(): void {
     this.#drop(this.#entries.length + 1)
   }

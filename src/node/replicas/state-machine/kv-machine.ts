@@ -89,7 +89,7 @@ export interface ResultListener {
    * call.
    */
   compare(partition: PartitionId, position: AppliedPosition, comparing: Comparing): void
-  /** Gets the changes of keys. */
+  /** The listener that is told of changed keys, for watches. */
   readonly changes: ChangeListener | undefined
 }
 
@@ -114,8 +114,9 @@ export interface Neighbours {
    */
   dropBuckets(range: BucketRange): void
   /**
-   * Whether a split may create this partition here. False if it already has a replica here, if an earlier one is
-   * still being deleted, or if it has been merged back since. The replica then keeps its keys until it has a snapshot.
+   * Whether a split may create a replica of the partition `right` here. False if it already has one here, if an earlier
+   * one is still being deleted, or if it has been merged back since. The replica that is being split then keeps all its
+   * keys until it gets a snapshot.
    */
   maySplitOff(right: PartitionId): boolean
   /**
@@ -182,7 +183,9 @@ export class KvMachine implements Machine {
    * Replicas cannot diverge as a result, because all others get a snapshot of this one.
    */
   shouldSkip: RecoveringMachine['shouldSkip']
-  /** The buckets in which the recovery has skipped an entire write. They are stored with the state. */
+  /**
+   * The buckets in which a quorum-loss recovery has skipped an entire logged write. The set is stored with the state.
+   */
   #skippedBuckets: Set<Bucket>
   #state: KvState
   /**
@@ -193,7 +196,7 @@ export class KvMachine implements Machine {
   #unstoredBlocks: AppliedBlock[] = []
   /** Bytes of the keys and newest values in `#unstored`. */
   #unstoredBytes = 0
-  /** The result of the last `freeze`. */
+  /** The write-back that the last `freeze` returned: the dirty records as of that call. */
   #frozen: WriteBack | undefined
   /**
    * True while a split, seal or merge is applied but not yet stored. Such a change has to be stored immediately,
@@ -205,7 +208,7 @@ export class KvMachine implements Machine {
    * that were given up.
    */
   #splitOffs: Array<() => void> = []
-  /** Machines that were absorbed. `store` deletes their records. */
+  /** The state machines of partitions that were merged into this one. `store` deletes their records. */
   #absorbed: KvMachine[] = []
   #arriving: IncomingSnapshot | undefined
   #sliceVersion = 0
@@ -298,7 +301,7 @@ export class KvMachine implements Machine {
     return this.#unlessExpired(stored)
   }
 
-  /** `read`, but the bytes of a large or lost value stay on the disk. @throws {DiskError | DecodeError} */
+  /** Like `read`, but does not load the bytes of a large or lost value. @throws {DiskError | DecodeError} */
   head(bucket: Bucket, key: Uint8Array, database: number): StoredValue | undefined {
     const { record, text } = locateKey(this.counts, bucket, database, key)
     return this.#unlessExpired(this.peekRecord(bucket, record, text))
@@ -341,16 +344,16 @@ export class KvMachine implements Machine {
     return this.#readRecord(bucket, record, text, peekStored)
   }
 
-  /** See `WriteBuffer.unflushedWrite`. */
+  /** The newest write to this record that is not on the disk yet, if any. See `WriteBuffer.unflushedWrite`. */
   unflushedWrite(text: string): ReturnType<WriteBuffer['unflushedWrite']> {
     return this.#parts.writeBuffer.unflushedWrite(text)
   }
 
-  /** See `KvState.evaluate`. @throws {DiskError | DecodeError} */
+  /** Computes a transaction's result without applying it. See `KvState.evaluate`. @throws {DiskError | DecodeError} */
   evaluate(transaction: Transaction, bucket: Bucket, timeMs?: number): TransactionEvaluation {
     let readBytes = 0
-    // Load large values only up to the 4 MiB that a transaction may return. It may name 256 of them, but for the rest
-    // their sizes are enough.
+    // Load large values only up to the 4 MiB that a transaction may return. A transaction may name 256 large values,
+    // but beyond that limit only their sizes are needed.
     return this.#state.evaluate(
       transaction,
       bucket,
@@ -404,7 +407,10 @@ export class KvMachine implements Machine {
     void this.#unlessExpired(this.idempotencyRecord(bucket, write.transaction))?.value
   }
 
-  /** Caches only the block's idempotency slot: caching imported keys would evict those that clients use. */
+  /**
+   * Prepares a bulk write (block) for being applied. Caches only its idempotency record: caching imported keys would
+   * evict those that clients use.
+   */
   #prepareBlock(bucket: Bucket, block: Block): void {
     this.firstResult(bucket, block)
     if (this.counts.keyCountIn(bucket) === 0) return
@@ -436,8 +442,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Applies the commands one at a time, because an earlier command of the entry may replace a value that a later one
-   * needs.
+   * Applies an entry's commands one at a time, without the parts that a recovery has to skip. Each command is checked
+   * just before it is applied, because an earlier one may replace a lost value that it needs.
    */
   #applyOneByOne(entry: CommandEntry): void {
     const { aheadMs = 0 } = entry
@@ -551,8 +557,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * A merged partition continues from the higher revision of its two halves. This tells the watches of the other half
-   * that the skipped revisions contain no changes.
+   * A merged partition continues from the higher revision of its two halves. This tells the watches of the half with
+   * the lower revision that the skipped revisions contain no changes.
    */
   #skipRevisions(right: KvMachine): void {
     const [behind, ahead] = this.revision < right.revision ? [this, right] : [right, this]
@@ -622,10 +628,11 @@ export class KvMachine implements Machine {
   }
 
   isStoreUrgent(): boolean {
-    // Store blocks at once: they gain nothing by waiting, and stored together they would hold up clients for longer.
+    // Store bulk writes (blocks) at once. They gain nothing by waiting, and storing many together would hold up clients
+    // for longer.
     if (this.#unstoredBlocks.length > 0) return true
-    // Store session removals at once: `origins` has to list a removed session until its deletion is in a batch, and a
-    // frozen write-back may never be committed.
+    // Store session removals at once: `origins` has to list a removed session until its deletion is in a disk batch,
+    // and an incremental write-back (`freeze`) may be discarded before it gets there.
     return this.#isReslicedUnstored || this.#forgottenSessions.size > 0
   }
 
@@ -804,7 +811,8 @@ export class KvMachine implements Machine {
     this.shouldSkip = undefined
     this.#skippedBuckets.clear()
     this.#state = state
-    // `store` deletes the sessions that only the old state had.
+    // Mark the sessions of both states as changed, so that `store` writes the new ones and deletes those that only the
+    // old state had.
     for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)
     this.#parts.writeBuffer.replaceBuckets({ first, last: toBucket(Math.max(last, this.slice.range.last)) })
     this.#onSliceChanged()

@@ -39,7 +39,10 @@ export interface Machine {
    * unsealed.
    */
   readonly sliceVersion: number
-  /** The distinct records that have changed since the last `store` or `freeze`, and the bytes of their memory. */
+  /**
+   * `dirtyCount`: the distinct records that have changed since the last `store` or `freeze`. `dirtyBytes`: the memory
+   * that they take.
+   */
   readonly dirtyCount: number
   readonly dirtyBytes: number
   /**

@@ -108,7 +108,7 @@ export class MapMachine implements Machine {
 
   discard(): void {}
 
-  /** The map is always in memory, even if its record on the disk cannot be read. */
+  /** Reads nothing: the map is always in memory, even if its record on the disk cannot be read. */
   reread(): LogIndex {
     return this.#appliedIndex
   }

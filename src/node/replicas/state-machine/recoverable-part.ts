@@ -9,7 +9,9 @@ import type { Effects, LoggedWrite, Patch } from '../../../../protocols/kv/index
 import { UnreadableRecord } from './stored-values.js'
 import { repeatableOf } from './write-needs.js'
 
-/** A state machine, as a recovery uses it. `KvMachine` implements it. */
+/**
+ * The part of a state machine that `recoverablePart` needs during a quorum-loss recovery. `KvMachine` implements it.
+ */
 export interface RecoveringMachine {
   readonly counts: PartitionCounters
   readonly revision: Revision

@@ -30,7 +30,7 @@ const named = (error: unknown, bucket: Bucket, key: Uint8Array): unknown =>
     ? new UnreadableRecord(bucket, key, error.message)
     : error
 
-/** Undefined if there is no such record. @throws {DiskError | UnreadableRecord} */
+/** Reads a record from the disk. Returns undefined if there is none. @throws {DiskError | UnreadableRecord} */
 export function readStored({ disk, sides }: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
   const storageKey = sides.dataKey(bucket, key)
   try {

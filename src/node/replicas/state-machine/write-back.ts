@@ -6,7 +6,10 @@ import type { DiskOperation } from '../../../ports/index.js'
 import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.js'
 import type { GroupCommit } from '../../persistence/group-commit.js'
 
-/** The memory of a dirty record besides its key and value. It also stands for the fixed cost of encoding one. */
+/**
+ * The memory that a dirty record takes besides its key and value. The same number is charged as the fixed cost of
+ * encoding a record.
+ */
 export const DIRTY_OVERHEAD_BYTES = 256
 
 interface WriteBackParts {
@@ -46,7 +49,7 @@ export class WriteBack {
     parts.writeBuffer.freeze(writes)
   }
 
-  /** The writes that are in no batch yet: all before `commit`, and none after it. */
+  /** The writes that are not in a disk batch yet: all of them until `commit` is called, and none afterwards. */
   get uncommitted(): readonly UnflushedWrite[] {
     return this.#writes
   }
@@ -56,8 +59,9 @@ export class WriteBack {
   }
 
   /**
-   * Encodes further records until they reach `bytesMax`, with `DIRTY_OVERHEAD_BYTES` for each.
-   * @returns their bytes
+   * Encodes further records, until their size reaches `bytesMax`. Each counts as `DIRTY_OVERHEAD_BYTES` more than its
+   * own size.
+   * @returns the bytes counted for these records
    */
   encode(bytesMax: number): number {
     let bytes = 0
@@ -69,7 +73,7 @@ export class WriteBack {
     return bytes
   }
 
-  /** Encodes the rest, and puts all records into the next disk batch. To be called at most once. */
+  /** Encodes the remaining records, and puts all records into the next disk batch. To be called at most once. */
   commit(): void {
     const { commit, writeBuffer } = this.#parts
     this.encode(Infinity)

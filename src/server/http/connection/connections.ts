@@ -10,7 +10,7 @@ import { PipelineSequencer } from './pipeline-sequencer.js'
  */
 export const PIPELINED_REQUESTS_MAX = 128
 
-/** A request whose body may still arrive. */
+/** The last request that node:http has read on a connection. Its body may still be arriving. */
 interface NewestRequest {
   readonly isComplete: boolean
   /** Whether the request has its response. */
@@ -101,8 +101,8 @@ export function keepOpen(connection: Connection): void {
 }
 
 /**
- * Whether requests wait for their responses, other than one whose body is still arriving. If the input is faulty or
- * ends, their responses are sent first.
+ * Whether the connection has complete requests that still wait for their responses. A request whose body is still
+ * arriving does not count. If the input is malformed or ends, those responses are sent before the connection closes.
  */
 export function hasEarlierPending({ pendingCount, newestRequest }: Connection): boolean {
   return pendingCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)
@@ -176,8 +176,8 @@ export class ConnectionRegistry {
   }
 
   /**
-   * Registers a connection that has yet to pass the TLS gate. It counts as idle while it is silent, and once its
-   * handshake is overdue.
+   * Registers a connection on a TLS port whose handshake has not completed yet. It counts as idle, and so may be closed
+   * to make room, if it has sent nothing or if its handshake is overdue.
    */
   openAtGate(socket: Socket): Connection {
     const connection = this.open(socket)

@@ -33,9 +33,9 @@ export class LongLivedRequestTracker {
   }
 
   /**
-   * Registers a request until it is settled.
+   * Registers a long-lived request until it is settled (responded to or abandoned).
    * @param finish called, perhaps more than once, when the server stops. It should bring the request to an orderly end
-   * @returns false if the request is settled, for example because there are too many and it was rejected
+   * @returns false if the request is already settled, for example because it was rejected as one too many
    */
   enter(request: LongLivedRequest, finish: () => void): boolean {
     const { client } = request

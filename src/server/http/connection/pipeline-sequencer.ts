@@ -47,7 +47,8 @@ export class PipelineSequencer {
   }
 
   /**
-   * Runs the work for `key` as soon as no earlier request prevents it. Without pipelining, the work runs immediately.
+   * Calls `step`, which executes the request on `key`, as soon as no earlier request of the connection has to finish
+   * first. Without pipelining, `step` is called immediately.
    */
   begin(request: OrderedRequest, key: Uint8Array | undefined, step: () => void): void {
     request.key = key
@@ -103,8 +104,8 @@ export class PipelineSequencer {
     request.blocker = undefined
     const place = this.#pending.lastIndexOf(request)
     if (place >= CONCURRENT_MAX) return false
-    // The search begins with the newest earlier request, which probably completes last. With that request as the
-    // blocker, the search rarely has to be repeated.
+    // Searches backwards for an earlier request that blocks this one, because the newest probably completes last. With
+    // that request recorded as the blocker, the search rarely has to be repeated.
     for (let index = place - 1; index >= 0; index--) {
       const earlier = this.#pending[index]
       if (earlier === undefined || !mustWait(request, earlier)) continue

@@ -63,7 +63,8 @@ export function respondToSocketError(
     reason: `is not HTTP: ${error.message}`
   }
   const connection = shared.connections.of(socket)
-  // Already handled: node:http also reports a timeout for a malformed request whose response has to wait.
+  // The connection is already closing because of an earlier error. This happens because node:http also reports a
+  // timeout for a malformed request whose error response is still waiting to be sent.
   if (connection?.closing === true) return
   if (known === tooSlow && connection !== undefined && hasEarlierPending(connection)) restartTimeout(connection, shared)
   else endWithError(socket, known, shared)
@@ -129,8 +130,8 @@ const lastResponse = (status: number, json: string, moreLines = ''): string =>
 export const EVICTED = lastResponse(429, errorText(NO_CONNECTIONS_LEFT), 'Retry-After: 1\r\n')
 
 /**
- * The error for a client that should have used TLS, in the protocol of its first bytes. Undefined if they do not tell
- * yet.
+ * The error response for a client that sent plaintext where TLS is required, in the protocol (HTTP or Redis) that its
+ * first bytes indicate. Undefined if they do not identify the protocol yet.
  */
 export function plainRejection(bytes: Buffer, other: OtherProtocol | undefined): string | undefined {
   const isOther = other === undefined ? false : other.claims(bytes)
@@ -161,7 +162,9 @@ function restartTimeout(connection: Connection, shared: HttpShared): void {
   })
 }
 
-/** Calls `step` when all requests before the faulty one have their responses. */
+/**
+ * Calls `step` once all requests that precede the malformed or timed-out one on this connection have their responses.
+ */
 function afterEarlierResponses(connection: Connection, step: () => void): void {
   if (!hasEarlierPending(connection)) return step()
   connection.afterResponse = () => {

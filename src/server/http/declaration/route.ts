@@ -14,9 +14,9 @@ import { type Fields, type Schema, errorSchema, object } from './schemas.js'
 export interface ResponseShape {
   readonly description: string
   readonly headers?: Fields
-  /** The forms of the body, by media type. */
+  /** The schema of the response body for each media type. */
   readonly content?: Fields
-  /** Like `content`, for streams. The schema is that of each line or event. */
+  /** Like `content`, for a streamed response: by media type, the schema of each line or event. */
   readonly items?: Fields
 }
 
@@ -36,8 +36,8 @@ interface Declaration<Given extends Fields> {
   /** Request headers, only for the OpenAPI document. The handler reads them itself. */
   readonly headers?: Fields
   /**
-   * The responses by status. A bare schema stands for JSON that the summary describes. Any route may also respond with
-   * an error.
+   * The route's responses by HTTP status. A bare schema means a JSON response that is described by the route's
+   * `summary`. Any route may also respond with an error that is not listed.
    */
   readonly responses: Readonly<Record<number, ResponseShape | Schema>>
   /** A `GET` route also serves `HEAD`, unless this is false. */
@@ -87,7 +87,8 @@ export function route<Given extends Fields, Json extends Fields>({
 }
 
 /**
- * A route whose `fields` are in a form as its body, because a URL has too little space. The query may have some too.
+ * Declares a route whose `fields` are sent in a form body, because they may be too long for a URL. Some of them may be
+ * in the query instead.
  */
 export function formRoute<Given extends Fields>({
   fields,
@@ -166,7 +167,10 @@ export const jsonResponse = (description: string, schema: Schema): ResponseShape
 
 export const errorResponse = (description: string): ResponseShape => jsonResponse(description, errorSchema)
 
-/** The responses to a change that the coordinator decides. */
+/**
+ * The OpenAPI responses of a route that sends the coordinator a cluster change, such as a member's leave. `done` has
+ * the fields of the 200 response.
+ */
 export const changeResponses = (done: Fields): Route['responses'] => ({
   200: jsonResponse('The change is decided.', object(done)),
   404: errorResponse('There is no such member.'),
@@ -184,7 +188,9 @@ export function respondToChange(exchange: Exchange, done: object): (failure: KvE
   })
 }
 
-/** The routes by path and by method, with `HEAD`. */
+/**
+ * Indexes the routes by path and then by method. A `GET` route is also listed under `HEAD`, unless `hasHead` is false.
+ */
 export function byPathAndMethod(routes: readonly Route[]): ReadonlyMap<string, ReadonlyMap<string, Route>> {
   const byPath = new Map<string, Map<string, Route>>()
   for (const each of routes) {

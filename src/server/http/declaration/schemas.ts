@@ -1,6 +1,6 @@
 /**
  * Shorthands for valibot schemas, for the fields of requests and for responses. Each takes a description and an example
- * for the OpenAPI document. The message of a schema is the reason that follows the field's name in an error.
+ * for the OpenAPI document. A schema's error message is written to follow the field's name, as in "must be an integer".
  */
 import * as v from 'valibot'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
@@ -14,7 +14,10 @@ export type Schema = v.GenericSchema
 /** Schemas by the name of their field. */
 export type Fields = Readonly<Record<string, Schema>>
 
-/** @param example left out if only an earlier response can give a valid value */
+/**
+ * Attaches a description and an example for the OpenAPI document to a schema.
+ * @param example omit it if a valid value can only come from an earlier response
+ */
 export function described<Given extends Schema>(schema: Given, description?: string, example?: unknown): Given {
   if (description === undefined && example === undefined) return schema
   const examples = example === undefined ? undefined : [example]
@@ -84,7 +87,7 @@ export const namedObject = (name: string, ...shape: Parameters<typeof object<Fie
 export const record = (values: Schema): Schema => v.record(v.string(), values)
 export const union = (...schemas: Schema[]): Schema => v.union(schemas)
 
-/** A request without this field gets the node's `timeoutMsDefault`. */
+/** The schema of the optional `timeout` field. A request without it gets the node's `timeoutMsDefault`. */
 export const timeout = v.optional(
   described(integerBetween(1, TIMEOUT_MS_MAX, EXPECTED_TIMEOUT), 'The deadline in ms. The default is 5000.', 10_000),
   5000

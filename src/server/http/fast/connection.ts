@@ -30,8 +30,8 @@ export interface FastPathContext {
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
   /**
-   * The bytes of a server's `LargeRequestBuffer`s. They are separate from the per-client budgets, because these requests are
-   * not authenticated yet.
+   * Limits the total bytes of the server's `LargeRequestBuffer`s. It is separate from the per-client budgets, because
+   * these requests are not authenticated yet.
    */
   readonly largeRequestBudget: Semaphore
   readonly other: OtherProtocol | undefined
@@ -64,7 +64,7 @@ export class FastPathConnection {
   #wasUnfinished = false
   /** Whether more input follows the request that is being handled. */
   #isFollowed = false
-  /** The start of the work that is not yet charged to the time slice. */
+  /** When the work began that is not yet charged to the clients' time slice, by `performance.now()`. */
   #sinceMs = 0
   #corked = false
   /**
@@ -73,7 +73,10 @@ export class FastPathConnection {
   #isCloseRequested = false
   /** The client has closed its sending side, and may still read. */
   #isHalfClosed = false
-  /** The port's other protocol, until it is certain that the connection speaks HTTP. */
+  /**
+   * The handler of the other protocol (Redis) that shares this port. It is cleared once the connection is known to
+   * speak HTTP.
+   */
   #other: OtherProtocol | undefined
   /** When the connection's first bytes arrived, if they do not identify the protocol yet. */
   #undecidedSinceMs = Infinity
@@ -98,7 +101,10 @@ export class FastPathConnection {
     return this.#exchanges.length === 0 && this.#unread === undefined && this.#socket.writableLength === 0
   }
 
-  /** Takes the input that was read before this object had the socket. */
+  /**
+   * Starts processing the connection. `unread` is the input that was read from the socket before this object took it
+   * over.
+   */
   begin(unread: Buffer): void {
     this.#onData(unread)
   }
@@ -146,7 +152,8 @@ export class FastPathConnection {
   readonly #onSlice = (): void => {
     if (!this.#paused || this.#socket.destroyed) return
     this.#resume()
-    // Emits the input that `#pause` returned to the socket, at once and within this slice.
+    // Makes the socket emit the input that `#pause` pushed back into it, synchronously, so that it is processed within
+    // this time slice.
     if (this.#socket.readableLength > 0 && !this.#socket.isPaused()) this.#socket.read()
   }
 
@@ -288,8 +295,8 @@ export class FastPathConnection {
   }
 
   #pause(unread: Buffer): void {
-    // Unread input is pushed back into a TLS socket, which would otherwise report the end of its input even while
-    // paused. After that, node:http could not take over the connection.
+    // Unread input is pushed back into a TLS socket. With an empty buffer, the socket would report the end of its input
+    // even while paused, and node:http could then no longer take over the connection.
     const givesBack = this.#incoming.usesStream && !this.#isHalfClosed
     this.#unread = givesBack ? NOTHING : unread
     this.#paused = true

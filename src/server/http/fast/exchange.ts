@@ -35,12 +35,15 @@ export class FastPathExchange extends BaseExchange {
     return this.#query.length === 0 ? this.path : `${this.path}?${this.#query.toString('latin1')}`
   }
 
-  /** Valid only until the next request is parsed, because the parser is reused. */
+  /** The value of a request header. Valid only until the next request is parsed, because the parser is reused. */
   override header(name: HeaderName): string | undefined {
     return this.#head.header(name)
   }
 
-  /** Valid only until the next request is parsed, because the parser is reused. */
+  /**
+   * Whether the request's headers say that it came through a proxy. Valid only until the next request is parsed,
+   * because the parser is reused.
+   */
   override get isForwarded(): boolean {
     return this.#head.isForwarded
   }

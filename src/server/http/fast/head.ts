@@ -17,12 +17,12 @@ const M = 0x6d
 const LOWER_CASE = 0x20
 const ONE = 0x31
 
-/** A kind of request that is parsed here. */
+/** A kind of request (a method and a path) that the fast path parses without node:http. */
 export interface FastRoute {
   readonly method: string
   readonly path: string
   readonly hasBody: boolean
-  /** The bytes that the request begins with. */
+  /** The bytes that a request for this route begins with: its method and the fixed part of its URL. */
   readonly start: Buffer
   /** Where the path ends, counted from the beginning of the request. For `KEY_PATH`, where the key begins. */
   readonly pathEnd: number
@@ -122,7 +122,10 @@ function parseConnectionOption(connection: string): ConnectionOption | undefined
 /** The name of a header that handlers can look up, whether the request was parsed here or by node:http. */
 export type HeaderName = keyof typeof meanings
 
-/** The headers that rule out the plain get or set path: conditions, `Idempotency-Key` and `X-Timing`. */
+/**
+ * The headers that attach extra terms to a request: `If-Match`, `If-None-Match`, `Idempotency-Key` and `X-Timing`. A
+ * get or set with one of them cannot take the node's fast path.
+ */
 export const TERM_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'term')
 /** The headers that indicate a proxied request. */
 export const PROXY_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'proxy')
@@ -145,9 +148,9 @@ for (const [index, [name, meaning]] of Object.entries(meanings).entries())
   (knownByLength[name.length] ??= []).push({ name: Buffer.from(name), meaning, index })
 
 /**
- * If a request of up to this size is incomplete, it is worth waiting for the rest (`unfinished`): many clients send the
- * head and a small body separately. A larger incomplete request is `unsupported`. If only its body is missing,
- * `bodyEnd` is set, and it may become a `LargeRequestBuffer`.
+ * The largest incomplete request for which this parser waits for the rest (result `unfinished`), because many clients
+ * send the head and a small body separately. A larger incomplete request is reported as `unsupported`. If only its body
+ * is missing, `bodyEnd` is still set, so that the caller can collect it in a `LargeRequestBuffer`.
  */
 const UNFINISHED_BYTES_MAX = 4096
 
@@ -216,7 +219,7 @@ export class HeadReader {
 
   #read(bytes: Buffer, start: number): ParseResult {
     this.#bytes = bytes
-    // Quicker than `fill`, which calls into C++.
+    // This loop is faster than `fill`, which calls into C++.
     for (let index = 0; index < this.#ends.length; index++) this.#ends[index] = 0
     this.#bodySizeBytes = -1
     this.#connection = undefined
@@ -229,8 +232,8 @@ export class HeadReader {
     if (headers !== 'plain') return headers
     if ((!this.#has(HOST) && !this.#isHttp10) || this.bodyStart - start >= this.#sizeBytesMax) return 'unsupported'
     if (this.route.hasBody ? this.#bodySizeBytes < 0 : this.#bodySizeBytes > 0) return 'unsupported'
-    // Probably a browser, whose response needs extra headers. The fetch of Node.js also sends `Accept-Language`, but
-    // with `Sec-Fetch-Mode`.
+    // `Accept-Language` indicates a browser, whose response needs extra headers (CORS). The fetch of Node.js also sends
+    // it, but together with `Sec-Fetch-Mode`.
     if (this.#has(LANGUAGE) && !this.#has(MODE)) return 'unsupported'
     this.isLast = this.#isHttp10 ? this.#connection !== 'keep' : this.#connection === 'close'
     this.bodyEnd = this.route.hasBody ? this.bodyStart + this.#bodySizeBytes : this.bodyStart

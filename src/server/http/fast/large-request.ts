@@ -20,7 +20,11 @@ export class LargeRequestBuffer {
     return sizeBytes <= REQUEST_BYTES_MAX && budget.fits(sizeBytes)
   }
 
-  /** The caller must call `end`. @param onSlow called if `end` is not called in time */
+  /**
+   * Allocates the buffer for a request of `sizeBytes`, and charges it to `budget`. The caller must call `end` to
+   * release it.
+   * @param onSlow called if `end` is not called within `ARRIVAL_MS_MAX`
+   */
   constructor(budget: Semaphore, sizeBytes: number, onSlow: () => void) {
     this.#budget = budget
     budget.take(sizeBytes)
@@ -36,7 +40,10 @@ export class LargeRequestBuffer {
     return this.#length === this.#bytes.length
   }
 
-  /** @returns all input so far, with whatever follows the request */
+  /**
+   * Appends a chunk of input.
+   * @returns all input so far, including any bytes beyond the end of the request
+   */
   add(chunk: Buffer): Buffer {
     const copiedBytes = chunk.copy(this.#bytes, this.#length)
     this.#length += copiedBytes

@@ -9,7 +9,10 @@ export class HeadWriter {
    * When the cached `Date` header expires: the end of the second that it shows, on the clock of `performance.now()`.
    */
   #secondEndsAtMs = -Infinity
-  /** `Date` and all headers after it, for a connection that is kept open and for one that is closed. */
+  /**
+   * The cached end of a response head, from the `Date` header on, for a connection that stays open. `#endIfClosed` is
+   * the same for one that closes.
+   */
   #endIfKeptOpen = ''
   #endIfClosed = ''
 
@@ -17,7 +20,10 @@ export class HeadWriter {
     this.#keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(keepAliveTimeoutMs / 1000)}\r\n\r\n`
   }
 
-  /** @param nowMs the current time, from `performance.now()` */
+  /**
+   * Returns a response's status line and headers as text.
+   * @param nowMs the current time, from `performance.now()`
+   */
   write(
     { status, common, headers }: Pick<HttpResponse, 'status' | 'common' | 'headers'>,
     closing: boolean,

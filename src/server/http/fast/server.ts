@@ -15,8 +15,8 @@ import { HeadReader } from './head.js'
  */
 const SMALL_RESPONSES_TIMEOUT_FACTOR = 2
 /**
- * `LargeRequestBuffer`s may use this share of the body budget, on top of that budget. They are disabled on a node that queues
- * bodies.
+ * The memory for `LargeRequestBuffer`s, as a share of the limit for request bodies. It is in addition to that limit.
+ * These buffers are disabled on a node that queues large bodies (`BodyQueue`).
  */
 const LARGE_REQUESTS_SHARE = 1 / 8
 
@@ -35,7 +35,9 @@ export class FastPathServer implements FastPathContext {
   readonly #toNodeHttp: (stream: ThrottledSocketStream) => void
   #checkTimer: NodeJS.Timeout | undefined
 
-  /** @param toNodeHttp gives node:http a new connection */
+  /**
+   * @param toNodeHttp passes a connection to the node:http server, which handles the requests that the fast path cannot
+   */
   constructor(
     shared: HttpShared,
     other: OtherProtocol | undefined,

@@ -3,12 +3,15 @@ import type { Logger } from '../../../base/index.js'
 import { quote } from '../request/request-error.js'
 import type { CompletedRequest, Middleware } from './hooks.js'
 
-/** The statuses of rejected requests, whose number no client rate limit bounds. */
+/**
+ * The HTTP statuses of rejected requests. The clients' rate limits do not bound their number, so their log lines are
+ * aggregated.
+ */
 const REJECTIONS: ReadonlySet<number> = new Set([401, 403, 429])
 
 /**
- * Logs a line for each request, without its key and value. Lines for rejections, which no rate limit bounds, are
- * aggregated.
+ * Logs a line for each request, without its key and value. Rejected requests are not bounded by the clients' rate
+ * limits, so their lines go through the rate-limited logger, which aggregates them.
  */
 export class AccessLog implements Middleware {
   readonly #log: Logger

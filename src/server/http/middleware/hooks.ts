@@ -6,13 +6,13 @@ import type { Header } from '../response/reply.js'
 
 /** The facts that are known about every request, whether node:http or the faster parser in `fast/` has read it. */
 export interface RequestInfo {
-  /** Empty if the request was malformed. */
+  /** The HTTP method. Empty if the request was malformed. */
   readonly method: string
   /** The route's path, which reveals no keys: it lacks the query, and has `{key}` in place of a key. */
   readonly path: string
-  /** Undefined if the client has disconnected. */
+  /** The client's IP address. Undefined if the client has disconnected. */
   readonly clientAddress: string | undefined
-  /** `ANONYMOUS` until the request is admitted. */
+  /** The client's identity and permissions. `ANONYMOUS` until the request is admitted. */
   readonly principal: Principal
   /** Describes the administrative action for the audit log. Undefined for all other requests. */
   act: string | undefined
@@ -29,8 +29,8 @@ export interface ArrivingRequest extends RequestInfo {
   /** The client whose limits the request counts against, from `countAgainstLimits` on. */
   readonly client: ClientUsage
   /**
-   * Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that
-   * exceeds a limit.
+   * Charges the connection to the admitted client's connection limit and, if `hasRate`, the request to its rate limit.
+   * Returns an error if a limit is exceeded.
    */
   countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined
   /**
@@ -52,11 +52,11 @@ export interface CompletedRequest extends RequestInfo {
    * route needs no token.
    */
   readonly client: ClientUsage
-  /** 499 if the client disconnected before the response. */
+  /** The HTTP status of the response, or 499 if the client disconnected before the response. */
   readonly status: number
   /** `done`, the code of the error, or `abandoned` if the request got no response from a route. */
   readonly outcome: string
-  /** Bytes of the request's body, as far as it was read. */
+  /** How many bytes of the request's body have been read. */
   readonly bodyBytes: number
   /** Bytes of the response's body. */
   readonly responseBytes: number

@@ -22,7 +22,10 @@ export class RequestCounter implements Middleware {
     counts.totalMs += durationMs
   }
 
-  /** Counts an error inside a response of status 200, by the status that it would have had alone. */
+  /**
+   * Counts an error that is reported inside a 200 response, such as one failed transaction of many. `status` is the
+   * HTTP status that the error would have had as a response of its own.
+   */
   countInnerError(path: string, status: number): void {
     const counts = this.#byPath.get(path) ?? this.#others
     counts[status < 500 ? '4xx' : '5xx']++

@@ -124,7 +124,10 @@ interface WaitingMessage {
 /** One subscription, from its request to its end. */
 class SubscriptionStream implements Subscriber, StreamOwner {
   readonly #exchange: Exchange
-  /** Undefined until the subscription is confirmed. Until then, an error is an ordinary response. */
+  /**
+   * The event stream, created once the subscription is confirmed. Until then, a failure is sent as an ordinary error
+   * response.
+   */
   #stream: ResponseStream | undefined
   /** The messages that came before the confirmation, or while the stream was full. They count as unread responses. */
   readonly #waiting = new Set<WaitingMessage>()

@@ -64,7 +64,9 @@ interface Entry extends Waiter {
 export class BodyQueue {
   readonly #sizeBytesMax: number
   readonly #after: After
-  /** Holds the announced sizes of the bodies that have a permit. */
+  /**
+   * Gives request bodies permission to be read. Each body that has a permit counts with its announced size, in bytes.
+   */
   readonly #permits = new Semaphore((held, sizeBytes) => held === 0 || held + sizeBytes <= this.#sizeBytesMax)
 
   /**

@@ -17,7 +17,7 @@ export function setBodyBytesMax(format: BodyFormat): number {
   return (KEY_BYTES_MAX + VALUE_BYTES_MAX) * ESCAPED_BYTES_MAX[format] + OVERHEAD_BYTES_MAX[format]
 }
 
-/** The limit for a body that only has a key. */
+/** The maximum size in bytes of a request body that contains a key but no value. */
 export function keyBodyBytesMax(format: BodyFormat): number {
   return KEY_BYTES_MAX * ESCAPED_BYTES_MAX[format] + OVERHEAD_BYTES_MAX[format]
 }

@@ -43,7 +43,10 @@ export function checkConsistency(text: Buffer | undefined): Consistency | Reques
   return name === 'local' || name === 'linearizable' ? name : badValue('consistency', '"linearizable" or "local"', text)
 }
 
-/** A field as a form or a query gives it (bytes), or as JSON does (anything). */
+/**
+ * Converts a field's value to text. The value is bytes if it came from a form or a query, and can be anything if it
+ * came from JSON.
+ */
 function textOf(given: unknown): string {
   if (Buffer.isBuffer(given)) return given.toString('utf8', 0, 256)
   if (typeof given === 'string') return given

@@ -24,7 +24,7 @@ const PLAIN_BYTES_MAX = 256
 
 const NO_DIGIT = 0xff
 
-/** The value of each byte that is a hex digit. */
+/** A lookup table from a byte to its value as a hex digit, or `NO_DIGIT`. */
 const hexDigits = new Uint8Array(256).fill(NO_DIGIT)
 for (let digit = 0; digit < 16; digit++) {
   const text = digit.toString(16)
@@ -82,8 +82,8 @@ export function parseForm(
 }
 
 /**
- * Skips bytes that need no decoding, and stops at or before the first `&`, `%` or `+`. Usually reaches the end of a
- * short field.
+ * Skips the bytes from `start` that need no URL decoding, and returns the offset at which it stopped: at or before the
+ * first `&`, `%` or `+`. For a short field, that is usually the field's end.
  */
 function endOfPlain(form: Buffer, start: number): number {
   const end = Math.min(form.length, start + PLAIN_BYTES_MAX)

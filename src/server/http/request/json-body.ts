@@ -62,13 +62,13 @@ export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer |
   return values
 }
 
-/** The valid key in the fields `key` and `keyEncoding`. */
+/** Decodes the `key` field of a JSON body according to its `keyEncoding` field, and validates the result. */
 export function jsonKey({ key, keyEncoding }: JsonFields): Buffer | RequestError {
   const bytes = encodedBytes('key', key, 'keyEncoding', keyEncoding)
   return bytes instanceof RequestError ? bytes : checkKey(bytes)
 }
 
-/** The valid value in the fields `value` and `encoding`. */
+/** Decodes the `value` field of a JSON body according to its `encoding` field, and validates the result. */
 export function jsonValue({ value, encoding }: JsonFields): Buffer | RequestError {
   if (value === undefined) return badRequest('value', 'is absent; "" is an empty one')
   const bytes = encodedBytes('value', value, 'encoding', encoding)

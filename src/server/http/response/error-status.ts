@@ -47,12 +47,12 @@ export function retryAfterSeconds(detail: KvErrorDetail): number | undefined {
     case 'client_limited':
     case 'overloaded':
       return Math.max(1, Math.ceil(detail.retryAfterSeconds))
-    // An election takes a second or two, and so does a start or restart of a process.
+    // The retry delay is short: an election takes a second or two, and so does a start or restart of a process.
     case 'no_quorum':
     case 'not_ready':
     case 'stopping':
       return 1
-    // An operator has to repair the disk first.
+    // The retry delay is long, because an operator has to repair the disk first.
     case 'storage_failed':
       return 10
     default:

@@ -5,7 +5,7 @@ import type { ResponseStream } from './response-stream.js'
 import { errorObject } from './error-status.js'
 import { CommonHeaders } from './reply.js'
 
-/** `X-Accel-Buffering` keeps nginx from buffering events. */
+/** The response headers of an event stream. `X-Accel-Buffering` keeps nginx from buffering the events. */
 export const eventHeaders = new CommonHeaders(
   'Content-Type',
   'text/event-stream',
@@ -20,13 +20,14 @@ export const KEEP_ALIVE = ': alive\n\n'
 
 /**
  * Admits a long-lived request, which runs until its client disconnects, its token becomes invalid or the server stops.
- * @returns false if it is settled, for example because there are too many
+ * @returns false if the request has already ended, for example because it was rejected as one long-lived request too
+ * many
  */
 export function admitEventStream(exchange: Exchange): boolean {
   const isAdmitted = exchange.shared.longLived.enter(exchange, () => {
     exchange.fail({ code: 'stopping' })
   })
-  // A half-close ends the stream too, because a client's orderly disconnect looks the same.
+  // A half-close by the client also ends the event stream, because it cannot be told apart from an orderly disconnect.
   exchange.whenDisconnected(
     () => {},
     () => {
@@ -36,7 +37,10 @@ export function admitEventStream(exchange: Exchange): boolean {
   return isAdmitted
 }
 
-/** Sends the last event, `ended`. @param position from where the client can continue */
+/**
+ * Ends an event stream with a final `ended` event that carries the error.
+ * @param position the position from which the client can resume
+ */
 export function endEventStream(stream: ResponseStream | undefined, detail: KvErrorDetail, position?: string): void {
   const data = Buffer.from(JSON.stringify({ error: errorObject(detail), position })).toString('latin1')
   stream?.writeText(`event: ended\n${position === undefined ? '' : `id: ${position}\n`}data: ${data}\n\n`)

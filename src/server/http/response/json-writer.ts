@@ -7,19 +7,20 @@ const ZERO = 0x30
 const NOT_ASCII = 0xff
 
 /**
- * For each byte, 0 if a JSON string has it as it is, `NOT_ASCII`, or else the letter after the backslash of its escape.
+ * A lookup table of JSON escapes by byte: 0 if the byte needs no escape, `NOT_ASCII` if it is above 0x7f, and otherwise
+ * the letter that follows the backslash in its escape.
  */
 const escapes = new Uint8Array(256).fill('u'.charCodeAt(0), 0, 0x20).fill(NOT_ASCII, 0x80)
 for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt']) escapes[byte!.charCodeAt(0)] = letter!.charCodeAt(0)
 
 /**
- * Longer keys and values are copied in one call, and then checked four bytes at a time. For shorter ones, a loop is
- * quicker than the call that copies.
+ * Keys and values of up to this many bytes are copied by a loop, which is faster for them than a call that copies.
+ * Longer ones are copied in one call, and then checked for characters that need escaping, four bytes at a time.
  */
 const LOOPED_BYTES_MAX = 32
 /**
- * Only buffers of at least this size get a `DataView`, because creating one costs as much as a loop over a few hundred
- * bytes.
+ * Only buffers of at least this many bytes get a `DataView` for scanning several bytes at a time, because creating one
+ * costs as much as a loop over a few hundred bytes.
  */
 const VIEWED_BYTES_MIN = 1024
 const LITERAL_BYTES_MAX = 16

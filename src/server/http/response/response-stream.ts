@@ -13,7 +13,7 @@ const FULL_BYTES = 32 * 1024
  * limit for responses.
  */
 export class SharedChunk {
-  /** The bytes of a small chunk as Latin-1, so that many chunks can be concatenated cheaply. */
+  /** The chunk's bytes. A small chunk is kept as a Latin-1 string, so that many chunks can be concatenated cheaply. */
   readonly content: string | Buffer
   #holderCount = 0
   /** The client that is charged for the chunk while it is held: that of the first holder. */
@@ -24,8 +24,9 @@ export class SharedChunk {
   }
 
   /**
-   * Charges the chunk to the response budget, once, until all holders have called `release`. @returns false if it does
-   * not fit
+   * Adds a holder of this shared chunk. Only the first holder charges the chunk to the response budget, and the charge
+   * remains until all holders have called `release`.
+   * @returns false if the chunk does not fit the budget
    */
   hold(responses: ResourceBudget, client: ClientUsage): boolean {
     if (this.#holderCount === 0) {
@@ -94,14 +95,19 @@ export class ResponseStream {
     })
   }
 
-  /** Whether the owner may write more. If not, `onDrain` will be called. */
+  /**
+   * Whether the stream has room for more output (backpressure). If not, the owner's `onDrain` is called once it has.
+   */
   hasCapacity(): boolean {
     if (this.#text.length >= FULL_BYTES) this.flush()
     this.#wasFull = this.#exchange.response.writableLength >= FULL_BYTES
     return !this.#wasFull
   }
 
-  /** @param latin1 bytes, one in each character */
+  /**
+   * Writes text to the response body.
+   * @param latin1 the bytes to write, as a string with one character for each byte
+   */
   writeText(latin1: string): void {
     flushSoon()
     unflushed.add(this)
@@ -117,7 +123,8 @@ export class ResponseStream {
   }
 
   /**
-   * @param before Latin-1 text that precedes the chunk
+   * Writes a chunk to the response body.
+   * @param before Latin-1 text that is written before the chunk
    * @returns false, and writes nothing, if the server holds too many bytes of responses
    */
   write(chunk: SharedChunk, before = ''): boolean {

@@ -10,7 +10,7 @@ export const relayedSchema = s.array(
   'The members to which it has no direct way, each with the member that relays.'
 )
 
-/** `src/ports/node-api.ts` explains each field. */
+/** The schema of a member in responses. `src/ports/node-api.ts` explains each field. */
 const memberSchema = s.namedObject(
   'Member',
   {

@@ -36,7 +36,7 @@ const FAILOVER_EVERY_MS = 50
 const ELECTION_CHECK_MS = 250
 /** Masters keep reporting a restarted member as unavailable for up to this many ms after it has caught up. */
 const REPORT_LAG_MS = 1500
-/** The interval and the timeout, in ms, for polling the coordinator about a running plan. */
+/** The interval and the timeout, in ms, for polling the coordinator about the progress of a scaling plan. */
 const PLAN_EVERY_MS = 1000
 
 /** An overview with its JSON, which all readers share. */
@@ -46,10 +46,10 @@ export interface OverviewSnapshot {
 }
 
 /**
- * Called after each evaluation, at least every few seconds. The snapshot is the same object until something changes,
- * and undefined while the node starts.
- * @param isSettled whether the members have had their time to respond, and no election is in progress whose outcome
- * decides the evaluation
+ * Receives the cluster overview each time it is recomputed, at least every few seconds. `snapshot` is the same object
+ * until something changes, and undefined while the node starts.
+ * @param isSettled whether the other members have had enough time to respond, and no election is in progress whose
+ * outcome would change the overview
  */
 export type OverviewReader = (snapshot: OverviewSnapshot | undefined, isSettled: boolean) => void
 
@@ -98,7 +98,10 @@ class PeerPoller {
     return this.#respondedMs > -Infinity
   }
 
-  /** @param send sends the request, and must call `done` when the response arrives */
+  /**
+   * Sends a new request, unless one is in flight or the last response arrived less than `ageMs` ago.
+   * @param send sends the request, and must call `done` when the response arrives
+   */
   pollIfOlder(ageMs: number, send: (done: () => void) => void): void {
     if (this.#isOpen || performance.now() - this.#respondedMs < ageMs) return
     this.#isOpen = true
@@ -123,17 +126,20 @@ class ClusterObserver {
   #informants: readonly string[] = []
   #isFailover = false
   #surveyed: Facts['surveyed'] = []
-  /** The members that were alive when the last completed survey began. */
+  /** The members that were alive at the start of the last completed poll of all members (a survey). */
   #surveyedAlive: ReadonlySet<string> = new Set()
   #planWaitsFor = ''
   #state: ClusterState | undefined
   #newsJson = ''
   #isElecting = false
-  /** Until when a report of unavailable replicas may be out of date. -Infinity if there is none. */
+  /**
+   * The time until which masters may still report a member's replicas as unavailable although it has caught up.
+   * -Infinity if there is no such report.
+   */
   #lagUntilMs = -Infinity
   /**
-   * The inputs of the last overview other than the cluster state, as JSON. Empty if the state or the reported masters
-   * have changed since.
+   * The inputs from which the last overview was built, apart from the cluster state, as JSON, to detect changes. It is
+   * emptied to force a rebuild when the cluster state or the masters that other members report have changed.
    */
   #factsJson = ''
   #snapshot: OverviewSnapshot | undefined
@@ -192,8 +198,8 @@ class ClusterObserver {
   }
 
   /**
-   * Whether the last survey covered all live members. One that has just returned may have found damage at startup, so
-   * the evaluation needs its response.
+   * Whether the last poll of the members (survey) included all that are alive now. A member that has just come back may
+   * have found corruption at startup, so the health evaluation needs its response.
    */
   #isSurveyComplete(state: ClusterState | undefined): boolean {
     return aliveIn(state).every((name) => this.#surveyedAlive.has(name))
@@ -252,8 +258,8 @@ class ClusterObserver {
 
   #evaluate(known: ClusterState | undefined, nowMs: number): void {
     if (known !== this.#state) this.#factsJson = ''
-    // On a new map epoch, forces the peers' reports to be reapplied: those about partitions unknown to the old map were
-    // dropped.
+    // When the partition map has a new epoch, clearing `#newsJson` makes the other members' reports be applied again.
+    // Reports about partitions that the old map did not have were dropped the first time.
     if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
     this.#state = known
     const state = known && this.#heard.complete(known)

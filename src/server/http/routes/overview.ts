@@ -13,8 +13,8 @@ import { toJson } from '../response/to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
 /**
- * A single response waits at most this many ms for a settled evaluation. During a plan, one election may follow the
- * other for longer.
+ * A non-streaming overview request waits at most this many ms for elections in progress to end. The wait needs a limit,
+ * because while the coordinator changes the cluster, elections may follow each other for longer.
  */
 const SETTLE_MS_MAX = ELECTION_MS_MAX + 500
 /**
@@ -38,7 +38,7 @@ const healthSchema = s.namedObject('Health', {
   )
 })
 
-/** `src/health/overview.ts` explains each field. */
+/** The schema of the cluster overview in responses. `src/health/overview.ts` explains each field. */
 const overviewSchema = s.namedObject('Overview', {
   node: s.string('The node that responds.'),
   version: s.string(),
@@ -141,10 +141,12 @@ function eventOf(snapshot: OverviewSnapshot): SharedChunk {
   return event
 }
 
-/** Streams overviews to one client. A slow client skips snapshots, so nothing queues up for it. */
+/**
+ * Streams cluster overviews to one client. A slow client misses intermediate overviews, so nothing queues up for it.
+ */
 class OverviewStream implements StreamOwner {
   readonly #exchange: Exchange
-  /** Undefined until the first event. Until then, an error is an ordinary response. */
+  /** The event stream, created at the first event. Until then, a failure is sent as an ordinary error response. */
   #stream: ResponseStream | undefined
   #newest: OverviewSnapshot | undefined
   #sent: OverviewSnapshot | undefined

@@ -2,7 +2,7 @@ import { memoize } from '../../../base/index.js'
 import { route, s } from '../declaration/index.js'
 import { jsonBytes } from '../response/to-json.js'
 
-/** `src/ports/node-api.ts` explains each field. */
+/** The schema of a partition in responses. `src/ports/node-api.ts` explains each field. */
 const partitionSchema = s.namedObject('Partition', {
   partition: s.integer('The position in the key space.'),
   id: s.integer(),

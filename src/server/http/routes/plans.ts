@@ -10,7 +10,7 @@ export const planState = s.picklist('none', 'proposed', 'running', 'cancelling',
 const stepKind = s.picklist('split', 'move', 'merge')
 const progress = s.object({ done: s.integer(), total: s.integer() })
 
-/** `src/ports/node-api.ts` explains each field. */
+/** The schema of a scaling plan in responses. `src/ports/node-api.ts` explains each field. */
 const planSchema = s.namedObject('Plan', {
   state: planState,
   partitions: s.object({ from: s.integer(), to: s.integer(), now: s.integer() }),

@@ -15,7 +15,7 @@ const settingRequestSchema = s.namedObject('SettingRequest', {
   state: s.picklist('followed', 'replaced', 'waiting', 'dropped', 'cancelled')
 })
 
-/** `src/ports/node-api.ts` explains each field. */
+/** The schema of the settings in responses. `src/ports/node-api.ts` explains each field. */
 const settingsSchema = s.namedObject('Settings', {
   node: s.string(),
   epoch: s.integer(),

@@ -46,7 +46,7 @@ export const scrubFields = {
   differingBuckets: s.integer('Buckets in which this replica differs from another one.')
 }
 
-/** `src/ports/node-api.ts` explains each field. */
+/** The schema of the response to `GET /status`. `src/ports/node-api.ts` explains each field. */
 const statusSchema = s.namedObject('Status', {
   name: s.string(),
   peer: s.string('The libp2p peer id.'),
@@ -154,7 +154,8 @@ export const statusRoutes = [
 ]
 
 /**
- * In a large cluster the node may first have to query the coordinator for the failure tolerance, which takes a moment.
+ * Handles `GET /status`. In a large cluster, the node may first have to query the coordinator for the failure tolerance,
+ * so the response can take a moment.
  */
 function status(exchange: Exchange): void {
   const {

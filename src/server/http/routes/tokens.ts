@@ -39,7 +39,7 @@ const listedToken = {
   expired: s.boolean()
 }
 
-/** The node checks the name and the permissions further. */
+/** The fields of a request that creates a token. The node validates the name and the permissions further. */
 const newToken = {
   name: v.pipe(
     s.string(),
@@ -58,8 +58,8 @@ const newToken = {
 }
 
 export const tokenRoutes = [
-  // Listings are not filtered by permission, so a client with a restricted token needs this route to learn which keys
-  // it may access.
+  // Returns the client's own permissions. Key listings are not filtered by permission, so a client with a restricted
+  // token needs this route to learn which keys it may access.
   route({
     id: 'rights',
     endpoint: 'GET /v1/rights',

@@ -33,8 +33,8 @@ import { revisionCheck } from './conditions.js'
 /** Parses the body of `POST /v1/batch`. */
 
 /**
- * The most bytes outside a batch's strings, for the reason given in `request/json-body.ts`: 256 for each operation and
- * check, enough for any indentation.
+ * The most bytes of a batch's JSON that may lie outside strings, which keeps `JSON.parse` from blocking the node (see
+ * `request/json-body.ts`). It allows 256 for each operation and check, enough for any indentation.
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 2 * TRANSACTION_OPERATION_COUNT_MAX * 256
 /**
@@ -43,7 +43,10 @@ const OUTSIDE_STRINGS_BYTES_MAX = 2 * TRANSACTION_OPERATION_COUNT_MAX * 256
  */
 export const BATCH_BODY_BYTES_MAX = 3 * TRANSACTION_SIZE_BYTES_MAX + 2 * OUTSIDE_STRINGS_BYTES_MAX
 
-/** If a batch is not atomic, its `onFailure` is `continue`, it has no checks, and its keys may lie in any buckets. */
+/**
+ * A parsed request to `POST /v1/batch`. If the batch is not atomic, its `onFailure` is `continue`, it has no checks,
+ * and its keys may lie in any buckets.
+ */
 export type Batch = Omit<Transaction, 'idempotencyKey' | 'idempotencySequence'>
 
 const batchFields = ['db', 'atomic', 'checks', 'operations']
@@ -84,7 +87,7 @@ export function parseExactly(
   )
 }
 
-/** The batch in the fields `db`, `atomic`, `checks` and `operations`. */
+/** Parses a batch from the JSON fields `db`, `atomic`, `checks` and `operations`. */
 export function parseBatchFields(fields: JsonFields): Batch | RequestError {
   const database = checkDatabase(fields.db)
   if (database instanceof RequestError) return database
@@ -104,8 +107,8 @@ export function parseBatchFields(fields: JsonFields): Batch | RequestError {
 }
 
 /**
- * Rejects a body that is too expensive to parse. The usual cause is thousands of operations, which can be counted
- * without parsing.
+ * Returns the error for a body that is too expensive to parse. The usual cause is thousands of operations, so they are
+ * counted without parsing, to give a more helpful error.
  */
 function rejectStructure(body: Buffer): RequestError {
   const countMax = TRANSACTION_OPERATION_COUNT_MAX

@@ -111,8 +111,8 @@ export function withBatchBody<Parsed>(
 }
 
 /**
- * The key of a batch that concerns only one, such as a compare-and-set. Pipelined batches for different keys then need
- * not wait for each other.
+ * Returns the key of a batch that has one operation and checks no other key, such as a compare-and-set, and otherwise
+ * `MANY_KEYS`. With the key known, pipelined batches for different keys need not wait for each other.
  */
 function onlyKey({ checks, operations }: Batch): Uint8Array {
   const first = operations[0]?.key
@@ -186,8 +186,8 @@ function runEach(exchange: BaseExchange, { database, operations }: Batch, option
 }
 
 /**
- * Groups the operations' indexes into transactions. Operations on the same key share one, which keeps their order. In a
- * database above 0, all operations do.
+ * Splits a batch into transactions, and returns the operation indexes of each. Operations on the same key share a
+ * transaction, which keeps their order. In a database above 0, all operations share one.
  */
 function groupOperations(database: number, operations: readonly Operation[]): number[][] {
   const byKey = new Map<string, number[]>()

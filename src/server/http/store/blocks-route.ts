@@ -1,4 +1,7 @@
-/** `POST /v1/blocks`: how restore and import write. The body's format is in `protocols/kv/blocks.ts`. */
+/**
+ * `POST /v1/blocks`, through which restore and import write their data. The body's format is in
+ * `protocols/kv/blocks.ts`.
+ */
 import * as v from 'valibot'
 import { BLOCKS_BODY_BYTES_MAX, decodeSentBlocks, type SentBlock } from '../../../../protocols/kv/index.js'
 import { DecodeError } from '../../../base/index.js'
@@ -15,10 +18,11 @@ import { SESSION_PATTERN, slotKey } from './transactions-request.js'
 
 const BINARY = 'application/octet-stream'
 /**
- * How many bytes of blocks are submitted in one turn of the client. Limited because the node checks each of their keys.
+ * How many bytes of blocks are submitted to the node before other clients get a turn. Limited because the node checks
+ * every key in them.
  */
 const STEP_BYTES = 64 * 1024
-/** The minimum size at which a block is counted, to cover its fixed cost. */
+/** A smaller block counts as this many bytes, to cover the fixed cost of each block. */
 const BLOCK_BYTES_MIN = 1024
 
 const resultSchema = s.named(
@@ -89,7 +93,7 @@ export const blocksRoutes: Route[] = [
   }
 ]
 
-/** Each block counts as a request of its own against the client's limits. */
+/** Writes the blocks, and responds. Each block counts as a separate request against the client's limits. */
 function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBlock[], timeoutMs: number): void {
   const { client, shared } = exchange
   const { requests } = shared.gate.limits

@@ -17,11 +17,15 @@ import { rejectConditions } from './conditions.js'
 import { errorOf } from './outcomes.js'
 import { conflict, revision } from './schemas.js'
 
-/** A control character takes this many bytes in JSON. */
+/**
+ * The largest factor by which JSON escaping can expand a string: a control character becomes six bytes, such as
+ * `\u0001`.
+ */
 const JSON_GROWTH_MAX = 6
 /**
- * The reply bytes reserved for a write's first and second attempt. A write whose reply is larger is retried, the third
- * time without this limit. The first size is too small to count against the response budget.
+ * The bytes reserved for the reply in the first and in the second attempt at a write. If the reply would be larger, the
+ * write is retried with the next size; the third attempt has no such limit. The first size is too small to count
+ * against the response budget.
  */
 const REPLY_BYTES_STEPS = [2 * 1024, 64 * 1024]
 

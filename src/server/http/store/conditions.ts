@@ -43,13 +43,16 @@ export function parseRevisions(
   return revisions
 }
 
-/** @param revision 0 if the key is absent */
+/**
+ * Whether a key's revision matches a conditional header's list of revisions. `*` matches any key that exists.
+ * @param revision 0 if the key is absent
+ */
 export const matches = (revisions: Revisions, revision: number): boolean =>
   revisions === '*' ? revision > 0 : revisions.includes(revision)
 
 /**
- * The check that a key is at a revision. A failed check reports 0 for an absent key, so a client that tries again with
- * 0 means "still absent".
+ * Builds the transaction check that `key` has this revision. Revision 0 checks that the key is absent, because a failed
+ * check reports 0 for an absent key and the client may retry with that value.
  */
 export const revisionCheck = (key: Uint8Array, revision: number): Check =>
   revision === 0 ? { kind: 'absent', key } : { kind: 'revision', key, revision: toRevision(revision) }
@@ -77,7 +80,10 @@ export function parseIdempotencyKey(exchange: BaseExchange): Buffer | undefined 
   return badRequest('Idempotency-Key', `must have 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} bytes, found ${text.length}`)
 }
 
-/** Rejects the conditional headers, for a route whose request is not about one key. */
+/**
+ * Returns an error if the request has `If-Match` or `If-None-Match`. For routes whose request is not about one key.
+ * @param instead advice on what to use instead, for the error message
+ */
 export function rejectConditions(exchange: BaseExchange, instead: string): RequestError | undefined {
   if (!exchange.hasTerms) return undefined
   if (exchange.header('if-match') !== undefined) return badRequest('If-Match', `has no meaning here; ${instead}`)

@@ -16,7 +16,8 @@ const EXPECTED_DATABASE = `an integer from 0 to ${DATABASE_MAX}`
 const clearFields = {
   prefix: s.optional(
     s.described(
-      // `parseClearRequest` rejects an empty prefix, and says what to do instead.
+      // `minLength` is only metadata for the OpenAPI document. `parseClearRequest` rejects an empty prefix, with advice
+      // on what to do instead.
       v.pipe(s.bytes(), v.metadata({ minLength: 1 })),
       'Delete the keys that begin with these bytes, page by page: this is not atomic.',
       'gr'

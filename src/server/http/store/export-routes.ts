@@ -107,7 +107,8 @@ function requestExport(exchange: Exchange, request: ExportRequest, timeoutMs: nu
         if (response.kind === 'failed') return exchange.fail(response.detail)
         if (request.step === 'release') return exchange.succeedEmpty([])
         if (response.kind === 'page') {
-          // The end is marked explicitly: a proxy that drops the header must not make a partition look complete.
+          // The last page gets the explicit cursor `end`, instead of no cursor header. Otherwise a proxy that drops the
+          // header would make an incomplete partition look complete.
           const cursor = response.cursor === undefined ? 'end' : Buffer.from(response.cursor).toString('base64url')
           return exchange.succeed(response.keys, pageHeaders, ['X-Checksum', response.checksum, 'X-Cursor', cursor])
         }

@@ -29,7 +29,7 @@ export function parseGet(query: Buffer, timeoutMsDefault: number): GetRequest | 
   return consistency instanceof RequestError ? consistency : { key, timeoutMs, consistency }
 }
 
-/** What the query of `/set` says. */
+/** The parsed query parameters of a `/set` request. */
 export interface SetQuery {
   readonly timeoutMs?: number
   readonly expiry?: SetRequest['expiry']

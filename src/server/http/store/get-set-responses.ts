@@ -14,7 +14,10 @@ export function respondToSet(reply: Responder, key: Buffer, response: KvResponse
   reply.succeedJson(`{"key":${quotedKey(key)},"revision":${response.revision}}`)
 }
 
-/** A key as a JSON string. Most keys are short and need no escapes, and so no call into C++ either. */
+/**
+ * Encodes a key as a JSON string. Most keys are short and need no escapes, so they skip `toString` and
+ * `JSON.stringify`, which call into C++.
+ */
 function quotedKey(key: Buffer): string {
   for (let at = 0; at < key.length; at++) {
     const byte = key[at]!
@@ -30,7 +33,7 @@ export function respondToDelete(reply: Responder, response: KvResponse): void {
   reply.succeedJson(`{"deleted":${response.deleted},"revision":${response.revision}}`)
 }
 
-/** The form in which the client requested a value. */
+/** The options of a read that determine how its response is formatted. */
 export interface ReadForm {
   readonly key: Buffer
   readonly json: boolean
@@ -39,8 +42,8 @@ export interface ReadForm {
 }
 
 /**
- * Headers for values that are UTF-8, and for all others. `no-store`, because a cached response would make a
- * linearizable read stale.
+ * The response headers for a value that is valid UTF-8; the next constant has those for other values. Both have
+ * `no-store`, because a cached response would make a linearizable read stale.
  */
 const asText = new CommonHeaders(
   'Content-Type',

@@ -1,6 +1,6 @@
 /**
- * `/set`, `/get` and `/delete` as node:http delivers them. They are too frequent for schemas, and have their own
- * parsers.
+ * The routes `/set`, `/get` and `/delete`, for requests that node:http has parsed. They are used too often to afford
+ * schema validation, and have hand-written parsers.
  */
 import { keyBodyBytesMax, readBody, setBodyBytesMax } from '../request/body.js'
 import { checkSet, parseSet, parseSetQuery, setFields } from './get-set-requests.js'

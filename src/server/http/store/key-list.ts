@@ -74,12 +74,15 @@ export class ScanPageWriter {
    */
   readonly #seen = new WeakSet<ScannedKey>()
 
-  /** @param bytesMax the most memory for kept pages */
+  /** @param bytesMax the most memory, in bytes, that cached pages of the key list may take */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
-  /** The caller must not change the result, nor `keys` afterwards. */
+  /**
+   * Serializes one page of a scan as JSON. The page may be cached, so the caller must not change the result, nor `keys`
+   * afterwards.
+   */
   write(keys: readonly ScannedKey[], cursor: string | undefined): Buffer {
     const sample = keys.length < KEPT_KEY_COUNT_MIN ? undefined : keys[keys.length >> 1]
     const before = sample && this.#kept.find((page) => page.keys.includes(sample))
@@ -99,7 +102,10 @@ export class ScanPageWriter {
   }
 }
 
-/** @param before an earlier page, from which the keys that both have are copied */
+/**
+ * Serializes one page of keys as JSON.
+ * @param before a cached earlier page. The JSON of the keys that are unchanged since then is copied from it
+ */
 function writePage(
   keys: readonly ScannedKey[],
   cursor: string | undefined,

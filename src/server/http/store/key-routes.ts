@@ -91,7 +91,10 @@ const putRoute = (id: string, endpoint: Endpoint, key: s.Schema): Route => ({
   serve: serveKey
 })
 
-/** These routes are too hot for schema validation. `keyRequest` parses them, also for `fast/`. */
+/**
+ * The routes of `/v1/kv/{key}`. They are used too often to afford schema validation, so `keyRequest` parses their
+ * requests by hand, also for the fast path in `fast/`.
+ */
 export const keyRoutes: Route[] = [
   {
     id: 'getKey',
@@ -163,7 +166,7 @@ function keyOf(inPath: Buffer, inQuery: Buffer | undefined): Buffer | RequestErr
   return key instanceof RequestError ? key : checkKey(key)
 }
 
-/** The body is the value, whatever its `Content-Type` says. */
+/** Handles `PUT /v1/kv/{key}`. The request body is stored as the value, whatever its `Content-Type` says. */
 function put(exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, ttl: Buffer | undefined): void {
   const expiry = validateEncoding(exchange.header('content-encoding')) ?? checkTtl(ttl)
   if (expiry instanceof RequestError) return exchange.fail(expiry.detail)

@@ -13,8 +13,8 @@ const HALF_CLOSED_MS_MAX = 1000
 /** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
 const WATCH_AGAIN_MS = 250
 /**
- * A key is read again this many ms after its expiry by this node's estimate of the time, which may be a little ahead of
- * the master's.
+ * A waiting read reads its key again this many ms after the key's expiry. The margin is needed because this node's
+ * estimate of the time may be a little ahead of the master's clock.
  */
 const EXPIRY_MARGIN_MS = 20
 
@@ -39,16 +39,19 @@ function mayBeOlder(found: KvResponse, known: Revisions): boolean {
 }
 
 /**
- * A long poll (`?wait=`): it responds as soon as the key is at a revision that the client does not know, or else when
- * it times out. Each response comes from a read. The watch only says when to read again: once it has begun, since the
- * key may have changed just before, and at each change. The key is also read again when it expires, because a watch
- * learns of that up to two seconds later.
+ * A long poll (`?wait=`) of one key. It responds as soon as the key has a revision that the client does not know, or
+ * else when it times out. The response always comes from a read; a watch only triggers the reads. The key is read again
+ * once the watch is established, since it may have changed just before, and at each change. It is also read again when
+ * it expires, because a watch reports that up to two seconds later.
  */
 export class LongPollRead {
   readonly #exchange: BaseExchange
   readonly #wait: Wait
   readonly #callback: ResponseCallback
-  /** The result of the latest read, if the client already knows its revision. */
+  /**
+   * The result of the latest read, kept because the client already knows its revision. It becomes the response if the
+   * wait times out.
+   */
   #found: KvResponse | undefined
   #isReading = false
   /** Whether the key may have changed since the read in progress began. */

@@ -5,7 +5,10 @@ import { quote } from '../request/request-error.js'
 
 /** Converts the outcome of an uncommitted transaction to an HTTP error. */
 
-/** The field that replaces the results of a transaction that was committed, if the cluster no longer has them. */
+/**
+ * The JSON field that is sent instead of the results if a transaction was committed, but the cluster no longer has its
+ * results.
+ */
 export const RESPONSE_LOST = '"resultLost":true'
 
 export const invalidOperation = (operation: number, reason: InvalidReason): KvErrorDetail => ({
@@ -14,7 +17,11 @@ export const invalidOperation = (operation: number, reason: InvalidReason): KvEr
   reason: INVALID_REASONS[reason].text
 })
 
-/** @param revision the key's present revision, or 0 if it is absent */
+/**
+ * Builds the error for a transaction's failed check.
+ * @param check the index of the check
+ * @param revision the key's current revision, or 0 if it is absent
+ */
 export function failedCondition(check: number, key: Uint8Array, revision: number): KvErrorDetail {
   return { code: 'condition_failed', check, key: `"${quote(Buffer.from(key).toString())}"`, revision }
 }

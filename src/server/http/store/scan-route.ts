@@ -34,8 +34,9 @@ const streamNeedsChunks = badRequest(
 const EXPECTED_LIMIT = `an integer from 1 to ${SCAN_LIMIT_MAX}`
 
 /**
- * The query parameters of a scan. `key` is only mentioned in the route's description: as a field, it would make
- * generated clients check whether each page is a single value instead.
+ * The query parameters of a scan. The parameter `key`, which reads a single key, is left out and only mentioned in the
+ * route's description. If it were declared, generated clients would have to check whether each response is a page or a
+ * single value.
  */
 const scanFields = {
   timeout,
@@ -126,7 +127,8 @@ function parseScanRequest(input: Input<typeof scanFields>, isStream: boolean): S
   if (from !== undefined && after !== undefined) return badValue('after', 'absent if there is from', after)
   if (to !== undefined && through !== undefined) return badValue('through', 'absent if there is to', through)
   for (const [field, key] of Object.entries({ after, through })) {
-    // checked here, because the node's error would call these fields `from` and `to`
+    // The lengths of `after` and `through` are checked here, because the node's error would call these fields `from`
+    // and `to`.
     if (key !== undefined && key.length > KEY_BYTES_MAX)
       return badRequest(field, `it has ${key.length} bytes, and no key has more than ${KEY_BYTES_MAX}`)
   }
@@ -170,9 +172,12 @@ class ScanStream implements StreamOwner {
   readonly #exchange: Exchange
   readonly #request: ScanRequest
   readonly #options: StoreOptions
-  /** Undefined until the first page is here. Until then, an error is an ordinary response. */
+  /**
+   * The response stream, created when the first page of keys arrives. Until then, a failure is sent as an ordinary
+   * error response.
+   */
   #stream: ResponseStream | undefined
-  /** The cursor after the keys that were written. */
+  /** The cursor from which the scan continues after the keys written so far. */
   #cursor: string | undefined
   #leftCount: number
 
@@ -185,7 +190,7 @@ class ScanStream implements StreamOwner {
   }
 
   start(): void {
-    // A stopping server lets a scan continue until the end of its grace period.
+    // The stop callback is empty, so that a stopping server lets the scan continue until the end of its grace period.
     if (!this.#exchange.shared.longLived.enter(this.#exchange, () => {})) return
     this.#exchange.whenDisconnected(
       () => {},

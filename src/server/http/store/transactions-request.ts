@@ -9,8 +9,9 @@ export const TRANSACTION_COUNT_MAX = 1000
 export const SLOT_MAX = 65_535
 export const SESSION_PATTERN = /^[A-Za-z0-9_-]{16,64}$/
 /**
- * The most bytes outside the body's strings, for the reason given in `request/json-body.ts`. Without indentation, a
- * transaction has about 50 of them, and an operation or a check 15 to 40.
+ * The most bytes of the body that may lie outside JSON strings, which keeps `JSON.parse` from blocking the node (see
+ * `request/json-body.ts`). Without indentation, a transaction has about 50 such bytes, and an operation or a check 15
+ * to 40.
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 512 * 1024
 
@@ -20,8 +21,8 @@ const transactionFields = ['slot', 'sequence', 'db', 'checks', 'operations']
 export interface TransactionBatchRequest {
   readonly session: Buffer | undefined
   /**
-   * Not validated yet. Each goes through `parseTransaction` separately, so that an invalid one does not fail the
-   * others.
+   * The transactions as raw JSON values. Each is validated separately by `parseTransaction`, so that an invalid one
+   * does not fail the others.
    */
   readonly transactions: readonly unknown[]
 }
@@ -48,7 +49,10 @@ export function parseTransactions(body: Buffer): TransactionBatchRequest | Reque
   return { session: session === undefined ? undefined : Buffer.from(session, 'latin1'), transactions }
 }
 
-/** The idempotency key of an idempotency slot is the session and the slot's number. */
+/**
+ * Builds a transaction's idempotency key from the client's session id and the number of the idempotency slot that the
+ * client has assigned to the transaction.
+ */
 export function slotKey(session: Buffer, slot: number): Buffer {
   const key = Buffer.allocUnsafe(session.length + 2)
   key.set(session)

@@ -30,15 +30,15 @@ import {
  * becomes a stream.
  */
 const COLLECT_MS = 50
-/** The response also becomes a stream once the buffered lines reach this size. */
+/** Buffered result lines are sent as a stream once they reach this many bytes, even before `COLLECT_MS` has passed. */
 const COLLECT_BYTES = 64 * 1024
 /** A line of up to this size is sent even if the server holds too many bytes of responses. */
 const SMALL_LINE_BYTES = 1024
 /** The maximum number of transactions that are started before other clients get a turn. */
 const STEP_COUNT = 128
 /**
- * The initial and minimum concurrency of transactions that return values, each up to 4 MiB. The limit grows by one
- * after a small response, and halves after a large one.
+ * The initial and the minimum limit on how many transactions that return values run concurrently. Each may return up to
+ * 4 MiB. The limit grows by one after a small response, and halves after a large one.
  */
 const WINDOW = { first: 64, min: 4 }
 
@@ -126,9 +126,11 @@ class TransactionBatchRunner implements StreamOwner {
   readonly #request: TransactionBatchRequest
   readonly #options: StoreOptions
   readonly #deadlineMs: number
-  /** The transactions before this index have been parsed. */
+  /** The index of the next transaction to parse. */
   #nextIndex = 0
-  /** Transactions that return values and have not begun. */
+  /**
+   * Transactions that return values, and wait to begin because the concurrency limit for those (`#window`) is reached.
+   */
   readonly #waiting: Array<{ readonly index: number; readonly transaction: Transaction }> = []
   #runningCount = 0
   /** How many running transactions return values. `#window` is the limit. */
@@ -136,7 +138,7 @@ class TransactionBatchRunner implements StreamOwner {
   #window = WINDOW.first
   /** For each transaction's index, whether its result line was written. */
   readonly #hasResult: Uint8Array
-  /** The lines that have not been sent. */
+  /** The result lines (NDJSON) that have not been sent yet. */
   #lines = new JsonWriter()
   #stream: ResponseStream | undefined
   #isTurnDue = false
@@ -158,8 +160,8 @@ class TransactionBatchRunner implements StreamOwner {
       }),
       COLLECT_MS
     )
-    // Does not settle the exchange as soon as the connection closes, because its body must stay charged to the memory
-    // budget until the node is done with it.
+    // When the connection closes, the exchange is not settled at once, because the request body must stay charged to
+    // the memory budget until the running transactions have ended.
     const closed = (): void => {
       this.#proceed()
     }
@@ -183,7 +185,8 @@ class TransactionBatchRunner implements StreamOwner {
   }
 
   /**
-   * Ends the response if all transactions are done. Otherwise starts those that may begin, in the client's next turn.
+   * Ends the response if all transactions are done. Otherwise starts those that may begin, as soon as the time-slice
+   * scheduler gives this client a turn.
    */
   #proceed(): void {
     const exchange = this.#exchange
@@ -210,7 +213,8 @@ class TransactionBatchRunner implements StreamOwner {
     const nowMs = performance.now()
     for (const end = Math.min(transactions.length, this.#nextIndex + STEP_COUNT); this.#nextIndex < end;) {
       const index = this.#nextIndex++
-      // The first transaction was already counted as the HTTP request.
+      // The first transaction is not counted against the client's rate limit here, because the HTTP request itself
+      // already was.
       const excess = index === 0 ? undefined : this.#exchange.client.countRequest(nowMs)
       const transaction =
         excess === undefined ? parseTransaction(transactions[index], session) : new RequestError(excess)
@@ -232,8 +236,8 @@ class TransactionBatchRunner implements StreamOwner {
     if (leftMs <= 0 || !requests.take(client, 1)) return this.#writeError(index, requestsOverloaded)
     this.#runningCount++
     if (isReading) this.#readingCount++
-    // Keeps the original timeout if little of it has elapsed, because the node needs a separate deadline list for each
-    // distinct timeout.
+    // If little of the timeout has elapsed, the original timeout is passed instead of the remaining time, because the
+    // node keeps a separate deadline list for each distinct timeout value.
     const options =
       this.#options.timeoutMs - leftMs < COLLECT_MS ? this.#options : { ...this.#options, timeoutMs: leftMs }
     exchange.api.store.transact(
@@ -282,8 +286,8 @@ class TransactionBatchRunner implements StreamOwner {
     this.#lines = new JsonWriter()
     if (this.#exchange.connection.socket.destroyed) return
     this.#stream ??= new ResponseStream(this.#exchange, lineHeaders, this)
-    // Lines that exceed the response budget are sent anyway. They can only be small, and the outcome of a write must
-    // not be dropped.
+    // Result lines that do not fit the response budget are sent anyway, because the outcome of a write must not be
+    // dropped. Such lines are always small.
     if (bytes.length > 0 && !this.#stream.write(new SharedChunk(bytes)))
       this.#stream.writeText(bytes.toString('latin1'))
   }

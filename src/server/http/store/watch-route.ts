@@ -29,8 +29,9 @@ const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYT
 /** The special `since` value that makes a watch begin with a `reset` event and the keys' current state. */
 const START = 'start'
 /**
- * A keep-alive SSE comment, which clients ignore. It is sent between the `reset` and `current` events, when no progress
- * mark can come, because clients and proxies time out a silent connection.
+ * A keep-alive SSE comment, which clients ignore. It is sent while a watch loads the initial state (between the `reset`
+ * and `current` events), when no progress events are sent. Otherwise clients and proxies would time out the silent
+ * connection.
  */
 const RESET_KEEP_ALIVE = ': resetting\n'
 
@@ -139,7 +140,11 @@ function begin(exchange: Exchange, input: Input<typeof watchFields>): void {
   })
 }
 
-/** @param lastEventId wins over `since`, because an `EventSource` connects again with the URL that it began with */
+/**
+ * Parses the fields of a watch request.
+ * @param lastEventId the `Last-Event-ID` header. It overrides `since`, because an `EventSource` reconnects with its
+ * original URL
+ */
 function parseWatchRequest(input: Input<typeof watchFields>, lastEventId: string): WatchRequest | RequestError {
   const { previous: withPrevious = false, latest: latestOnly = false } = input
   const targets = parseTargets(input)
@@ -152,7 +157,7 @@ function parseWatchRequest(input: Input<typeof watchFields>, lastEventId: string
 
 /**
  * Builds a watch target for each key and prefix in each database. With no key or prefix, whole databases are watched.
- * The keys share the form's buffer.
+ * The keys are not copied: they are views of the request's form buffer.
  */
 function parseTargets({
   key: keys = [],
@@ -177,12 +182,15 @@ function parseTargets({
 /** One watch, from its request to its end. It does not keep the request, which would keep the whole form in memory. */
 class WatchEventStream implements WatchReader, StreamOwner {
   readonly #exchange: Exchange
-  /** Undefined until the first event. Until then, an error is an ordinary response. */
+  /** The event stream, created at the first event. Until then, a failure is sent as an ordinary error response. */
   #stream: ResponseStream | undefined
   #watch: WatchHandle | undefined
   /** The position from which the client can continue. */
   #position: string | undefined
-  /** Runs only between `reset` and `current`, so that an idle watch has no timer. */
+  /**
+   * The timer that sends keep-alive comments while the initial state is being sent (between the `reset` and `current`
+   * events). It does not run otherwise, so that an idle watch has no timer.
+   */
   #keepAliveTimer: NodeJS.Timeout | undefined
 
   constructor(exchange: Exchange) {
@@ -205,8 +213,8 @@ class WatchEventStream implements WatchReader, StreamOwner {
     const exchange = this.#exchange
     if (exchange.settled) return true
     if (event.kind === 'ended') {
-      // The position stays `START` if the watch ends between `reset` and `current`: the client's state is incomplete,
-      // so it has to start over.
+      // If the watch ends while the initial state is being sent (between the `reset` and `current` events), the
+      // position stays `START`. The client's state is incomplete, so it has to start over.
       if (this.#stream !== undefined && this.#position !== START) this.#position = event.position ?? this.#position
       exchange.fail(event.detail)
       return true

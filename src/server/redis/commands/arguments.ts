@@ -9,7 +9,7 @@ export const SHOWN_BYTES_MAX = 128
 
 export const truncateArg = (arg: Buffer | undefined): string => arg?.toString('latin1', 0, SHOWN_BYTES_MAX) ?? ''
 
-/** A name or an option, in lower case. */
+/** Decodes an argument that is a keyword, such as a command name or an option, in lower case. */
 export const word = (arg: Buffer | undefined): string => truncateArg(arg).toLowerCase()
 
 /** The value of an option, which must be there. */

@@ -39,7 +39,8 @@ export const fieldsOf = ({ id, address, name, details, user }: NamedClient): str
 
 /**
  * Filters a `CLIENT LIST` entry for `principal`. Administrators and the same user see all of it. Others see it, without
- * address and user, only if they may read its name as a key: libraries start connection names with their key prefix.
+ * address and user, only if they may read a key named like the connection. The reason is that libraries begin their
+ * connection names with their key prefix.
  */
 function redactFor(principal: Principal, client: NamedClient): NamedClient | undefined {
   if (principal.isAdmin || client.user === principal.name) return client

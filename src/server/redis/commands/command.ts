@@ -1,4 +1,4 @@
-/** How a command is declared. `table.ts` has them all. */
+/** The types and helpers with which Redis commands are declared. `table.ts` lists all commands. */
 import type { Command as Row, ErrorReply } from '../../../core/redis/index.js'
 import type { Publication } from '../../../ports/index.js'
 import type { ListingScope } from '../../../../protocols/kv/index.js'
@@ -30,11 +30,14 @@ export interface ExclusiveContext extends Context {
    * `SELECT`.
    */
   readonly database: number
-  /** Counts bytes of a reply that is being gathered. @returns the error, if there is no capacity for them */
+  /**
+   * Charges bytes of a reply that is still being assembled to the reply budget.
+   * @returns an error if they do not fit
+   */
   reserve(bytes: number): ErrorReply | undefined
   /**
    * Receives the pattern and key range that a successful `SCAN` or `KEYS` has covered, before `done` is called. Set
-   * only if a program needs the listing.
+   * only if the command runs for a script or transaction, which must detect whether the listing has become stale.
    */
   readonly listed?: ((scope: Omit<ListingScope, 'mark'>) => void) | undefined
   done(reply: Reply): void
@@ -78,8 +81,8 @@ export type Command = Description &
         readonly changesConnection?: true
         readonly isCostly?: (args: Args) => boolean
         /**
-         * Returns the handler of a subcommand that has to wait, and so runs like an `exclusive` command. Not used in a
-         * transaction.
+         * If `args` name a subcommand that cannot reply at once, returns its handler, which then runs like an
+         * `exclusive` command: alone on its connection. Not used in a transaction.
          */
         readonly alone?: (args: Args) => ((args: Args, exclusive: ExclusiveContext) => void) | undefined
         reply(args: Args, context: Context): Reply
@@ -90,14 +93,20 @@ export type Command = Description &
         readonly isWrite: boolean
         run(args: Args, exclusive: ExclusiveContext): void
       }
-    /** Executes after the earlier commands of its connection, and blocks no later one. */
+    /**
+     * A command that publishes a message. It runs after the earlier commands of its connection, and blocks no later
+     * one.
+     */
     | { readonly kind: 'publish'; readonly need: PermissionCheck; publication(args: Args): Publication }
     /** Executes immediately, even between `MULTI` and `EXEC`. */
     | { readonly kind: 'control'; readonly need: PermissionCheck; reply(args: Args, context: Context): Reply }
     | { readonly kind: 'exec'; readonly need: PermissionCheck }
   )
 
-/** @param usage the name, and the syntax after it */
+/**
+ * Builds a command's description.
+ * @param usage the command's name, followed by the syntax of its arguments
+ */
 function described(usage: string, arity: number, summary: string): Description {
   const [name = '', ...syntax] = usage.split(' ')
   return { name: name.toLowerCase(), arity, syntax: syntax.join(' '), summary }

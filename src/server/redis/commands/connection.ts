@@ -156,8 +156,9 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     return status('RESET')
   }),
   {
-    // `SELECT` needs no token, because a failed `SELECT` closes the connection. ioredis 6 would then reconnect
-    // endlessly, and never show why its `HELLO` failed.
+    // `SELECT` needs no token, because a failed `SELECT` closes the connection. If it needed one, the `SELECT` that
+    // ioredis 6 sends after a failed `HELLO` would fail too. ioredis would then reconnect endlessly, and never show the
+    // `HELLO` error.
     ...local(
       'SELECT index',
       2,

@@ -11,7 +11,7 @@ import type { Args, Command, ExclusiveContext } from './command.js'
 import { compileGlob } from './glob.js'
 import { anyToken, entireDatabase } from './permissions.js'
 
-/** The most keys in one page. */
+/** The most keys that a command requests from the store in one scan (a page). */
 const PAGE_KEY_COUNT_MAX = 1000
 /** `RANDOMKEY` picks from a page of this many keys. */
 const SAMPLE_KEY_COUNT = 100
@@ -21,8 +21,8 @@ const NO_KEY = new Uint8Array()
 type Bounds = (ScanResponse & { readonly kind: 'page' })['bounds']
 
 /**
- * Reads one page without values, if the client may read all keys with that prefix. A failure becomes the command's
- * reply.
+ * Scans one page of keys, without their values, after checking that the client may read all keys with the requested
+ * prefix. On a failure, it completes the command with the error instead.
  */
 function page(
   command: ExclusiveContext,
@@ -146,7 +146,8 @@ function allKeys(args: Args, command: ExclusiveContext): void {
         const rejection = command.reserve(found.add(more))
         if (rejection !== undefined) return command.done(rejection)
         if (command.listed !== undefined) expiries.push(...moreExpiries)
-        // A disconnected client needs no further pages, but its script must not get a partial listing.
+        // If the client has disconnected, no further pages are read, unless the listing is for a script or transaction:
+        // that still runs, and must not get a partial listing.
         const isNeeded = command.listed !== undefined || command.server.sessions.has(command.session)
         if (next !== undefined && isNeeded) return fetchPage(next)
         command.listed?.({ pattern: latin1(pattern), type: undefined, after: '', last: undefined, expiries })

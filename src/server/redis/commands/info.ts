@@ -48,8 +48,8 @@ function defaultSections(
       maxmemory: 0,
       maxmemory_policy: 'noeviction'
     },
-    // Reports `loading` until the node is ready, which makes ioredis wait. A draining node does not, because it still
-    // serves clients that know no other node.
+    // Reports `loading:1` until the node is ready, which makes ioredis wait. A draining node is not ready either, but
+    // reports `loading:0`, because it still serves clients that know no other node.
     Persistence: {
       ...(status?.ready === true || server.isDraining ? { loading: 0 } : { loading: 1, loading_eta_seconds: 1 }),
       aof_enabled: 1,

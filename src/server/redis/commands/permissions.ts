@@ -1,14 +1,15 @@
 /**
- * The permissions that a client needs for a command. Each command that is not `keyed` declares one of these, or it does
- * not compile. A `keyed` one needs permission to read all its keys, or to write them all if it writes any.
+ * The permission checks of Redis commands. A command that is not of the kind `keyed` must declare one of these checks,
+ * or it does not compile. A `keyed` command needs permission to read all its keys, or to write them all if it writes
+ * any.
  */
 import type { Principal, Permission } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { Action } from '../execution/action.js'
 
 /**
- * The permission that a command needs. `nothing` requires no authentication. A function returns why an authenticated
- * client may not use these arguments, or undefined.
+ * The permission that a Redis command needs. `nothing` means that no authentication is required. A function checks the
+ * command's arguments: it returns the reason why the authenticated client may not use them, or undefined if it may.
  */
 export type PermissionCheck =
   | 'nothing'

@@ -1,4 +1,7 @@
-/** Publish/subscribe. The node spreads messages and counts over the cluster; `../pubsub` has a connection's side. */
+/**
+ * The publish/subscribe commands. The node distributes messages and subscriber counts across the cluster; `../pubsub`
+ * has the code that runs for each connection.
+ */
 import type { Permission } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import { status } from '../../../core/redis/index.js'
@@ -15,7 +18,10 @@ import { compileGlob } from './glob.js'
 import { anyToken } from './permissions.js'
 import type { PermissionCheck } from './permissions.js'
 
-/** The most bytes that a listing of channels may compare against its pattern. That blocks the node for some 100 ms. */
+/**
+ * The most byte comparisons (steps) that matching channel names against a pattern may take in one listing. That many
+ * block the node for about 100 ms.
+ */
 const LISTING_STEPS_MAX = 32_000_000
 const ANY_NAME = Buffer.from('*')
 const NOUNS: Readonly<Record<TopicKind, string>> = { channel: 'channel', pattern: 'pattern', shard: 'shardchannel' }

@@ -66,8 +66,8 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
         return describeMaster(truncateArg(name), node)
       }
     ],
-    // Lists the master under each likely name, because redis-py searches this list for its configured name, which it
-    // never sends.
+    // `SENTINEL MASTERS` lists the master once under each name that a client is likely to use. redis-py searches this
+    // list for its configured master name, but never sends that name.
     masters: [
       0,
       0,

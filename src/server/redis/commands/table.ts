@@ -45,7 +45,7 @@ const COMMAND: Command = {
   isCostly: ([subcommand]) => word(subcommand) !== 'count'
 }
 
-/** Commands by the name of their Redis command group. */
+/** The commands that the Redis front end implements itself, by the name of their Redis command group. */
 const OWN_GROUPS: Readonly<Record<string, readonly Command[]>> = {
   generic: DATABASE_COMMANDS,
   transactions: TRANSACTION_COMMANDS,
@@ -60,7 +60,7 @@ const GROUPS: Record<string, readonly Command[]> = { ...OWN_GROUPS }
 for (const [group, rows] of Object.entries(COMMAND_GROUPS))
   GROUPS[group] = [...rows.map(keyedCommand), ...(OWN_GROUPS[group] ?? [])]
 
-/** By name, in lower case. */
+/** All Redis commands, by their name in lower case. */
 export const COMMANDS: ReadonlyMap<string, Command> = new Map(
   Object.values(GROUPS)
     .flat()

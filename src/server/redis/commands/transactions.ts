@@ -47,7 +47,7 @@ function watch(args: Args, command: ExclusiveContext): void {
     const [text, key] = (failure === undefined ? keys.pop() : undefined) ?? []
     if (text !== undefined && key !== undefined) {
       watched.sizeBytes += 2 * key.length + WATCHED_KEY_BYTES
-      // `continue` avoids the fast path, which returns no revision for a missing key.
+      // `onFailure: 'continue'` keeps this read off the node's fast path, which returns no revision for a missing key.
       return store.transact(
         { database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'continue' },
         (reply) => {

@@ -16,22 +16,31 @@ export interface Action {
   readonly keys: readonly Uint8Array[]
   readonly isWrite: boolean
   readonly command: Words | Plain
-  /** What `EVALSHA` runs, and with which permissions. */
+  /** The script that an `EVALSHA` runs: its SHA-1 (`sum`), its text, and the keys that it may access. */
   readonly script?: {
     readonly sum: string
     readonly text: ByteString
     readonly permissions: ScriptPermissions | undefined
   }
-  /** How the command is done key by key, if it cannot be atomic. Without this, such a command is rejected. */
+  /**
+   * How to run the command as one action per key if it cannot run atomically. If this is absent, such a command is
+   * rejected.
+   */
   readonly fanOut?: FanOut | undefined
 }
 
 export interface FanOut {
   /** The action for the key at this index in `keys`. */
   part(at: number): Action
-  /** @param replies one for each part, and none is an error */
+  /**
+   * Combines the replies of the per-key actions into the reply of the whole command.
+   * @param replies one for each key; none of them is an error
+   */
   merge(replies: readonly Reply[]): Reply
-  /** Whether the command stays atomic in a database above 0, however many keys it has. */
+  /**
+   * Whether the command may be split by key only in database 0. In other databases it stays atomic, however many keys
+   * it has.
+   */
   readonly isOnlyForDatabase0?: boolean
 }
 
@@ -66,8 +75,9 @@ export const stepTag = (database: number, key: Uint8Array | undefined): ProgramS
   database === 0 && key !== undefined ? latin1(tagOf(key) ?? key) : undefined
 
 /**
- * A key of database 0 that has another tag than the first key, or undefined if all have the same. Buckets are not
- * compared, because keys that share one by chance would make a transaction work in a test, and fail with the next keys.
+ * Returns a key of database 0 whose hash tag differs from the first key's, or undefined if all have the same tag. Tags
+ * are compared instead of buckets: otherwise a transaction could pass a test because its keys share a bucket by chance,
+ * and then fail with other keys.
  */
 export function findCrossTagKey(keys: readonly Uint8Array[]): Uint8Array | undefined {
   const [first] = keys

@@ -33,7 +33,7 @@ export interface Job {
   foundKey?: Uint8Array | undefined
   /** The replies to the commands that this node has run for the job's scripts. */
   replies?: ProgramStep['originReplies'] | undefined
-  /** How often the replies in `replies` became stale and had to be fetched again. */
+  /** How often the key listings (`KEYS`, `SCAN`) in `replies` became stale and had to be run again. */
   relistCount?: number | undefined
   /** The messages that the job's scripts have published. Set before `done` is called. */
   messages?: ProgramMessage[] | undefined
@@ -43,14 +43,17 @@ export interface Job {
 }
 
 export type Outcome =
-  /** Replies for a prefix of the jobs. Any remaining jobs have changed nothing, and `stop` says why. */
+  /**
+   * The replies to the first jobs of the batch, or to all. Any remaining jobs have changed nothing, and `stop` says
+   * why.
+   */
   | {
       readonly kind: 'replies'
       readonly replies: readonly Reply[]
       readonly stop?: ProgramStop | undefined
       readonly hasOffers?: boolean
     }
-  /** Nothing was changed. The first `count` jobs have to be tried without the others. */
+  /** The batch has changed nothing, and must be retried with only its first `count` jobs. */
   | { readonly kind: 'fewer'; readonly count: number }
   | { readonly kind: 'failed'; readonly reply: ErrorReply }
 
@@ -78,7 +81,8 @@ export const stepOf = (database: number, job: Job): ProgramStep => ({
 
 /**
  * Makes one attempt to execute a batch. `done` is called once.
- * @param isOrdered see `ProgramRequest.isOrdered`
+ * @param isOrdered whether the batch must run after blocking commands that were just unblocked
+ * (`ProgramRequest.isOrdered`)
  */
 export function runBatch(
   database: number,
@@ -118,8 +122,8 @@ function collectScripts(jobs: readonly Job[]): ReadonlyArray<NonNullable<Action[
 }
 
 /**
- * The jobs as the operations of a transaction, which costs less than a program. Undefined unless all jobs are plain
- * reads, or all are plain writes.
+ * Converts the jobs to the operations of one store transaction, which costs less than running them in the Redis command
+ * interpreter. Undefined unless all jobs are plain reads (`GET`), or all are plain writes (`SET`, `DEL`).
  */
 function plainOperations(jobs: readonly Job[]): Plain[] | undefined {
   const writes = isWrite(jobs[0]!)
@@ -133,8 +137,8 @@ function plainOperations(jobs: readonly Job[]): Plain[] | undefined {
 }
 
 /**
- * Whether the operations set and delete the same key. As one transaction they might change nothing, so `WATCH` would
- * not notice them.
+ * Whether the operations set a key and also delete it. Run as one transaction, they might have no net effect, and a
+ * client that has a `WATCH` on the key would not notice the writes.
  */
 function deletesOwnKey(operations: readonly Plain[]): boolean {
   if (operations.every(({ op }) => op === operations[0]?.op)) return false

@@ -5,9 +5,15 @@ import type { Reply } from '../resp/outgoing.js'
 import type { Action, FanOut } from './action.js'
 import type { Job } from './batch.js'
 
-/** A job whose reply may be made of many parts, which all take memory until the last has come. */
+/**
+ * A job (a queued command) whose reply may be assembled from many parts, such as one for each key. The parts stay in
+ * memory until the last one has arrived.
+ */
 export interface CompositeJob extends Job {
-  /** Counts a part of the reply. @returns the part, or an error if there is no capacity for it */
+  /**
+   * Charges one part of the reply to the reply budget.
+   * @returns the part, or an error if it does not fit
+   */
   keep(part: Reply): Reply
 }
 

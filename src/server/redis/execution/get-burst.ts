@@ -25,7 +25,7 @@ export interface BurstHost<Get> {
    * Splits `parent`, a placeholder for `count` `GET`s, into one command per `GET`. `parent` itself becomes the first.
    */
   divide(parent: Get, count: number): readonly Get[]
-  /** Executes one `GET` through the lanes. Called in command order. */
+  /** Executes one `GET` on the normal path, the per-bucket queues (lanes). Called in command order. */
   fallBack(get: Get, key: Buffer, database: number): void
   ended(): void
 }
@@ -67,15 +67,16 @@ export class GetBurst<Get extends Job> {
     )
   }
 
-  /** Returns one command for each key. */
+  /** Splits the combined command that stands for all these pipelined `GET`s into one command for each key. */
   divide(): readonly Get[] {
     return (this.#gets ??= this.#host.divide(this.#parent, this.#keys.length))
   }
 
   /**
-   * Replies to each `GET` separately, and passes those without a result to the lanes. That keeps the order within a
-   * bucket: once the node omits a key, it omits all later ones of that partition. And once a value exceeds the reply
-   * budget, it and all later keys are read again.
+   * Replies to each `GET` separately. A `GET` for which the node returned no result falls back to the normal path, the
+   * per-bucket queues (lanes). That keeps the order within a bucket, because once the node omits a key, it omits all
+   * later keys of that partition. Likewise, once a value exceeds the reply budget, its `GET` and all later ones fall
+   * back.
    */
   #replyToEach(values: readonly NearbyValue[]): void {
     let fits = true

@@ -29,8 +29,8 @@ export class LaneScheduler implements LaneHost {
   readonly #window = new ReadWindow()
   readonly #writes: WriteWindow
   /**
-   * The lanes whose last batch woke blocked commands, such as `BLPOP`. `#hasJustOffered` says the same of the
-   * connection's latest batch.
+   * The lanes (per-bucket command queues) whose last batch offered data to blocked commands, such as `BLPOP`, and so
+   * woke them. `#hasJustOffered` is whether the connection's latest batch did so.
    */
   readonly #offered = new Set<CommandLane['id']>()
   #hasJustOffered = false

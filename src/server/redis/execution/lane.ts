@@ -40,29 +40,38 @@ const TOO_MANY_SCRIPT_COMMANDS = errorReply(
 
 export type CommandStop = ProgramStop & { readonly kind: 'command' }
 
-/** What jobs need of their connection. */
+/** What a job (a queued command or transaction) needs from its client connection. */
 export interface JobHost {
   /** The error for two keys of database 0 with different tags. */
   crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply
-  /** Runs a command for a job's script. `done` gets the reply in RESP2, and is not called at once. */
+  /**
+   * Runs a cross-bucket command, such as `SCAN`, that the job's script has stopped at. `done` gets the reply in RESP2,
+   * and is never called synchronously.
+   */
   runScriptCommand(job: Job, database: number, stop: CommandStop, done: (reply: OriginReply) => void): void
 }
 
 /** What a `CommandLane` needs from its client connection. */
 export interface LaneHost {
   readonly jobHost: JobHost
-  /** Whether these jobs have to wait. If so, the host calls `resume` later. */
+  /**
+   * Whether the lane must wait before it runs these jobs as its next batch. If so, the host calls `lane.resume` later.
+   */
   holdsBack(lane: CommandLane, jobs: readonly CompositeJob[]): boolean
-  /** Whether the batch that begins now has to run after the blocked commands that this connection has woken. */
+  /**
+   * Whether the lane's next batch must be ordered after the blocking commands, such as `BLPOP`, that this connection's
+   * earlier writes have unblocked (`ProgramRequest.isOrdered`).
+   */
   takesOrder(lane: CommandLane): boolean
   /**
-   * Whether a reply from a batch that only reads can be kept. If not, the host calls `resume` later, and the remaining
-   * keys are read again.
+   * Whether the reply budget has room for a reply from a read-only batch. If not, the reply is discarded, the host
+   * calls `lane.resume` later, and the remaining keys are read again.
+   * @param order the sequence number of the command
    */
   keeps(lane: CommandLane, order: number, replyBytes: number): boolean
   /** Called when one attempt to execute a batch of the lane's commands has ended. */
   onAttemptEnded(lane: CommandLane, attempt: Attempt): void
-  /** The lane has no jobs left, and is not used again. */
+  /** Called when a lane (a per-bucket command queue) has no jobs left. The lane is not used again. */
   onLaneEmpty(lane: CommandLane): void
 }
 
@@ -77,12 +86,12 @@ export class CommandLane {
   readonly #host: LaneHost
   #jobs: CompositeJob[]
   /**
-   * The job limit of the next batch. It shrinks after a batch fails or stops early. It doubles after a successful batch
-   * that was full or read few bytes.
+   * The most jobs that the next batch may have. The limit shrinks after a batch fails or stops early. It doubles after
+   * a successful batch that was full or read few bytes.
    */
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
 
-  /** The lane does nothing until `resume` is called. */
+  /** Creates a lane with its first job. The lane does nothing until `resume` is called. */
   constructor(host: LaneHost, database: number, id: number, first: CompositeJob) {
     this.#host = host
     this.database = database
@@ -94,14 +103,17 @@ export class CommandLane {
     this.#jobs.push(job)
   }
 
-  /** Begins the next batch. @param doneCount how many jobs have got their replies */
+  /**
+   * Removes the completed jobs from the queue, and begins the next batch.
+   * @param doneCount how many jobs at the head of the queue have received their replies
+   */
   resume(doneCount = 0): void {
     if (doneCount === this.#jobs.length) return this.#host.onLaneEmpty(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
     if (this.#host.holdsBack(this, jobs)) return
-    // A batch with `WATCH`ed keys must also wait for woken blocking commands, even other connections', because they may
-    // change a watched key.
+    // A batch with `WATCH`ed keys must also wait for blocking commands, such as `BLPOP`, that a write has just
+    // unblocked. That includes those of other connections, because they may change a watched key.
     const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
     runBatch(this.database, jobs, isOrdered, (attempt) => {
       this.#onBatchEnded(jobs, attempt)
@@ -213,8 +225,8 @@ export class CommandLane {
   }
 
   /**
-   * Splits an `MGET` into one job per key, if its values are too large for one store reply. It has few enough keys to
-   * queue them all at once.
+   * Replaces the job at index `at`, an `MGET` whose values are too large for one store reply, with one job per key.
+   * Such an `MGET` has few enough keys to queue all the jobs at once. Returns false if the job cannot be split.
    */
   #tryFanOut(at: number): boolean {
     const job = this.#jobs[at]!

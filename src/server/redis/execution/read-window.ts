@@ -26,8 +26,8 @@ export class ReadWindow {
   }
 
   /**
-   * Releases a reader's share of the in-flight limit, if it has one. A failure starts all waiting reads at once, so
-   * that they time out together instead of in successive groups.
+   * Called when a read has ended. Releases its share of the limit on reads in flight, if it has one. If the read
+   * failed, all waiting reads start at once, so that they time out together instead of one group after another.
    */
   ended(reader: Waiter, { outcome, fetchedBytes }: Attempt): void {
     if (!this.#inFlight.delete(reader)) return

@@ -9,17 +9,17 @@ const ALLOWANCE_BYTES = 16 * 1024
  */
 const SMALL_REPLY_BYTES = 256
 /**
- * While replies take less than this share of their budget, any read may proceed. Below `OLDEST_SHARE`, only each
- * connection's oldest read may, if its client has read all earlier replies.
+ * While replies use less than this share of the reply budget, any read may proceed. From there up to `OLDEST_SHARE`,
+ * only the oldest read of each connection may, and only if its client has read all earlier replies.
  */
 const ANY_SHARE = 1 / 2
 const OLDEST_SHARE = 3 / 4
 /** How often waiting reads look whether other connections have released bytes, in ms. */
 const RECHECK_MS = 20
 
-/** The order of a connection's replies. */
+/** What a `ReplyBudget` needs from its connection's queue of replies. */
 export interface ReplyOrder {
-  /** Whether nothing has to be sent before the reply to this command. */
+  /** Whether the reply to the command with sequence number `order` is the next to be sent. */
   isNext(order: number): boolean
   /**
    * Tells the connection that a read now waits for reply budget. The connection may need to keep reading input, because
@@ -46,7 +46,7 @@ export class ReplyBudget {
     readonly waiter: Waiter
     readonly sinceMs: number
   }> = []
-  /** The sequence number of the last command that has waited for too long. */
+  /** The sequence number of the last command whose read has waited longer than `waitMsMax` for the reply budget. */
   #overdueOrder = -1
   /** The reply bytes reserved for each read that is being retried because its reply did not fit the budget. */
   readonly #reserved = new Map<Waiter, number>()
@@ -54,8 +54,8 @@ export class ReplyBudget {
   #isClosed = false
 
   /**
-   * @param waitMsMax after this many ms, a read whose reply is next stops waiting for other clients. It gets what
-   * is left, or an error
+   * @param waitMsMax how long the read whose reply is next waits for other clients to free memory, in ms. After that,
+   * it gets memory if any is left under the hard limit, and otherwise fails
    */
   constructor(shared: ResourceBudget, permit: ConnectionPermit, waitMsMax: number, replies: ReplyOrder) {
     this.#permit = permit
@@ -73,15 +73,15 @@ export class ReplyBudget {
     return this.#waiting.length > 0
   }
 
-  /** Whether this many more bytes of the reply to a command fit. */
+  /** Whether the budget has room for `bytes` more of the reply to the command with sequence number `order`. */
   admits(order: number, bytes: number): boolean {
     const { held: heldBytes, max: bytesMax } = this.#shared
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
       return true
     if (this.#shared.hasReserve(this.#permit.client, bytes)) return true
-    // Admits the read whose reply is next in line. That also applies if its connection already holds more than
-    // `ALLOWANCE_BYTES`, or a multi-part reply would wait for its own earlier parts. `canKeep` still enforces the hard
-    // limit.
+    // Admits the read whose reply is the next to be sent. It is admitted even if its connection already holds more than
+    // `ALLOWANCE_BYTES`; otherwise a multi-part reply would wait forever for the memory of its own earlier parts.
+    // `canKeep` still enforces the hard limit.
     return (
       this.#replies.isNext(order) &&
       (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)
@@ -106,7 +106,7 @@ export class ReplyBudget {
     return heldBytes >= OLDEST_SHARE * this.#shared.max
   }
 
-  /** Counts bytes, or stops counting them if the number is negative. */
+  /** Charges `bytes` of replies to the budget, or releases them if the number is negative. */
   hold(bytes: number): void {
     this.#heldBytes += bytes
     this.#permit.hold(this.#shared, bytes)
@@ -144,7 +144,9 @@ export class ReplyBudget {
     }
   }
 
-  /** Whether this read was resumed, and so has its bytes reserved. */
+  /**
+   * Whether this read was resumed after waiting for the budget, so that the bytes for its reply are already reserved.
+   */
   isReserved(waiter: Waiter): boolean {
     return this.#reserved.has(waiter)
   }

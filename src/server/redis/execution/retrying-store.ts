@@ -71,7 +71,10 @@ export class RetryingStore {
     this.#call(this.#run, request, callback)
   }
 
-  /** @returns cancels the command, as `StoreApi.runBlocking` says */
+  /**
+   * Runs a blocking command, such as `BLPOP`.
+   * @returns a function that cancels the command, as described at `StoreApi.runBlocking`
+   */
   runBlocking(request: BlockingRequest, callback: (reply: ProgramResponse) => void): () => void {
     let isCancelled = false
     let cancel: (() => void) | undefined
@@ -86,7 +89,9 @@ export class RetryingStore {
     }
   }
 
-  /** Writes one key through the node's fast path. The key must be text. */
+  /**
+   * Writes one key through the node's fast path for single-key writes (`NodeApi.write`). The key must be valid UTF-8.
+   */
   write(operation: WriteOperation, callback: (reply: KvResponse) => void): void {
     this.#call(this.#write, operation, callback)
   }

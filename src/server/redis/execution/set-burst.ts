@@ -45,9 +45,9 @@ export class SetBurst {
   #failure: ErrorReply | undefined
 
   /**
-   * @param buckets from `independentBuckets`, at least one. The burst changes the list
-   * @param ended is called when all have their replies, with one of the errors if there were any: a transient one if
-   * possible
+   * @param buckets the result of `independentBuckets`, with at least one bucket. The list is modified
+   * @param ended is called once all `SET`s have their replies. If any failed, it gets one of the errors, preferably a
+   * transient one
    */
   constructor(buckets: Bucket[], ended: (failure: ErrorReply | undefined) => void) {
     this.#buckets = buckets
@@ -66,7 +66,8 @@ export class SetBurst {
   }
 
   /**
-   * Whether a new lane must wait, because a `SET` of this burst is in flight in its bucket. If so, it is resumed later.
+   * Whether a new lane (the command queue for one bucket) must wait, because one of these pipelined `SET`s is still in
+   * flight in that bucket. If so, the lane is resumed when that `SET` has ended.
    */
   holdsBack(lane: CommandLane): boolean {
     if (!this.#buckets.includes(lane.id)) return false

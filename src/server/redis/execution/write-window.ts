@@ -10,13 +10,16 @@ import { isTransient } from '../errors.js'
 import { actionBytes } from './action.js'
 import type { Job, Outcome } from './batch.js'
 
-/** The initial and minimum limit on the cost of writes in flight. */
+/**
+ * The initial and minimum limit on the total cost of the writes in flight. A write's cost is roughly its number of
+ * keys.
+ */
 const COST_MIN = 128
 /** For the write limit, this many bytes of values count as one unit of cost, the same as one key. */
 const BYTES_PER_COST = 16 * 1024
 /**
- * The target latency of a write is `TIMEOUT_SHARE` of the timeout, but at most this many ms. After a second, the
- * gateway would resend it, and add to the load.
+ * The target latency of a write is `TIMEOUT_SHARE` of the timeout, but at most this many ms. It must stay below one
+ * second, after which the node's gateway would resend the write and so add to the load.
  */
 const TARGET_MS_MAX = 500
 const TIMEOUT_SHARE = 1 / 10
@@ -45,8 +48,8 @@ export class WriteBudget {
   /**
    * Whether a connection may begin another write. One write in flight is always allowed. A connection below its fair
    * share may also exceed the node's limit; otherwise another connection's deep pipeline would starve it.
-   * @param ownCost the cost of its writes in flight
-   * @param plannedCost the part of that for which `begin` has not been called yet
+   * @param ownCost the cost (roughly the number of keys) of the connection's writes in flight
+   * @param plannedCost the part of `ownCost` for which `begin` has not been called yet
    */
   admits(ownCost: number, plannedCost = 0): boolean {
     const cost = this.#cost + plannedCost
@@ -63,8 +66,9 @@ export class WriteBudget {
   }
 
   /**
-   * Completes a write, and adapts the in-flight limit to the load that would just meet the target latency. A slow write
-   * lowers the limit to that load. A fast one raises it, to at most twice the load that was in flight.
+   * Records that a write has completed, and adapts the limit on writes in flight. From the write's latency, it
+   * estimates the load at which the target latency would just be met. A slow write lowers the limit to that load. A
+   * fast one raises it, to at most twice the load that was in flight.
    */
   end({ cost, totalCost, beganMs }: Write, hasReply: boolean, nowMs: number): void {
     this.#cost -= cost
@@ -76,13 +80,16 @@ export class WriteBudget {
 }
 
 /**
- * Limits one connection's writes in flight to its share of the write budget. Writes only wait while another is in
- * flight, whose completion wakes them.
+ * Limits one connection's writes in flight to its share of the node's write budget. A write waits only while another
+ * write of the connection is in flight, so there is always a completion to wake it.
  */
 export class WriteWindow {
   readonly #budget: WriteBudget
   readonly #inFlight = new Map<Waiter, Write>()
-  /** Holds the cost of the writes that are in flight. */
+  /**
+   * Counts the total cost (roughly the number of keys) of this connection's writes in flight, and queues the writers
+   * that must wait.
+   */
   readonly #window = new Semaphore((cost) => this.#isReleasing || this.#budget.admits(cost))
   #isReleasing = false
 
@@ -107,7 +114,10 @@ export class WriteWindow {
     this.#inFlight.set(writer, this.open(costOf(jobs)))
   }
 
-  /** Completes the writer's batch. Ignores a writer that has not begun. */
+  /**
+   * Records that the writer's batch of writes has ended with `outcome`, so that it no longer counts as in flight. Does
+   * nothing if the writer has no batch in flight.
+   */
   ended(writer: Waiter, outcome: Outcome): void {
     const write = this.#inFlight.get(writer)
     if (write === undefined) return

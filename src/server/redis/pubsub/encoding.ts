@@ -21,7 +21,7 @@ const headsIn = (protocol: Protocol): Readonly<Record<TopicKind, string>> => ({
 const HEADS = { 2: headsIn(2), 3: headsIn(3) }
 const patternHeads = { 2: new WeakMap<Topic, string>(), 3: new WeakMap<Topic, string>() }
 
-/** What comes before the channel in a message. */
+/** The encoded start of a pub/sub message: everything that precedes the channel name. */
 export function messageHead(topic: Topic, protocol: Protocol): string {
   if (topic.kind !== 'pattern') return HEADS[protocol][topic.kind]
   let found = patternHeads[protocol].get(topic)
@@ -49,6 +49,9 @@ export function messageBody(publication: Publication): Part {
   return lastBody
 }
 
-/** @param count the subscriptions that the client has after this change */
+/**
+ * Encodes the confirmation of one subscribe or unsubscribe for the channel or pattern `name`.
+ * @param count the number of subscriptions that the client has after this change
+ */
 export const confirmation = (protocol: Protocol, command: string, name: string | undefined, count: number): string =>
   `${head(protocol, 3, command)}${name !== undefined ? bulk(name) : protocol === 3 ? '_\r\n' : '$-1\r\n'}:${count}\r\n`

@@ -13,7 +13,7 @@ const WRITE_BYTES = 300
  */
 const SOFT_SHARE = 1 / 4
 
-/** A write that the kernel has not taken. */
+/** A chunk that was written to a subscriber's socket, but has not been passed to the kernel yet. */
 interface Unsent {
   readonly chunk: Uint8Array
 }
@@ -73,8 +73,8 @@ export class OutboxManager {
   }
 
   /**
-   * Adds (`sign` 1) or removes (-1) a subscriber's reference to a shared chunk. The chunk is charged once, and
-   * `ownBytes` per reference.
+   * Adds (`sign` 1) or removes (-1) a subscriber's reference to a shared chunk, and updates `heldBytes`. The chunk's
+   * own size is charged once, however many references it has. `ownBytes` is charged for each reference.
    */
   count(chunk: Uint8Array, ownBytes: number, sign: 1 | -1): void {
     const before = this.#holderCounts.get(chunk) ?? 0
@@ -84,7 +84,9 @@ export class OutboxManager {
     this.heldBytes += sign * (ownBytes + (before === 0 || after === 0 ? chunk.length : 0))
   }
 
-  /** Disconnects the subscribers that are furthest behind, until the others fit. */
+  /**
+   * Disconnects the subscribers with the most unsent bytes, until the total for all subscribers is within `bytesMax`.
+   */
   enforceLimit(): void {
     if (this.heldBytes <= this.bytesMax) return
     for (const outbox of [...this.behind].sort((a, b) => b.unsentBytes - a.unsentBytes)) {
@@ -122,7 +124,7 @@ export class SubscriberOutbox {
     this.#all = all
   }
 
-  /** The part of the socket's buffer that is messages, in bytes. */
+  /** How many of the bytes in the socket's write buffer belong to pub/sub messages. */
   get bufferedBytes(): number {
     return this.unsentBytes - (this.#held?.reduce((sum, { chunk }) => sum + chunk.length, 0) ?? 0)
   }

@@ -24,10 +24,10 @@ export interface CommittedMessage {
  */
 interface Committed extends Unpublished {
   readonly pending: PendingCommand
-  /** In reverse order, so that the next message can be popped. */
+  /** The messages that are still to be published, in reverse order, so that the next one can be popped. */
   readonly messages: CommittedMessage[]
   readonly done: () => void
-  /** Until when rejections are retried, by `performance.now()`. */
+  /** The deadline, by `performance.now()`, for retrying a message that the node rejects as overloaded. */
   retryUntilMs?: number
 }
 
@@ -88,8 +88,8 @@ export class Publisher {
   }
 
   /**
-   * Counts a script's message against its client's rates. A failure to publish it is only logged, because an error
-   * would replace the script's reply, which may hold a popped element.
+   * Charges a message that a script has published to its client's rate limits. If publishing the message fails, that is
+   * only logged, because an error would replace the script's reply, which may hold a popped element.
    */
   admitScriptMessage({ isShard, channel, payload }: ProgramMessage): CommittedMessage {
     this.#session.permit.client.countScriptMessage(channel.length + payload.length)
@@ -102,7 +102,10 @@ export class Publisher {
     }
   }
 
-  /** To be called when a command has got its reply. */
+  /**
+   * Publishes the waiting messages that are no longer held up by earlier commands. Must be called whenever a command
+   * has received its reply.
+   */
   readonly proceed = (): void => {
     if (this.#waiting.length === 0) return
     const { slice } = this.#server.gate.limits
@@ -134,8 +137,8 @@ export class Publisher {
     if ('messages' in next) this.#publishNext(next)
     else {
       this.#waiting.shift()
-      // Does not publish once the connection's writes are being dropped, because an earlier write may be missing. If
-      // the node is stopping, the command already has its reply.
+      // Fails the `PUBLISH` if the client has left and its writes are being dropped, because a write sent before the
+      // message may be missing. If the node is stopping, the command already has its reply.
       if (this.#session.presence.isAbandoned) next.pending.done(failureReply(CLIENT_LEFT))
       else this.#begin(next.pending, next.publication)
     }

@@ -71,9 +71,9 @@ export class SubscriptionManager implements Subscriber {
   }
 
   /**
-   * Handles missed messages by disconnecting the client, Redis' only way to report a gap, but only if the cause is
-   * local. If another node's failure did that too, all subscribers of the cluster would also miss the messages of the
-   * healthy nodes.
+   * Called when this subscriber has missed messages. Disconnects the client, which is Redis' only way to report that,
+   * but only if the cause is on this node. If another node's failure disconnected subscribers too, all subscribers of
+   * the cluster would also miss the messages of the healthy nodes.
    */
   gap(cause: GapCause): void {
     if (cause === 'local') this.ended()
@@ -103,7 +103,10 @@ export class SubscriptionManager implements Subscriber {
     })
   }
 
-  /** @param args none means all of this kind */
+  /**
+   * Ends subscriptions of one kind, and replies to `command`.
+   * @param args the channels or patterns to unsubscribe from; if empty, all of this kind
+   */
   unsubscribe(kind: TopicKind, args: readonly Buffer[], command: ReplyingCommand): void {
     const names = args.length > 0 ? args.map(latin1) : [...this.names[kind]]
     const { reply, changed } = this.#plan(kind, names, 'unsubscribe')
@@ -158,7 +161,10 @@ export class SubscriptionManager implements Subscriber {
       : this.#gate.whenInvalidated(this.#owner.principal, this.ended)
   }
 
-  /** The reply, with one confirmation for each name, and the names that the command adds or removes. */
+  /**
+   * Plans a subscribe or unsubscribe command without applying it. Returns its reply, with one confirmation for each
+   * name, and the names that it adds or removes.
+   */
   #plan(
     kind: TopicKind,
     names: readonly string[],

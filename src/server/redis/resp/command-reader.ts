@@ -6,7 +6,10 @@ import { scanGets, scanSets } from './runs.js'
 const [TAB, LF, CR, SPACE, DOLLAR, STAR, MINUS, ZERO, DELETE] = [0x09, 0x0a, 0x0d, 0x20, 0x24, 0x2a, 0x2d, 0x30, 0x7f]
 const NOTHING = Buffer.alloc(0)
 
-/** Redis' limits. Beyond them, input is a protocol error. */
+/**
+ * The maximum size of an inline command. This limit and the next two are those of Redis. Input beyond them is a
+ * protocol error.
+ */
 const INLINE_BYTES_MAX = 64 * 1024
 const ARGUMENT_COUNT_MAX = 2 ** 31 - 1
 const BULK_BYTES_MAX = 512 * 1024 * 1024
@@ -43,17 +46,20 @@ export interface GetRun {
   readonly sizeBytes: number
 }
 
-/** Like `GetRun`, for `SET`s, with one value for each key. */
+/** Consecutive pipelined `SET` commands that were parsed together. `values` has one value for each key. */
 export interface SetRun extends GetRun {
   readonly values: readonly Buffer[]
 }
 
-/** One argument is larger than a value may be, there are too many, or `CommandBudget` has rejected the command. */
+/**
+ * Why a command was skipped without being buffered: an argument is larger than a value may be, there are too many
+ * arguments, or `CommandBudget` has rejected the command.
+ */
 export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'over_budget'
 
 /**
- * Says why a command that has grown to this size cannot be kept, or undefined if it can. `wait`: the reader stops, and
- * checks again at the next call.
+ * Decides whether the parser may keep buffering a command that has grown to `sizeBytes`. Returns undefined if so, or
+ * the reason to skip the command. With `wait`, the parser stops, and checks again at its next call.
  */
 export type CommandBudget = (sizeBytes: number) => SkipReason | 'wait' | undefined
 
@@ -75,8 +81,8 @@ export class CommandReader {
   #skipReason: SkipReason | undefined
   #skippedName = ''
   /**
-   * An argument that spans chunks: its buffer, unless it is skipped, and how many bytes are missing, including its line
-   * break.
+   * The buffer for an argument that spans several input chunks. Undefined if the argument is being skipped.
+   * `#missingBytes` counts its bytes that have yet to arrive, including its line break.
    */
   #bulk: Buffer | undefined
   #missingBytes = 0
@@ -127,7 +133,8 @@ export class CommandReader {
     while (this.hasUnread) {
       const from = this.#at
       const found = this.#step()
-      // Releases the consumed chunk now. An idle connection does not call again, and would keep it alive.
+      // Drops the reference to the consumed input chunk now. If the connection goes idle, `next` is not called again,
+      // and the chunk would stay in memory.
       if (found !== undefined && !this.hasUnread) this.push(NOTHING)
       if (found !== undefined || this.awaitsBudget) return found
       if (this.#at === from) break
@@ -153,8 +160,8 @@ export class CommandReader {
   }
 
   /**
-   * Consumes all input if it is up to `countMax` plain `SET`s, for which there is capacity. Otherwise returns
-   * undefined, and consumes nothing.
+   * Parses all remaining input, if it consists of at most `countMax` `SET`s without options and `fits` accepts them.
+   * Otherwise returns undefined, and consumes nothing.
    */
   nextSets(countMax: number, fits: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
     const sets = this.#hasBegun ? undefined : scanSets(this.#bytes, this.#at, countMax)

@@ -6,7 +6,7 @@ import { errorReply, isList } from '../../../core/redis/index.js'
 import type { Reply as ReplyWith } from '../../../core/redis/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 
-/** Text for people: a verbatim string in RESP3, and a bulk string in RESP2. */
+/** A reply with human-readable text. It is sent as a verbatim string in RESP3, and as a bulk string in RESP2. */
 export class VerbatimReply {
   readonly text: string
 
@@ -15,7 +15,10 @@ export class VerbatimReply {
   }
 }
 
-/** The replies to one or more commands, encoded already. A string has one character for each byte. */
+/**
+ * The replies to one or more commands, already encoded as RESP. If given as a string, it has one character for each
+ * byte.
+ */
 export class EncodedReply {
   readonly bytes: Uint8Array | string
 
@@ -56,7 +59,10 @@ export function replyBytes(reply: Reply): number {
 export const programReply = (text: string): Reply =>
   text.startsWith('-') ? errorReply(text.slice(1, -2)) : new EncodedReply(text)
 
-/** The elements of a program's reply to a transaction, or undefined if it is no array. */
+/**
+ * The replies to the individual commands within the store's reply to a transaction, or undefined if that reply is not
+ * an array.
+ */
 export function elementsOf(reply: Reply): readonly Reply[] | undefined {
   if (isList(reply)) return reply
   const text = reply instanceof EncodedReply ? reply.bytes : ''

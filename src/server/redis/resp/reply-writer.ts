@@ -4,7 +4,10 @@ import type { Protocol } from '../../../core/redis/index.js'
 import { EncodedReply, VerbatimReply } from './outgoing.js'
 import type { Reply } from './outgoing.js'
 
-/** Values of this size or more are passed on as they are. Smaller ones are copied into the text around them. */
+/**
+ * Values smaller than this many bytes are copied into the surrounding reply text. Values of this size or more are
+ * written to the socket as separate buffers, without a copy.
+ */
 export const COPIED_BYTES_MAX = 16 * 1024
 
 /**
@@ -22,7 +25,8 @@ export class ReplyWriter {
     else if (reply instanceof VerbatimReply) this.#verbatim(reply, protocol)
     else if (isList(reply)) this.#list(`*${reply.length}`, reply, protocol)
     else if (typeof reply !== 'object' || reply === null || 'text' in reply) this.#text += encodeReply(reply, protocol)
-    // This is a map: the port's own commands never reply with sets or pairs.
+    // The remaining case is a map, because the commands that the Redis front end runs itself never reply with sets or
+    // pairs.
     else this.#list(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
   }
 
@@ -79,14 +83,17 @@ export function encodedText(reply: Reply): string {
 const BUFFER_BYTES = 200
 
 /**
- * Gathers a long array of bulk strings in encoded form, which is the same in both protocols. As a buffer of its own, a
- * short string would take six times as much memory.
+ * Builds a long array of bulk strings directly in its encoded form, which is the same in RESP2 and RESP3. Kept as a
+ * separate `Buffer`, a short string would take six times as much memory.
  */
 export class EncodedList {
   readonly #parts: Buffer[] = []
   #count = 0
 
-  /** @returns the bytes of memory that the strings take */
+  /**
+   * Encodes the strings as RESP bulk strings, and appends them to the list.
+   * @returns the bytes of memory that they take
+   */
   add(strings: readonly Uint8Array[]): number {
     if (strings.length === 0) return 0
     const text = strings.map((bytes) => `$${bytes.length}\r\n${latin1(bytes)}\r\n`).join('')

@@ -34,7 +34,7 @@ function scanHead(bytes: Buffer, from: number, head: Buffer): number {
   return from + head.length
 }
 
-/** Takes arguments out of one chunk of input. */
+/** Parses RESP bulk strings (command arguments) from one chunk of input. */
 class BulkScanner {
   readonly #bytes: Buffer
   readonly #memory: ArrayBufferLike

@@ -33,7 +33,7 @@ export class NodeAddressResolver {
   readonly #hasTls: boolean
   readonly #isGiven: boolean
 
-  /** @param given `network.client_address` */
+  /** @param given the configured address for clients (`network.client_address`), if any */
   constructor(socket: Socket, self: MemberReport | undefined, given: Address | undefined) {
     this.#self = self
     this.#hasTls = socket instanceof TLSSocket
@@ -50,8 +50,9 @@ export class NodeAddressResolver {
   }
 
   /**
-   * Another member's address for this client. Undefined if the client could not use it, or would reach something else
-   * there.
+   * The address at which this client can reach the member `other`. Undefined if the client could not use the member's
+   * address (TLS mismatch), or if it is a loopback address that would lead the client to another machine than the
+   * member's.
    */
   of(other: MemberReport): Address | undefined {
     const address = announced(other)

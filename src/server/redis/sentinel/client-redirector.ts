@@ -3,11 +3,14 @@ import type { Logger } from '../../../base/index.js'
 import type { Connection } from '../connection.js'
 import type { ServerState } from '../server-state.js'
 
-/** How often a node with Redis connections checks whether it should keep them, in ms. */
+/**
+ * The interval in ms at which a node checks whether to close its Redis connections, so that their clients move to
+ * another node.
+ */
 export const MOVE_CHECK_MS = 1000
 /**
- * For this many ms after clients begin to be moved to another node, a connection is closed only at the end of a
- * pipeline.
+ * The grace period, in ms, after this node starts to close connections so that their clients fail over. During it, a
+ * connection is closed only at the end of a pipeline.
  */
 const PIPELINE_MS = 500
 /** While connections are being redirected: how often to check whether their last replies have been sent, in ms. */
@@ -22,12 +25,15 @@ export class ClientRedirector {
   readonly #server: ServerState
   readonly #connections: ReadonlySet<Connection>
   readonly #log: Logger
-  /** Whether this node has been ready. Clients that wait for it to become ready are not disconnected. */
+  /**
+   * Whether this node has ever been ready. Until then, clients are not disconnected, because they are waiting for it to
+   * become ready.
+   */
   #wasReady = false
   #isSurveying = false
   /**
-   * How many checks in a row have found a better node for the clients. Unless this node is draining, two are required,
-   * because one node is ready before the others when a quorum returns.
+   * How many consecutive checks have found that the clients would be better served by another node. Unless this node is
+   * draining, two are required: when a quorum returns, another node may merely become ready a moment before this one.
    */
   #elsewhereCount = 0
   /** Set while clients are being sent to other nodes, by closing the connections with ids up to `lastId`. */
@@ -62,8 +68,8 @@ export class ClientRedirector {
         count: this.#connections.size
       })
     }
-    // If clients can only move to members that this node cannot reach, which may be down, busy connections stay until
-    // their commands begin to time out.
+    // If the only members that clients can move to are unreachable from this node (`unseen`), those may be down. Busy
+    // connections are then kept until their commands begin to time out.
     const overdueMs = performance.now() - this.#move.sinceMs - (place === 'unseen' ? options.timeoutMs : 0)
     for (const connection of this.#remaining())
       if (overdueMs >= 0 || connection.isIdle || connection.isBlocked)

@@ -2,18 +2,23 @@
 import type { MemberReport, SurveyedMember } from '../../../ports/index.js'
 import type { RedisNode } from '../options.js'
 
-/** A survey of the members is repeated if it is older than this many ms. */
+/**
+ * The cached result of polling the members for their readiness is fresh for this many ms. After that, they are polled
+ * again.
+ */
 const FRESH_MS = 1000
-/** While a slow survey is in flight, the one before it is used up to this age, in ms. */
+/**
+ * While a slow poll of the members' readiness is in flight, the previous result is still used up to this age, in ms.
+ */
 const USABLE_MS = 5000
 /**
- * The longest that a Sentinel query waits for a survey of the members, in ms from the survey's start. Clients query
- * just after a member fails, when a survey takes a second, which may exceed their timeout.
+ * The longest that a Sentinel query waits for a poll of the members (survey), in ms from the poll's start. Clients tend
+ * to query just after a member has failed. A poll then takes a second, which may exceed their timeout.
  */
 const SURVEY_WAIT_MS = 200
 
 export interface ClusterReadiness {
-  /** Undefined while the node is starting. */
+  /** This node's own member record. Undefined while the node is starting. */
   readonly self: MemberReport | undefined
   /** The other members that are ready and not leaving, by name. */
   readonly ready: readonly MemberReport[]
@@ -27,7 +32,11 @@ export interface ClusterReadiness {
   readonly place: 'here' | 'ready' | 'unseen'
 }
 
-/** @param surveyed undefined if no recent survey has ended. Connected members then count as ready */
+/**
+ * Determines which members are ready to serve clients.
+ * @param surveyed the result of the last poll of the members. Undefined if no recent poll has ended; connected members
+ * then count as ready
+ */
 export function computeReadiness(
   isReady: boolean,
   members: readonly MemberReport[],
@@ -53,7 +62,7 @@ export function computeReadiness(
 
 interface Survey {
   readonly ended: Promise<void>
-  /** Resolves after `SURVEY_WAIT_MS` at the latest. */
+  /** Resolves when the poll of the members has ended, or after `SURVEY_WAIT_MS` if that is sooner. */
   readonly waited: Promise<void>
 }
 
@@ -67,13 +76,16 @@ export class ReadinessCache {
     this.#node = node
   }
 
-  /** Returns the readiness for a client's query, waiting at most `SURVEY_WAIT_MS` for a survey. */
+  /**
+   * Returns which members are ready, for a client's Sentinel query. If the cached result is stale, it waits at most
+   * `SURVEY_WAIT_MS` for a new poll of the members.
+   */
   async getCached(): Promise<ClusterReadiness> {
     await this.#refresh()?.waited
     return this.#currentReadiness()
   }
 
-  /** Returns the readiness after waiting for a fresh survey, which takes up to a second. */
+  /** Returns which members are ready, after waiting for a fresh poll of the members, which takes up to a second. */
   async getFresh(): Promise<ClusterReadiness> {
     await this.#refresh()?.ended
     return this.#currentReadiness()

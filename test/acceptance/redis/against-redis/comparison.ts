@@ -90,7 +90,7 @@ export function unpackTransactions(exchanges: readonly Exchange[]): Exchange[] {
   })
 }
 
-/** The elements of an array, as they were sent. */
+/** Splits a RESP array into its elements, each still encoded as it was sent. */
 function partsOf(array: string): string[] {
   let at = headOf(array).length + 2
   const parts: string[] = []
@@ -107,7 +107,10 @@ function partsOf(array: string): string[] {
   return parts
 }
 
-/** @param keepsOrder whether hashes have to be in the order of insertion */
+/**
+ * Whether GoKeyDB's and Redis' replies to a command are equivalent.
+ * @param keepsOrder whether hashes have to be in the order of insertion
+ */
 export function agrees({ words, ours, theirs }: Exchange, before: Exchange | undefined, keepsOrder: boolean): boolean {
   if (ours === theirs) return true
   if (ours[0] !== theirs[0]) return false

@@ -81,7 +81,10 @@ async function collectReplies(port: number, number: number, { batches }: Round):
 
 const shownKinds = new Set<string>()
 
-/** Shows the first difference of a round with the commands that led to it, unless one like it was shown. */
+/**
+ * Prints the differing replies at index `at` of test round `number`, with the commands that led to them. Prints nothing
+ * if a similar difference was already printed.
+ */
 function report(number: number, exchanges: readonly Exchange[], at: number): void {
   const { words, ours, theirs } = exchanges[at]!
   const kind = `${words[0]?.toLowerCase()} ${ours.slice(0, 20)} ${theirs.slice(0, 20)}`.replace(/\d+/g, '')

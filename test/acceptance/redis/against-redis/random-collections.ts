@@ -4,7 +4,10 @@ import { keysOfCommand } from '../../../../src/core/redis/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
 import { ADDING, BLOCKING, EXACT, USUAL } from './templates.js'
 
-/** The kind of elements in a round. `short` elements are also few, so Redis keeps a hash in insertion order. */
+/**
+ * The kind of collection elements that one round of random commands uses. With `short`, collections also stay small, so
+ * Redis keeps a hash in insertion order.
+ */
 export type Elements = 'short' | 'integers' | 'any' | 'many'
 
 /** For each type, the command that lists a key's full contents. */

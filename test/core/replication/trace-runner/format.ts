@@ -1,4 +1,7 @@
-/** The output of traces. Every label is written out here, so that renaming an identifier changes no trace. */
+/**
+ * Formats the output lines of Raft trace files. Every label is a literal here, so that renaming an identifier in the
+ * source changes no trace.
+ */
 import { unreachable } from '../../../../src/base/index.js'
 import type { ConfigurationProposal, GroupView, PersistEffect } from '../../../../src/core/replication/index.js'
 import { decodeConfiguration } from '../../../../protocols/replication/index.js'

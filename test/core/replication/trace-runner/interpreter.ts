@@ -4,7 +4,10 @@ import type { VirtualRaftNode } from '../virtual-node.js'
 import { formatStatus, REJECTIONS } from './format.js'
 import { TraceRecorder } from './recorder.js'
 
-/** Ten round trips, and much less than a heartbeat interval. */
+/**
+ * How long the trace command `deliver` runs the cluster by default, in ms: ten round trips, and much less than a
+ * heartbeat interval.
+ */
 const DELIVER_MS = 20
 
 function parseInteger(word: string | undefined, form: 'NUMBER' | 'NUMBERms' | 'nNUMBER' | 'term=NUMBER'): number {
@@ -18,7 +21,10 @@ export class TraceInterpreter {
   readonly recorder: TraceRecorder
   readonly #cluster: SimulatedRaftCluster
 
-  /** @param header the first command of the trace */
+  /**
+   * Creates the simulated cluster that `header` describes.
+   * @param header the first command of the trace, such as `cluster voters=3`
+   */
   constructor(header: string) {
     const match = /^cluster voters=(\d+)(?: spares=(\d+))?(?: entries-per-append=(\d+))?$/.exec(header)
     if (match === null) throw new Error('a trace begins with "cluster voters=N [spares=N] [entries-per-append=N]"')

@@ -35,14 +35,14 @@ function client(order: Parameters<typeof issue>[1] = {}): { readonly cert: strin
 }
 
 interface Visit {
-  /** The server's end. */
+  /** The server's socket for this connection. */
   readonly accepted: Socket
   readonly name: string | undefined
   readonly session: Buffer
   readonly isResumed: boolean
 }
 
-/** Connects through the gate, and waits until bytes have passed both ways. */
+/** Connects through the TLS gate, and waits until bytes have passed both ways. */
 async function visit({ gate, secure }: TlsFixture, options: ConnectionOptions): Promise<Visit> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -1,4 +1,7 @@
-/** Both front ends behind a TLS gate, in this process. */
+/**
+ * A test fixture that runs the HTTP and Redis servers in this process, behind a `TlsGate`, which accepts their TLS
+ * connections.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
@@ -68,11 +71,11 @@ export interface TlsFixture {
   readonly redis: RedisServer
   readonly gate: TlsGate
   readonly paths: TlsFiles
-  /** The port of both protocols, and that of Redis alone. */
+  /** `port` serves both HTTP and Redis clients. `ownPort` serves only Redis clients. */
   readonly port: number
   readonly ownPort: number
   readonly warnings: readonly string[]
-  /** Opens a connection, by default to `port`. It is closed at the end. */
+  /** Opens a connection without TLS, by default to `port`. The fixture closes it when the test ends. */
   readonly plain: (port?: number) => Socket
   readonly secure: (options?: ConnectionOptions) => TLSSocket
 }
@@ -91,7 +94,10 @@ export const ELSEWHERE = { mayBePlain: () => false }
 
 let sharedNode: Promise<InterceptingNode> | undefined
 
-/** Runs `body` with new servers. They share the node behind the Redis port with earlier ones. */
+/**
+ * Runs `body` with new HTTP and Redis servers behind TLS. The simulated node behind the Redis server is created once,
+ * and shared by all calls.
+ */
 export async function withTls(options: Options, body: (fixture: TlsFixture) => Promise<void>): Promise<void> {
   const warnings: string[] = []
   const note = (message: string): void => {

@@ -38,7 +38,10 @@ export class RecordingEndpoint {
     return `${this.#address}/p2p/${this.peer}` as Multiaddr
   }
 
-  /** @param address without the peer id */
+  /**
+   * Sets the transport of this endpoint, and the address at which other processes reach it.
+   * @param address without the peer id
+   */
   attach(transport: Transport, address: string): this {
     this.#address = address
     this.#transport = new Proxy(transport, {
@@ -120,9 +123,9 @@ export interface TransportWorld {
   breakAll(): void
   /** Lets time pass until a condition holds. @throws {Error} with `what` if it never does */
   until(what: string, condition: () => boolean): Promise<void>
-  /** Ends everything. */
+  /** Stops all processes and their network. */
   end(): Promise<void>
 }
 
-/** Address without `/p2p/…`. */
+/** Removes the peer id (`/p2p/…`) from an address. */
 export const bare = (address: Multiaddr): Multiaddr => address.replace(/\/p2p\/.*$/, '') as Multiaddr

@@ -48,7 +48,10 @@ export class RealTransportWorld implements TransportWorld {
     return await this.#start(this.#process(original).privateKey)
   }
 
-  /** @param oldWire the earlier process's link, which leads to the new process from now on */
+  /**
+   * Starts an endpoint with this identity, behind a TCP proxy.
+   * @param oldWire after a restart, the previous process's proxy, which from now on forwards to the new process
+   */
   async #start(privateKey: PrivateKey, oldWire?: FaultyLinkProxy): Promise<RecordingEndpoint> {
     const endpoint = new RecordingEndpoint()
     const transport = await createTransport(

@@ -36,7 +36,7 @@ function send(from: RecordingEndpoint, to: RecordingEndpoint, texts: Iterable<st
   return sent
 }
 
-/** The behaviour of snapshot streams in any transport. */
+/** Defines the conformance tests for snapshot streams, which every transport must pass. */
 export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting): void {
   const opened = async (at: RecordingEndpoint, count = 1): Promise<number> => {
     await world().until('a snapshot is opened', () => at.of('snapshot-opened').length >= count)

@@ -17,7 +17,10 @@ import { converse } from '../../redis/fixture.js'
 import { CLOSED, RespClient } from '../../redis/resp-client.js'
 import { until } from '../../../waiting.js'
 
-/** The connection limit of a node with the least memory: 512, plus the spare connections and the reserve. */
+/**
+ * The most connections that a node with the least memory accepts: its limit of 512, plus `SPARE_CONNECTIONS` and the
+ * reserve of its connection budget.
+ */
 const CONNECTIONS_MAX = 594
 const FLOOD_COUNT = 800
 const MEMORY_MIB = 256

@@ -13,7 +13,7 @@ const OPEN_PATHS = ['/', '/page.js', '/page.css', '/livez', '/readyz', '/openapi
 
 interface Target {
   readonly urls: readonly [string, string, string]
-  /** The secrets by name. `wrong` never was a token. */
+  /** The token secrets, by token name. The secret under `wrong` was never issued. */
   readonly tokens: Record<string, string>
 }
 
@@ -21,7 +21,10 @@ const nodes = new Cluster({ environment: { GOKEYDB_NETWORK_ACCESS_LOG: 'true' } 
 let started: Promise<Target> | undefined
 const cluster = (): Promise<Target> => (started ??= start())
 
-/** Starts three nodes. The first trusts its machine. The others require a token from every client. */
+/**
+ * Starts three nodes. The first accepts clients on its own machine without a token. The others require a token from
+ * every client.
+ */
 async function start(): Promise<Target> {
   const first = await nodes.launch('node0', { flags: ['--partitions', '2'] }).ready()
   const options = { flags: ['--join', first.multiaddr], environment: { GOKEYDB_NETWORK_REQUIRE_TOKEN: 'true' } }
