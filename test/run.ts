@@ -100,8 +100,9 @@ function batchesOf(files: readonly string[]): string[][] {
 }
 
 /**
- * Runs files in one process, until one fails, and takes them out of `files`. The exit status is attributed to the last
- * file. The process leads a process group, whose remaining processes are ended afterwards.
+ * Runs test files in one child process until one fails, and removes those that have run from `files`. The process's
+ * exit status counts for the last file that ran. The child leads a process group, whose remaining processes are killed
+ * afterwards.
  */
 async function runBatch(files: string[]): Promise<void> {
   const env: NodeJS.ProcessEnv = { ...process.env, NO_COLOR: '1' }

@@ -16,8 +16,9 @@ interface Outcome {
 }
 
 /**
- * Linux shares the processors between sessions before it looks at the priority of a process, and each suite is a
- * session. So the session's autogroup needs the lowest priority too.
+ * A shell prefix that gives a suite the lowest CPU priority. `renice` alone is not enough: Linux divides CPU time among
+ * sessions (autogroups) before it looks at a process's priority, and each suite is a session. So the autogroup gets the
+ * lowest priority too.
  */
 const LOWEST_PRIORITY = '{ renice -n 19 -p $$; echo 19 >/proc/self/autogroup; } >/dev/null 2>&1; '
 

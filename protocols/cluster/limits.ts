@@ -73,7 +73,10 @@ export const MAP_GROUP_COUNT_MAX = MAP_PARTITION_COUNT_MAX
  * that splits or merges each partition once, and moves it once, needs half this many steps.
  */
 export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
-/** Stages of a plan: one for each of the three kinds of step, plus space for kinds that newer versions might add. */
+/**
+ * Maximum number of stages in the report of a plan (a change of the number of partitions). A stage is all steps of one
+ * kind: splits, moves or merges. The limit leaves room for kinds that newer versions might add.
+ */
 export const PLAN_STAGE_COUNT_MAX = 8
 
 /**

@@ -46,7 +46,8 @@ export interface Command {
   readonly write: LoggedWrite
   /**
    * When the origin (the client's node) accepted the write, as Unix time in ms, at least 1. Only members without
-   * replicas set it. Such an origin's session may be forgotten (`src/core/kv/FORGETTING.md`, "The rule").
+   * replicas set it, because their deduplication sessions may be dropped. A write as old as a dropped session is never
+   * applied, since it might be a retry (`src/core/kv/FORGETTING.md`, "The rule").
    */
   readonly beganMs?: number
 }

@@ -66,8 +66,8 @@ type Arguments<Fields> = (Fields extends { value: 'required' } ? { readonly valu
   (Fields extends { expiry: 'optional-or-keep' } ? { readonly expiry?: Expiry | 'keep' } : unknown)
 
 /**
- * How an operation changes its key. A replica implements this (`src/core/kv/transaction-evaluation.ts`), and so does the Redis
- * front end, to predict what a replica will do.
+ * How an operation changes its key. A replica implements this (`src/core/kv/transaction-evaluation.ts`), and so does
+ * the Redis front end, to predict what a replica will do.
  */
 export interface KeyEditor {
   /** Resolves an expiry to a Unix time in ms. Returns undefined for no expiry. */

@@ -1,4 +1,7 @@
-/** The codec of `ProgramOutput`. It is hand-written, because it keeps the order of messages across two fields. */
+/**
+ * The codec of `ProgramOutput`. It is hand-written, because ordinary and sharded pub/sub messages use two different
+ * protobuf fields, but their relative order must be kept.
+ */
 import { namesByNumber } from '../fields.js'
 import { DecodeError, Reader, Writer } from '../types/index.js'
 import { readWords, wordsCodec } from './codecs.generated.js'

@@ -25,7 +25,10 @@ const TYPE_SHIFT = 4
  */
 const PART_SIZE_BYTES_MAX = TREE_RECORD_SIZE_BYTES_MAX + 1024
 
-/** Which part of a collection a saved key is. Each part has the key's expiry. */
+/**
+ * A backup saves a collection in one or more parts (chunks), each as a `SavedKey` with the collection's key and expiry.
+ * This identifies one such part.
+ */
 export interface Part {
   readonly type: CollectionType
   /** The part's index in its collection, from 0. */

@@ -32,9 +32,10 @@ export function encodeElement(element: Element): ByteString {
 }
 
 /**
- * Takes as many elements as fit into one part. The boundary depends only on the elements, so equal collections have
- * equal parts.
- * @param encodedAt gives the elements from `from` (included) to `to` (excluded), as `encodeElement` makes them
+ * Takes as many elements as fit into one part (chunk) of a saved collection. Where the part ends depends only on the
+ * elements, so equal collections have equal parts.
+ * @param encodedAt returns the element at an index, from `from` (included) to `to` (excluded), as `encodeElement`
+ * encodes it
  */
 export function cutPart(
   encodedAt: (at: number) => ByteString,

@@ -14,8 +14,8 @@ export const LINEAGE_MARK_MAX = 2 ** 48
  * mark, later starts add none until a peer has accepted a process that runs on this disk.
  *
  * A peer stores the newest mark of each disk that it accepts, and later compares the node's lineage with that mark
- * (`compareLineage`). It does not store the mark of a copy that it rejects. Otherwise that copy would match the stored mark
- * at its next start and be accepted.
+ * (`compareLineage`). It does not store the mark of a copy that it rejects. Otherwise that copy would match the stored
+ * mark at its next start and be accepted.
  */
 export interface Lineage {
   /** The total number of marks (random numbers, added at node starts), including those no longer stored. */

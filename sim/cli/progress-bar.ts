@@ -8,7 +8,8 @@ export const createProgressBar = (unit: string): SingleBar =>
       barsize: 24,
       clearOnComplete: true,
       noTTYOutput: true,
-      // Truncates long lines. The default turns off the terminal's wrapping, which would stay off after Ctrl-C.
+      // Despite its name, this option makes cli-progress truncate long lines. By default it disables line wrapping in
+      // the terminal instead, and wrapping would stay disabled after Ctrl-C.
       linewrap: true
     },
     Presets.shades_classic

@@ -43,7 +43,10 @@ export interface SegmentDiskOptions extends MediumHooks {
  * values and no corruption. Only `harm` corrupts records. The `lie` fault (false durability) is not supported.
  */
 export class SegmentDisk extends VirtualDisk {
-  /** If set, transforms each value before `contents` returns it. */
+  /**
+   * If set, transforms each value before `contents` returns it. `DamageInjector` uses this to show the marker of a lost
+   * value as the value that was originally written.
+   */
   asWritten: ((key: Uint8Array, value: Uint8Array) => Uint8Array) | undefined
   readonly #options: SegmentDiskOptions
   readonly #files: VirtualFiles
@@ -140,8 +143,8 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * Opens the log. Keeps the production thresholds for large values, because the node code splits its records at the
-   * same sizes.
+   * Opens the log. Its size thresholds for large values keep their production defaults, because the node's code depends
+   * on the same thresholds.
    * @throws {DiskError}
    */
   #openLog(): SegmentLog {
@@ -257,11 +260,11 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * Simulates a crash. With `loses` = `nothing` the process is killed, with `everything` the power fails, and other
-   * values choose at random. The append in progress may survive or tear. If a batch that was reported as durable is
-   * only in the page cache, the crash is always a kill, because the report cannot be undone (`sim/segment-log` tests
-   * that power failure).
-   * @returns the outcome for the database
+   * Simulates a crash. If `loses` is `nothing`, only the process is killed. If it is `everything`, the power fails.
+   * Other values choose one of the two at random. The append in progress may survive or tear. The power never fails
+   * while a batch that was reported as durable is only in the page cache, because that report cannot be undone
+   * (`sim/segment-log` tests this case).
+   * @returns which of the database's pending writes survived
    */
   override crash(loses: CrashLoss = 'everything'): CrashOutcome {
     const { random } = this.#options

@@ -11,8 +11,8 @@ import type { ReplicaModel } from './replica-model.js'
  * that each replica has stored, not from a cluster map. Each bucket has its own sum, so that a replica's sum can be
  * recomputed when its partition splits or absorbs another partition.
  *
- * On disk, a bucket has two key ranges, called its front and back sides (`BucketDoubleBuffer` in src/node). Only one side
- * holds the current data. The other can receive a snapshot.
+ * On disk, a bucket has two key ranges, called its front and back sides (`BucketDoubleBuffer` in src/node). Only one
+ * side holds the current data. The other can receive a snapshot.
  */
 export class BucketDigestTable {
   /** Maps the hash of each record's key to the hash that the record adds to its bucket's sum. */

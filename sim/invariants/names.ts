@@ -125,12 +125,14 @@ export const RUN_GUARANTEES = {
    */
   status: 'the status that a node reports for a healed cluster is correct',
   /**
-   * Checked only in scenarios with nodes behind NAT (`homes`). Every node must also report who is relayed by whom. If
-   * the reported tolerance allows it, a relay is then killed: writes must continue, and the others must connect again.
+   * Checked only in scenarios with nodes behind NAT (`homes`). Every node must also report which connections use which
+   * relay. If the cluster reports that it tolerates a node failure, a relay is then killed: writes must continue, and
+   * the remaining nodes must reconnect.
    */
   routes: 'in a healed cluster all members are connected, and through a relay only where no direct way is open',
   /**
-   * A token counts as revoked from the revocation's "done" response. A rejected write must not be applied later either.
+   * A token counts as revoked once the revocation command has returned "done". A write that was rejected because of the
+   * revocation must not be applied later either.
    */
   revocation: 'no default read or write succeeds that began after its token was revoked',
   /** Requests get responses, and all keys can be read and written again. */
@@ -142,8 +144,8 @@ export const RUN_GUARANTEES = {
    */
   'one-self': 'a copy of a node is never ready',
   /**
-   * This check and the next run only if all nodes start with `--expect N` (`Scenario.alike`). Such a scenario has fewer
-   * than 2N starts on an empty disk, or no faults.
+   * This check and the next run only if all nodes start with `--expect N` (`Scenario.alike`). With faults, 2N empty
+   * nodes could form two clusters, so such a scenario has fewer than 2N starts on an empty disk, or no faults.
    */
   'one-cluster': 'nodes that start alike bootstrap one cluster',
   'bootstrap-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
@@ -165,11 +167,12 @@ export const RUN_GUARANTEES = {
    */
   'damage-healed': 'a healed cluster finds and repairs all damage, and then reports none',
   /**
-   * No replica is resynced without need. Checked only in runs where no replica moves. It is also a violation if a scrub
-   * blames a replica without a majority, or although nothing was damaged.
+   * No replica is resynced (replaced by a snapshot) without need. Checked only in runs where no replica moves. It is
+   * also a violation if a scrub reports a replica as wrong although no majority disagrees with it, or nothing was
+   * damaged.
    */
   'needless-resync': 'a replica is replaced only if it is outvoted or behind, or a repair by value cannot fix it',
-  /** This check and the next seven run only in scenarios with a `pubsub` step. They are in `sim/pubsub`. */
+  /** The `pubsub-` checks run only in scenarios with a `pubsub` step. They are in `sim/pubsub`. */
   'pubsub-delivery': 'a subscriber gets only what was published to a topic that it has at that moment',
   'pubsub-order': 'the messages of one node arrive in the order in which they were published',
   'pubsub-once': 'a subscriber gets a message at most once for each of its topics',
@@ -197,8 +200,8 @@ export const STORE_GUARANTEES = {
   drains: 'a full disk rejects commands that only add data, and lets workers empty a queue',
   trees: 'each record of a tree is reached once and counted, and garbage is removed',
   /**
-   * The check covers conflicts, revisions, reads and counts. A write with the outcome `unchanged` must be in no log,
-   * and an `unknown` one at most once.
+   * Responses are compared with a reference model of the store: conflicts, revisions, reads and counts. A failed write
+   * with the outcome `unchanged` must be in no Raft log. One with the outcome `unknown` may be logged at most once.
    */
   'store-results': "every response is the model's, at a point between the call and the response",
   /**

@@ -112,7 +112,10 @@ export class PartitionHistory {
       )
   }
 
-  /** A sealed replica on a disk must be equal to all other replicas that were sealed in the same map epoch. */
+  /**
+   * Checks that a sealed replica (closed for reads and writes before a merge) has the same state as the first replica
+   * that was seen sealed in the same epoch of the cluster map.
+   */
   checkSealed({ node, sealed, revision, dataHash, recordHash }: ReplicaModel): void {
     const first = this.#seals.get(sealed)
     if (first === undefined) this.#seals.set(sealed, { node, revision, dataHash, recordHash })
@@ -145,8 +148,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Reports the node's pending suspicious commit (`#doubtfulCommit`) as a violation. Called when the node submits a
-   * disk batch, which was the last chance for a configuration change to justify that commit.
+   * If the node has a pending `#doubtfulCommit` (an entry committed without a known durable majority), reports it as a
+   * violation. Called when the node submits a disk batch: a new Raft configuration that justified the commit would have
+   * been seen by then.
    */
   settleDoubt(node: string): void {
     if (this.#doubtfulCommit?.node !== node) return
@@ -155,8 +159,8 @@ export class PartitionHistory {
   }
 
   /**
-   * Drops the node's suspicious commit without reporting it, when its process ends. An in-memory configuration change,
-   * now lost, may have justified that commit.
+   * Drops the node's pending `#doubtfulCommit` (an entry committed without a known durable majority) when its process
+   * ends. It is not reported, because a Raft configuration that was only in memory may have justified the commit.
    */
   forgetDoubt(node: string): void {
     if (this.#doubtfulCommit?.node === node) this.#doubtfulCommit = undefined
@@ -336,6 +340,9 @@ export class PartitionHistory {
   }
 }
 
-/** Whether a log has an entry, or had it before compaction: only committed and applied entries are compacted. */
+/**
+ * Whether the log has the entry with this index and term. A compacted entry counts as present without comparing its
+ * term, because only committed and applied entries are compacted.
+ */
 const holds = (log: RunLengthTermLog, index: number, term: number): boolean =>
   index < log.base || log.termAt(index) === term

@@ -19,7 +19,7 @@ const ROUND_GROWTH = 4
 export interface KeysResult {
   /** `illegal` if the history of any key is illegal; otherwise `unknown` if the search for any key reached a limit. */
   readonly verdict: Verdict
-  /** The first key whose result equals `verdict`; undefined if all are ok. */
+  /** The first key whose history has the verdict in `verdict`; undefined if all histories are linearizable. */
   readonly key: string | undefined
   /**
    * The result for each key, in the order of the histories. The search stops at the first illegal history; keys still

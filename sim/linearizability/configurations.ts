@@ -13,7 +13,10 @@ const WORD_BYTES = 4
  */
 export class VisitedConfigurationSet {
   readonly #bits: Uint32Array
-  /** The length of a row in 32-bit words: one for the hash, the rest for the bitset. */
+  /**
+   * Each visited configuration is stored as one row of `#rows`. This is a row's length in 32-bit words: one for the
+   * hash, the rest for the bitset of linearized operations.
+   */
   readonly #rowWords: number
   readonly #memoryBytesMax: number
   #rows: Uint32Array

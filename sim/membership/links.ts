@@ -79,8 +79,8 @@ export const DIAL_TIMEOUT_US = 5_000_000
  * The effect of packet loss on a stream. A lost message is retransmitted after 200 ms, 400 ms, 800 ms … until it
  * arrives, and later messages wait for it. After 15 s, the stream is reset instead: both sides learn of that, and
  * messages in flight are lost. A dial is attempted at 0, 1 and 3 s, and succeeds if one message gets through in each
- * direction. If all attempts fail, `StreamNetwork` ends the dial after 5 s. Lost acknowledgements are not modelled, because
- * they would only cost bandwidth.
+ * direction. If all attempts fail, `StreamNetwork` ends the dial after 5 s. Lost acknowledgements are not modelled,
+ * because they would only cost bandwidth.
  */
 export class LossyLinkModel implements LinkModel {
   readonly resetAfterUs = RESET_AFTER_US

@@ -46,7 +46,10 @@ export interface Figure {
   readonly note?: string
 }
 
-/** The row of one figure; a figure that could not be measured (NaN) misses its target. */
+/**
+ * Builds the results table's row for one measurement. A value that could not be measured (NaN) counts as missing its
+ * target.
+ */
 export function row(figure: Figure): Row {
   const { target, value } = figure
   const unit = figure.unit ?? ''

@@ -119,7 +119,8 @@ export class MembershipWorld {
   }
 
   /**
-   * Blocks a member until `release` is called: it neither sends nor handles messages. `BlockedMemberBuffer` describes this fault.
+   * Blocks a member until `release` is called: it neither sends nor handles messages. `BlockedMemberBuffer` describes
+   * this fault.
    */
   block(node: MemberNode): void {
     node.anomaly ??= new BlockedMemberBuffer()

@@ -37,8 +37,8 @@ export interface Edit {
 
 /**
  * One planted bug, which the simulator must find; otherwise it would miss real bugs of that kind
- * (`docs/internals/measurements.md`, "Coverage of random faults"). The code still compiles without type errors, and differs
- * only in this bug.
+ * (`docs/internals/measurements.md`, "Coverage of random faults"). The code still compiles without type errors, and
+ * differs only in this bug.
  */
 export interface Mutant extends Edit {
   /** The mutant's unique name, in kebab case. */

@@ -12,7 +12,7 @@ const OPERATIONS_PER_SECOND = 12
 
 /**
  * Draws a scenario with blocks (bulk writes), transactions and watches, during the faults of `scalingScenario` and a
- * frozen node. Some seeds add scans, backups, clears, a frequent scrub, or the real log.
+ * paused node. Some seeds add scans, backups, clears, a frequent scrub, or the production `SegmentLog`.
  */
 export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/blocks`)

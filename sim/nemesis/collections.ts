@@ -67,8 +67,8 @@ function drawFaultyScenario(seed: string, options: DrawOptions, random: Prng): S
 }
 
 /**
- * Draws a scenario in which processes end and partitions split, merge and move, but without message delays or clock
- * faults.
+ * Draws a scenario for checking the order of queues: processes end and partitions split, merge and move, but there are
+ * no message delays or clock faults.
  */
 function drawOrderlyScenario(seed: string, options: DrawOptions, random: Prng): Scenario {
   const base = scaling(seed, options, random)

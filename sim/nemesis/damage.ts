@@ -18,16 +18,17 @@ const DURATION_US_MAX = 4_000_000
 const FIRST_DAMAGE_US = 1_500_000
 const COLD_KEY_COUNT = 12
 /**
- * Segment log settings that keep a third of the values in the database rather than in segment files, so that a `damage`
- * step finds records there without waiting for the log's timer.
+ * Segment log settings for scenarios with damage. All values are padded, but a third stay small enough to be stored in
+ * the database rather than in segment files. Checkpoints are frequent, so that a `damage` step finds records in the
+ * database without waiting for the log's timer.
  */
 const SEGMENTS = { paddedOneIn: 1, checkpointBytes: 1024, tickUs: 500_000 }
 
 /**
  * Draws a scenario in which records are damaged on every node, on top of other faults, while the nodes scrub every few
  * seconds. In two seeds of three, partitions split, merge and move. In the others, replicas stay in place, and half of
- * those have forgeries (well-formed but wrong records). If replicas moved, a snapshot could spread one to a majority.
- * One seed in five destroys all replicas of a few keys.
+ * those seeds forge records (well-formed but wrong). Forgeries are not combined with moves, whose snapshots could copy
+ * a forged record to a majority. One seed in five destroys all replicas of a few keys.
  */
 export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/damage`)
@@ -56,8 +57,8 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     const unchanged = { like: undefined, partitions: undefined, groups: undefined }
     steps.push(later({ do: 'edit', node: 'any running', ...unchanged, replicas: replicas - 1 }))
   }
-  // No scans if values are destroyed, because a scan cannot get past a lost key. Neither scans nor backups if values
-  // are forged, because both would see the forgery.
+  // Choose the clients that read all keys. If values are destroyed, use backups, because a scan cannot get past a lost
+  // key. If values are forged, use neither, because both would return the forged value.
   const reader = destroys ? 'backups' : random.pick(['backups', 'scans'] as const)
   const hasStore = flavour !== 'forging' && random.chance(2, 5)
   // Drop `replaceAfterMs`, so that the cluster does not quickly replace absent members. A replaced member could hold

@@ -10,9 +10,9 @@ const DURATION_US_MAX = 3000 * US_PER_MS
 
 /**
  * Draws a scenario in which all nodes start with `--expect N` (bootstrap a cluster once N nodes agree), at once or one
- * after another. In most seeds, nodes start on an empty disk fewer than 2N times, and faults target the steps of the
- * bootstrap. In the other seeds there are 2N or more such starts, and the only fault is slow links. Either way, exactly
- * one cluster must form.
+ * after another. Exactly one cluster must form. Faults could let 2N empty nodes form two clusters. So in most seeds
+ * there are fewer than 2N starts on an empty disk, and faults target the steps of the bootstrap. In the other seeds
+ * there are 2N or more, and the only fault is slow links.
  */
 export function expectingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/expect`)

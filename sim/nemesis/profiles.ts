@@ -67,8 +67,8 @@ export interface Profile<Name extends string = string> {
    */
   readonly rejects?: ReadonlyArray<'nodes' | 'ops'>
   /**
-   * Adds this feature to a scenario built by earlier profiles in the table. If undefined, the profile combines only
-   * with later ones.
+   * Adds this profile's feature to a scenario that earlier profiles in `PROFILES` have built. If undefined, this
+   * profile must generate the scenario itself, and only later profiles can be added to it.
    */
   readonly decorate?: (seed: string, base: Scenario, options: ProfileOptions) => Scenario
   /** The probability, in percent, that this profile is added to a compatible seed. */

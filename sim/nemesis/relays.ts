@@ -48,7 +48,7 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   const partitions = random.between(1, 2)
   const electionUs = 1000 * TIMERS.electionTimeoutMsMax
   const faults = drawFaults(new Prng(`${seed}/faults`), { names, partitions, durationUs, electionUs })
-  // Keeps only half of the faults, or few connections would last long enough to be relayed.
+  // Keep only half of the faults. With all of them, connections would break too often for relaying to be tested.
   steps.push(...faults.steps.filter(({ action }) => action.do === 'heal' || random.chance(1, 2)))
   for (let atUs = random.below(durationUs); atUs < durationUs; atUs += random.between(US_PER_S, 6 * US_PER_S)) {
     const node = random.pick(open)

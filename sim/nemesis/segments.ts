@@ -2,8 +2,9 @@ import { KIB, Prng } from '../../src/base/index.js'
 import type { Scenario, Step } from '../scenario/index.js'
 
 /**
- * The factor by which link bandwidth is raised, because padded values make frames about this many times larger.
- * Otherwise sending one frame could outlast the time allowed for healing.
+ * The factor by which link bandwidth is raised in runs on the `SegmentLog`. Those runs pad clients' values, which makes
+ * frames about this many times larger. Without more bandwidth, one frame could take longer than the cluster is given to
+ * recover.
  */
 const BANDWIDTH_FACTOR = 20
 

@@ -111,7 +111,10 @@ function drawStore(
   return addFaults(scenario, [...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))])
 }
 
-/** In a third of the seeds, shrinks the change history so far that watchers get a reset when they reconnect. */
+/**
+ * In a third of the seeds, keeps so little change history that a reconnecting watch cannot resume, and has to start
+ * over (a reset).
+ */
 export const withShortHistory = (seed: string, tuning: Scenario['tuning']): Scenario['tuning'] =>
   new Prng(`${seed}/history`).chance(1, 3) ? { ...tuning, historyBytes: 500 } : tuning
 

@@ -44,9 +44,11 @@ export function validateProfiles(
 }
 
 /**
- * Draws the profiles (scenario features) of a seed, in the order of `PROFILES`. Only profiles listed after the one that
- * generates the scenario are added, so that each generator keeps its share of the seeds.
- * @param required a valid combination. If none of them generates a scenario, a profile that does is drawn
+ * Draws the profiles (scenario features) of a seed, in the order of `PROFILES`. The first one generates the scenario.
+ * Only profiles listed after it are added, because an earlier one could become the generator instead, which would skew
+ * how often each generator is used.
+ * @param required profiles that must be included; a valid combination. If none of them generates a scenario, a profile
+ * that does is drawn
  */
 export function drawProfiles(seed: string, required: readonly ProfileName[], overrides: Overrides): ProfileName[] {
   const names = [...required]
@@ -78,8 +80,8 @@ export function combineProfiles(seed: string, names: readonly ProfileName[], opt
     assert(decorate !== undefined, `--${name} cannot be added to --${first.name}`)
     scenario = decorate(seed, scenario, options)
   }
-  // Do not retarget the steps if only `--segments` was added. A seed then has the same steps on the disk model and on
-  // the production `SegmentLog`, so the two runs can be compared.
+  // `retargetSteps` maps out-of-range partition ids to existing partitions. Skip it if only `--segments` was added. A
+  // seed then has the same steps on the disk model and on the production `SegmentLog`, so the two runs can be compared.
   if (others.some(({ name }) => name !== 'segments')) scenario = retargetSteps(scenario)
   return { ...scenario, about: `${scenario.about} With ${others.map(({ name }) => `--${name}`).join(' ')}.` }
 }

@@ -4,7 +4,10 @@ import type { ChannelName } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { Queued } from './channel-queue.js'
 
-/** One end of a connection, as seen by a link (one direction of the connection). `ConnectionEnd` implements this interface. */
+/**
+ * One end of a connection, as seen by a link (one direction of the connection). `ConnectionEnd` implements this
+ * interface.
+ */
 export interface LinkEnd {
   readonly owner: { readonly self: PeerId }
   readonly peer: { readonly id: PeerId }

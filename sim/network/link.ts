@@ -82,9 +82,9 @@ export class VirtualLink {
   /** Frames that wait until the limited bandwidth allows their transmission. */
   readonly #waiting: StreamScheduler
   /**
-   * Frames that were sent at the current instant on a link without a bandwidth limit. This queue does not delay them,
-   * but only enforces the real transport's limits. The real transport queues frames until the sender's turn has ended,
-   * and drops those that exceed its limits.
+   * Frames that were sent at the current instant (one turn of the sender's event loop) on a link without a bandwidth
+   * limit. The real transport queues frames until the turn ends, and drops those that exceed its limits. This queue
+   * only simulates those drops, and delays nothing.
    */
   readonly #turn: ChannelQueue<Frame>
   /** The time at which the frames in `#turn` were sent. */
@@ -240,7 +240,10 @@ export class VirtualLink {
     }
   }
 
-  /** Loses a frame. Its sender will notice this later. */
+  /**
+   * Handles a frame that was not delivered. If the link is cut or the other end is closed, the sender notices after a
+   * delay that the connection is dead.
+   */
   #loseFrame(end: LinkEnd): void {
     if (this.isCut) {
       end.isSilent = true
@@ -279,7 +282,10 @@ export class VirtualLink {
   }
 }
 
-/** Maximum delay in µs, almost nine minutes, so that all intermediate results are exact integers. */
+/**
+ * Maximum delay in µs, almost nine minutes. Up to this limit, drawing a random delay needs only exact integer
+ * arithmetic.
+ */
 const DELAY_US_MAX = 2 ** 29 - 1
 
 function validateOptions(options: LinkOptions): LinkOptions {

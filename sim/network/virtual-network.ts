@@ -18,7 +18,8 @@ export { VirtualTransport } from './virtual-transport.js'
 
 /**
  * If a connected peer connects again, the process on the older connection has this many µs to respond. Otherwise the
- * newer connection replaces the older one. The real transport has the same limit (src/net/transport/peer-process-identifier.ts).
+ * newer connection replaces the older one. The real transport has the same limit
+ * (src/net/transport/peer-process-identifier.ts).
  */
 const INCUMBENT_RESPONSE_US = 1_500_000
 /** Maximum size in bytes of a frame of random bytes that `garble` injects. */
@@ -85,8 +86,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /**
-   * Whether transports relay for each other. True only once `setHomes` has been called, so that other scenarios can
-   * test two nodes that no relay connects.
+   * Whether transports relay for each other. True only in scenarios with NAT (`setHomes`). In other scenarios, a cut
+   * must really disconnect two nodes, so no relay may bypass it.
    */
   get hasRelays(): boolean {
     return this.#homes !== undefined

@@ -55,14 +55,16 @@ export interface TransportNetwork {
   isHidden(address: string, from: string): boolean
   /** Whether transports relay for each other. */
   readonly hasRelays: boolean
-  /** The process with this peer id, if a chain of working connections leads to it from `requester`; otherwise undefined. */
+  /**
+   * The process with this peer id, if a chain of working connections leads to it from `requester`; otherwise undefined.
+   */
   lookUp(requester: VirtualTransport, peer: PeerId): VirtualTransport | undefined
   /** Returns the one-way link from the address `from` to the address `to`. */
   link(from: string, to: string): VirtualLink
   /**
    * Connects two processes after a dial has succeeded, unless they are already connected.
-   * @param isRequested true if the node called `dial` and must be told the result; false if the transport dialled on its
-   * own to send a frame
+   * @param isRequested true if the node called `dial` and must be told the result; false if the transport dialled on
+   * its own to send a frame
    * @param legs given if the connection is relayed
    */
   connect(dialler: VirtualTransport, dialled: VirtualTransport, isRequested: boolean, legs?: Legs): void
@@ -91,7 +93,10 @@ export class VirtualTransport implements Transport, EndOwner {
   /** The process that accepted the last `dial` of each address. */
   readonly #lastDialled = new Map<string, VirtualTransport>()
   #relays: readonly PeerId[] = []
-  /** The number of relay requests sent to members that are not among `#relays`. */
+  /**
+   * Counts attempts to relay through members that are not among `#relays`. `#relayCandidates` uses it as an offset, so
+   * that it tries those members in rotation.
+   */
   #relayRequestCount = 0
   #isAlive = true
 
@@ -325,8 +330,9 @@ export class VirtualTransport implements Transport, EndOwner {
       if (!isResponsive(first) || (isReserved && !isResponsive(second))) return this.events.after(DIAL_TIMEOUT_US, next)
       if (!isReserved) return next()
       this.#network.connect(this, other, false, [first, second])
-      // Start a timeout if the connection is not open yet. It may be waiting for an older connection of the same peer
-      // to time out, and may lose its links to the relay meanwhile, so that it never opens.
+      // If the connection did not open at once, fail the dial after a timeout, because it may never open. It may be
+      // waiting for an older connection of the same peer to time out, and a connection to the relay may break
+      // meanwhile.
       if (peer.ends.length === 0) this.events.after(DIAL_TIMEOUT_US, failed)
     })
   }

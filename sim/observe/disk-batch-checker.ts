@@ -62,7 +62,8 @@ export class DiskBatchChecker extends DiskModelUpdater implements RecordVisitor 
     commitIndex: number
   ): ReturnType<DiskModelUpdater['hardState']> {
     const replica = this.node.replica(partition)
-    // A retired replica keeps only its term and vote, so its commit index may decrease.
+    // When a replica is retired (removed from its Raft group), only its term and vote are kept. Its stored commit index
+    // may then decrease, which is no violation.
     this.#checks.hardState(
       replica,
       term,

@@ -97,13 +97,14 @@ export interface RecordVisitor {
    */
   sides(sides: Sides): void
   /**
-   * Called when a snapshot starts to arrive. It is written as a draft into the unused one of each bucket's two key
-   * ranges on disk. With `isReplaced`, the draft has replaced the partition's data.
+   * Called for the record that tracks an incoming snapshot. Each bucket has two key ranges on disk, and the snapshot is
+   * written into the unused one, as a draft. `isReplaced` is true once the draft has replaced the partition's data.
    */
   draft(partition: number, isReplaced: boolean): void
   /**
-   * Reports a client data record. `hash` is 0 if it was deleted. `isBack` says which of the bucket's two key ranges on
-   * disk holds it, which affects `key` but not `hash`.
+   * Reports a client data record. `key` is the hash of its key on disk. `hash` is the hash of the record, or 0 if it
+   * was deleted. Each bucket has two key ranges on disk, and `isBack` is true for the second; `hash` is the same in
+   * both. `isKey` is false for internal records, such as the expiry index.
    */
   data(bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void
 }

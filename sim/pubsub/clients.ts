@@ -157,8 +157,8 @@ export class PubSubWorkload {
     const limitUs = Math.max(RESPONSE_US_MAX, Math.round(node.clock.delayUs(deadlineMs, events.nowUs)))
     const check = (): void => {
       if (call.respondedUs < Infinity || !transport.isAlive) return
-      // Count the time limit from the end of the last pause, which may have begun before the node started the call's
-      // timeout.
+      // A paused process cannot reply. So count the time limit from the end of its last pause: the node may not have
+      // started the call's timeout until then.
       const leftUs = pauseEndUs(process) + limitUs - events.nowUs
       if (leftUs > 0) events.after(leftUs, check)
       else this.#violate('pubsub-reply', `${what} got no reply within 2 s`, node.name)

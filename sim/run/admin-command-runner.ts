@@ -76,9 +76,9 @@ export class AdminCommandRunner {
   }
 
   /**
-   * Like the command `gokeydb leave`, this watches whether the member really leaves. If other members are lost in the
-   * meantime, the cluster may revoke the removal; this method then sets `command.isRevoked`. The watch begins when the
-   * request is sent, because the response may arrive after the revocation.
+   * Polls the cluster maps to see whether the member really leaves, like the command `gokeydb leave`. If other members
+   * are lost in the meantime, the cluster may cancel the removal; this method then sets `command.isRevoked`. Polling
+   * begins when the request is sent, because the response may arrive after the cancellation.
    */
   #watch(command: Command, member: number): void {
     let wasLeaving = false

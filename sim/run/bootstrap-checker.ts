@@ -10,7 +10,10 @@ export interface BootstrapCheckerContext {
   /** How many nodes must agree to bootstrap a cluster (`--expect N`). */
   readonly expected: number
   violate(invariant: 'one-cluster' | 'bootstrap-agreed', text: string, node: string): void
-  /** Reports a bootstrap event. `node` is the proposer. */
+  /**
+   * Reports that a node has promised to join a proposed cluster, or that a cluster was bootstrapped. `node` is the node
+   * that proposed the cluster.
+   */
   onEvent(event: 'promised' | 'bootstrapped', node: string): void
 }
 

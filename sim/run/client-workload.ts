@@ -45,8 +45,8 @@ export class ClientWorkload {
   #isActive = true
 
   /**
-   * @param paddedOneIn see `SegmentSetup`. Only the nodes see the padding: requests, responses and the history have the
-   * short values
+   * @param paddedOneIn one in this many values is padded to a large size, or none if 0 (see `SegmentSetup`). Only the
+   * nodes see the padding: requests, responses and the history have the short values
    */
   constructor(world: World, seed: string, listener: ClientsListener, paddedOneIn = 0) {
     this.#paddedOneIn = paddedOneIn

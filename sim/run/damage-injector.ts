@@ -42,7 +42,10 @@ const TRIES_MAX = 6
 /** How long a healed cluster may take to find and repair all damage, in virtual ms. */
 const REPAIR_MS = 60_000
 const POLL_MS = 500
-/** How long to wait, in µs, until a master's disk shows that it has dropped a part of its log. */
+/**
+ * The longest time, in µs, until a master's log compaction shows on its disk. The checks wait this long before they
+ * inspect the disks.
+ */
 const LOG_DROP_US = 3_000_000
 
 /** A node's disk at one moment. Records are indexed by `nameOf`. */
@@ -76,8 +79,8 @@ const maySizesDiffer = (scenario: Scenario): boolean =>
   (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-replica'))
 
 /**
- * Whether a Raft group may have a single voter. If such a voter replays a log entry that overwrites a record which no
- * member has any more, it substitutes a lost-value marker of size 0 for that record.
+ * Whether a Raft group of this scenario may have a single voter, as a group of two replicas may. Such a voter cannot
+ * repair a damaged record that it needs to replay its log, so it stores a lost-value marker of size 0 instead.
  */
 const hasOneVoter = ({ replicas, steps }: Scenario): boolean =>
   replicas === 2 || steps.some(({ action }) => action.do === 'edit' && action.replicas === 2)
@@ -115,9 +118,9 @@ export class DamageInjector {
   /** The original values of the records that were damaged on every replica, indexed by `keyOf`. */
   readonly #destroyed = new Map<string, Uint8Array>()
   /**
-   * The original values of damaged records that clients may overwrite, indexed by `keyOf`. A Raft group's only voter
-   * may store such a record as lost when it replays its log, which is no violation. Tracked only if a group may have a
-   * single voter (`hasOneVoter`).
+   * The original values of damaged records that clients may overwrite, indexed by `keyOf`. If a Raft group's only voter
+   * needs such a record to replay its log, it has no replica to repair it from, and stores a lost-value marker. That is
+   * no violation. Tracked only if a group may have a single voter (`hasOneVoter`).
    */
   readonly #replayed = new Map<string, Uint8Array>()
   /** The keys whose value was forged differently on every node, so that no majority agrees on one value. */
@@ -133,8 +136,8 @@ export class DamageInjector {
    */
   readonly #outvoted = new Set<string>()
   /**
-   * Nodes that may need a snapshot resync: by the time such a node needs its damaged value to apply a log entry, all
-   * other nodes may have overwritten that value.
+   * Nodes with a damaged value that clients may overwrite. Such a node may legitimately need a snapshot: when it needs
+   * the value to apply a log entry, all other replicas may have overwritten it, so none can repair it.
    */
   readonly #mayNeedResync = new Set<string>()
   readonly #isUsed: boolean

@@ -54,8 +54,9 @@ export class RollingDeployRunner {
   /** The nodes that were told to stop. */
   readonly #retired = new Set<string>()
   /**
-   * The old nodes that may stay in the map after the deploy, because the cluster cannot tell them from failed nodes: no
-   * new node has seen them absent, and the other old nodes may have been removed by then.
+   * The old nodes that may stay in the cluster map after the deploy, because the cluster may not have marked them as
+   * replaced: when the deploy ended, they had not been absent for `MARKED_WITHIN_MS`. The cluster may then be unable to
+   * tell them from failed nodes.
    */
   #mayStay: readonly string[] = []
   #startedCount = 0
@@ -176,8 +177,9 @@ export class RollingDeployRunner {
   }
 
   /**
-   * Whether every Raft group keeps its quorum if `old` is stopped. Unlike `canSpare`, this ignores the logs of former
-   * voters, whose configurations name nodes that are long gone.
+   * Whether every Raft group keeps its quorum if `old` is stopped. Unlike `canSpare`, this considers only the Raft
+   * configurations in the logs of current voters. A former voter's log may have an outdated configuration, with nodes
+   * that are long gone.
    */
   #mayStop(old: VirtualNode): boolean {
     const { observer } = this.#context

@@ -28,8 +28,8 @@ interface Entry {
 }
 
 /**
- * The greatest assumed difference between the rates of two clocks, as a fraction. It matters because nodes measure ages
- * with their own clocks.
+ * The greatest assumed difference between the rates of two clocks, as a fraction. The staleness check of local reads
+ * allows for it, because a node measures the staleness (age) that it reports with its own clock.
  */
 const CLOCK_DRIFT_MAX = 0.25
 /** A reported age above this many ms means that the node does not know the age. No run lasts that long. */

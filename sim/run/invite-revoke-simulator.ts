@@ -285,8 +285,8 @@ export class InviteRevokeSimulator {
   #needsInvite(node: VirtualNode): boolean {
     const { driver, fatal, invite, name } = node
     if (this.#lost.has(name) || this.#isListed(node)) return false
-    // Look for the advice in the node's status, not only in its exit reason. A rejected node exits only if the
-    // rejection came from a member that its invite names.
+    // Look for `NEW_INVITE_ADVICE` in the node's status, not only in its exit reason. A rejected node may still be
+    // running: it exits only if the rejection came from a member that its invite names.
     if (driver?.status().reasons.join().includes(NEW_INVITE_ADVICE) === true) return true
     if (invite === undefined) return false
     return (

@@ -7,8 +7,8 @@ import type { World } from '../world/world.js'
  */
 const CONVERGENCE_MS = 60_000
 /**
- * How long all nodes must then continue to consider each other alive, in virtual ms. This is five times the longest
- * probe interval that a run can pick at random. A node probes a different node in each interval.
+ * Once all nodes consider each other alive, they must continue to do so for this many virtual ms. That is five times
+ * the longest probe interval of any run, so each node has time to probe several other nodes.
  */
 const CALM_MS = 5000
 /** The time between two checks, in virtual ms. */

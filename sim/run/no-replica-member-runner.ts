@@ -22,8 +22,8 @@ const AWAY_US_MAX = 2_500_000
 const SETTLE_MS = 200_000
 
 /**
- * Executes the step `without-replicas`: members without replicas start, take clients' requests, pause, are isolated, and
- * end with or without notifying the cluster. Checks the invariants `no-replicas` and `forgotten`.
+ * Executes the step `without-replicas`: members without replicas start, take clients' requests, pause, are isolated,
+ * and end with or without notifying the cluster. Checks the invariants `no-replicas` and `forgotten`.
  */
 export class NoReplicaMemberRunner {
   readonly totals = new EventCounters()

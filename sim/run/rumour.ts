@@ -4,7 +4,7 @@ import { encodeMembershipFrame, encodeSelfStatement } from '../../protocols/memb
 import type { MemberHealth } from '../../protocols/membership/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 
-/** The sequence number of the forged acknowledgement. It matches no probe. */
+/** The forged gossip is sent in a SWIM `ack` with this sequence number, which matches no probe. */
 const UNSOLICITED_SEQUENCE = 0
 /**
  * The forged frame claims that the sender has written no batch to its disk. If it claimed too high a batch number, the

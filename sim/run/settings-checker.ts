@@ -185,8 +185,8 @@ export class SettingsChecker {
     const requests = all.filter(mayBeDone)
     const standings = new Map<Request, RequestNovelty>()
     for (const request of requests) standings.set(request, classifyRequest(request, requests, standings))
-    // A configuration edit may never take effect if its node leaves before retrying it. The same holds for an earlier
-    // postponed edit that it superseded.
+    // A configuration edit that the cluster has postponed may never take effect if its node leaves before retrying it.
+    // The same holds for an earlier postponed edit that this edit superseded.
     const mayBeAbandoned = (request: Request): boolean =>
       request.before !== undefined && this.#leaving.has(request.node)
     const mayBeReplaced = (request: Request): boolean =>

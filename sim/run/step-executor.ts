@@ -513,8 +513,9 @@ export class StepExecutor {
     const { fault } = action
     if (action.ifSpared && !canSpare(this.#context, node)) return
     if (DAMAGE.has(fault)) this.#excused.add(name)
-    // A node can only lack free space for a snapshot if the scenario lowers `smallPartitionBytes`. With the default
-    // value, all simulated snapshots count as small enough to be accepted even on a full disk.
+    // Tell the observer that this node may delete a replica's old state to make room for a snapshot. That is only
+    // needed if the scenario lowers `smallPartitionBytes`. With the default value, all simulated snapshots count as
+    // small enough to be accepted even on a full disk.
     if (
       (fault === 'full' || fault === 'out-of-space') &&
       this.#context.scenario.tuning.smallPartitionBytes !== undefined

@@ -466,8 +466,8 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
       action.do === 'scale' || action.do === 'edit' ? (action.partitions ?? 0) : 0
     )
   )
-  // With the workloads `blocks` and `collections`, check only one node: their clients have just written through all
-  // nodes.
+  // With the workloads `blocks`, `collections` or `queues`, write through only one node, because their clients have
+  // just written through all nodes.
   for (const node of world.running().slice(0, hasCheapLoad(scenario) ? 1 : undefined)) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)

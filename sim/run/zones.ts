@@ -10,8 +10,8 @@ import type { SafetyContext } from './safety.js'
 /** The polling interval, in virtual µs. Shorter than the time between two steps of a replica move. */
 const WATCH_EVERY_US = 9000
 /**
- * The scenario actions that make no node except their target unsuitable for replicas. Any other action may affect all
- * nodes.
+ * The scenario actions whose effect is confined to their target node: all other nodes stay suitable for replicas. Any
+ * other action may affect all nodes.
  */
 const CONFINED: ReadonlySet<string> = new Set(['start', 'crash', 'lose', 'leave', 'rezone', 'scale', 'cancel-plan'])
 
@@ -117,8 +117,8 @@ export class ZoneSpreadChecker {
   }
 
   /**
-   * Checks that no new replica or voter was placed in one zone while a steady (never disturbed) node was free in an
-   * emptier one.
+   * Checks that no new replica or voter was placed in a zone while a zone with fewer of the group's replicas had a
+   * free, steady (never disturbed) node.
    */
   #checkPlacements(map: MapReport, before: MapReport | undefined): void {
     for (const node of this.#steady.keys())
@@ -243,7 +243,7 @@ function readOverview({ driver }: VirtualNode): ReturnType<typeof buildOverview>
   )
 }
 
-/** The non-empty zones whose loss the first node reports as tolerable. */
+/** The zones whose failure `nodes[0]` reports as tolerable. Zones without any of `nodes` are left out. */
 export const claimedZones = (nodes: readonly VirtualNode[]): string[] =>
   nodes
     .slice(0, 1)

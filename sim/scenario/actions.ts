@@ -69,7 +69,9 @@ export type Action =
       readonly timeoutUs: number
       readonly response: ResponseExpectation | undefined
     }
-  /** Sends Redis commands on keys with one hash tag at once, each from its own client, so that the node batches them. */
+  /**
+   * Sends Redis commands on keys with one hash tag at once, each from its own client, so that the node batches them.
+   */
   | {
       readonly do: 'batch'
       readonly tag: string

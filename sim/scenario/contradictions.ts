@@ -8,7 +8,7 @@ import type { Scenario } from './scenario.js'
 import { validateTuning } from './setup-forms.js'
 import type { LocatedStep } from './step-form.js'
 
-/** Why a scenario cannot run on the real log, or undefined if it can. */
+/** Why a scenario cannot run on the production segment log instead of a model of the disk, or undefined if it can. */
 export function validateForSegments({ steps }: Scenario): string | undefined {
   const fault = steps
     .flatMap(({ action }) => (action.do === 'disk' ? action.fault : []))

@@ -3,9 +3,9 @@ import { LARGE_VALUE_BYTES } from '../../src/core/disk-format/index.js'
 
 const SEPARATOR = '~'
 /**
- * The size ranges of padded values, in bytes. The first makes a Raft log record large enough to stay in its segment
- * file rather than move to the database. The others lie around and above `LARGE_VALUE_BYTES`, the same threshold for
- * values, with or without the record's header.
+ * The size ranges of padded values, in bytes. The first range makes a Raft log record large enough to stay in its
+ * segment file rather than move to the database. `LARGE_VALUE_BYTES` is the corresponding threshold for clients'
+ * values. The other ranges lie around it (with and without the record's header) and above it.
  */
 const SIZES = [
   [200, 1000],

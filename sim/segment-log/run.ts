@@ -19,7 +19,7 @@ const SETTLING_TICKS = 60
 const SETTLING_STEPS_MAX = 100_000
 
 export interface LogRunResult {
-  /** `invariant: text`, or undefined if all invariants held. */
+  /** The violated invariant, formatted as `<name>: <description>`, or undefined if all invariants held. */
   readonly violation: string | undefined
   readonly counts: Readonly<Record<string, number>>
   readonly traceHash: string

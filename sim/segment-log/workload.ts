@@ -64,8 +64,8 @@ export class DiskRequestGenerator {
   }
 
   /**
-   * Draws records to preload into the database before the segment log is first opened. Each value has a random size,
-   * and a format byte after its checksum.
+   * Draws records to preload into the database before the segment log is first opened. Each value is random, except
+   * that the byte after its 4-byte checksum is 0, so that the log does not mistake it for a reference into a segment.
    */
   oldRecords(): DiskOperation[] {
     return Array.from({ length: this.#random.below(40) }, () => ({

@@ -13,8 +13,8 @@ export interface Watcher {
   /** Called when a node passes a write batch to its disk. */
   onSubmitted(atUs: number, node: string, operations: readonly DiskOperation[]): void
   /**
-   * The disk has reported a batch as durable. `operations` is the same array as in `onSubmitted`. Called even if the disk
-   * ignores fsync.
+   * The disk has reported a batch as durable. `operations` is the same array as in `onSubmitted`. Called even if the
+   * disk ignores fsync.
    */
   onDurable(atUs: number, node: string, operations: readonly DiskOperation[]): void
   /** Called when a node's disk has durably deleted these keys, as part of a range deletion. */

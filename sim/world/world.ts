@@ -130,8 +130,8 @@ export class World {
   }
 
   /**
-   * Reports all later events to a watcher, except those of cloned nodes and of peers that are not simulated nodes,
-   * which may break any rule.
+   * Reports all later events to a watcher. Events of cloned nodes and of peers that are not simulated nodes are left
+   * out, because those are allowed to violate the invariants that watchers check.
    */
   watch(watcher: Watcher): void {
     this.#environment.watcher = watcher

@@ -119,8 +119,8 @@ export const outcomeByCode = {
 } as const satisfies Record<KvErrorCode, Outcome>
 
 /**
- * Describes a failed step of a larger operation. The usual descriptions say that nothing was changed, which may be
- * false for the larger operation.
+ * Describes an error as the cause of a larger operation's failure. It mostly avoids the texts of `describeKvError`,
+ * which say that nothing was changed: that may be false for the larger operation.
  */
 export const describeCause = (detail: KvErrorDetail): string =>
   'reason' in detail ? detail.reason : detail.code === 'stopping' ? 'this node is stopping' : describeKvError(detail)

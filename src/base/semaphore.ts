@@ -28,7 +28,7 @@ export class Semaphore {
     return this.#waiting.length
   }
 
-  /** Whether the rule allows this much more now. Ignores the queue of waiters. */
+  /** Whether the semaphore's limit (`SemaphoreRule`) allows acquiring `weight` now. Ignores the queue of waiters. */
   fits(weight: number): boolean {
     return this.#fits(this.#held, weight)
   }
@@ -40,7 +40,7 @@ export class Semaphore {
 
   /**
    * Acquires `weight` in FIFO order once the limit allows it, then resumes `waiter`, possibly synchronously.
-   * @param weight 0 for a waiter that only wants to know when to retry
+   * @param weight may be 0: the waiter then acquires nothing, and is only told when to retry its own operation
    */
   acquire(weight: number, waiter: Waiter): void {
     this.#waiting.push({ waiter, weight })

@@ -7,8 +7,8 @@ import type { BucketRange, Catalog, Epoch } from '../../protocols/types/index.js
 export interface Slice {
   readonly range: BucketRange
   /**
-   * Number of keys in each bucket of `range`, including expired and cleared ones that are still on the disk. With them,
-   * a split need not count keys.
+   * Number of keys in each bucket of `range`, including expired and cleared ones that are still on the disk. With these
+   * counts, a partition can split without scanning its keys to count them.
    */
   readonly keyCounts: readonly number[]
   /**

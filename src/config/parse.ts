@@ -37,7 +37,8 @@ export interface CommonSettings {
   /** The paths of the TLS files for the client ports. Undefined if these ports do not use TLS. */
   readonly tls: TlsPaths | undefined
   /**
-   * Nodes of an existing cluster. If any are given, the node does not bootstrap a cluster, except with `expectedCount`.
+   * The addresses of nodes of an existing cluster that this node should join. If any are given, the node does not
+   * bootstrap a new cluster, unless `cluster.expect` (`expectedCount`) is set too.
    */
   readonly join: readonly Multiaddr[]
   /** Whether the node looks for others on the local network. */

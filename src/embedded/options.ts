@@ -184,8 +184,8 @@ export interface OpenOptions {
   readonly drain?: number | undefined
   /**
    * Makes `close` first move this node's replicas to other members and leave the cluster, like `db.leave`. For
-   * instances whose `path` is deleted when they stop. If the node cannot leave, `close` logs a warning and stops it as a
-   * member. Default false.
+   * instances whose `path` is deleted when they stop. If the node cannot leave, `close` logs a warning and stops it as
+   * a member. Default false.
    */
   readonly leaveOnClose?: boolean | undefined
   /** Timeouts and sizes that few need to change. */

@@ -2,12 +2,15 @@ import type { ActivityReport } from '../ports/index.js'
 
 export type { Latency, Rates } from '../ports/index.js'
 
-/** A key as everywhere in the HTTP API: text, or base64 if it is not UTF-8. */
+/**
+ * A client's key in the activity report, which lists the most requested and the slowest keys. As everywhere in the HTTP
+ * API, `key` is text, or base64 if the key is not UTF-8.
+ */
 export interface ActiveKey {
   readonly db: number
   readonly key: string
   readonly keyEncoding?: 'base64'
-  /** The position of the key's partition. */
+  /** The position of the key's partition in the key space (not the partition's id). */
   readonly partition: number
 }
 

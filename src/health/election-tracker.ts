@@ -39,9 +39,9 @@ function undecided(state: ClusterState): PartitionState[] {
 }
 
 /**
- * Returns the state without doubts about quorums that are still fresh. A quorum is in doubt if only the master's list
+ * Returns `state` without recent, unconfirmed reports of lost quorums. A quorum is "in doubt" if only the master's list
  * of unavailable members says that it is lost. That list may be stale, so it is ignored until the doubt has lasted
- * longer than an election takes (`overdue`).
+ * longer than an election takes (the partition is then in `overdue`).
  */
 export function withoutFreshDoubts(state: ClusterState, overdue: ReadonlySet<number>): ClusterState {
   const votes = new QuorumCalculator(state)

@@ -50,7 +50,7 @@ export interface Facts {
   readonly surveyed: readonly SurveyedFacts[]
   /** The ids of the partitions that have had no master, or a quorum in doubt, for longer than an election takes. */
   readonly overdue: ReadonlySet<number>
-  /** Why the running plan makes no progress. Empty if it does. */
+  /** Why the running plan (a change of the number of partitions) is stalled. Empty if it is making progress. */
   readonly planWaitsFor: string
   /** The status of this node's TLS certificate, if it has one. */
   readonly certificate: { readonly warning: string | undefined; readonly reloadError: string | undefined } | undefined

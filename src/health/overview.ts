@@ -91,6 +91,9 @@ export interface Overview {
    */
   readonly withoutReplicas?: readonly string[]
   readonly partitions: readonly OverviewPartition[]
-  /** The running plan or the last one, without its progress, which `GET /v1/cluster/plan` has. */
+  /**
+   * The running or the last plan, which changes the number of partitions from `from` to `to`. Its progress is not
+   * included; see `GET /v1/cluster/plan`.
+   */
   readonly plan: { readonly state: PlanReport['state']; readonly from: number; readonly to: number } | undefined
 }

@@ -22,7 +22,7 @@ export class ZoneToleranceEvaluator {
   /** The zones without which the cluster map would lose its quorum. */
   readonly #neededByMap: readonly string[]
   readonly #neededAsRelays: readonly string[]
-  /** Whether some group does not work even now, which other findings report. */
+  /** Whether some Raft group already lacks a quorum, without any zone failing. Other findings report that. */
   readonly #isBroken: boolean
 
   constructor({ status }: Facts, state: ClusterState, votes: QuorumCalculator) {

@@ -16,8 +16,8 @@ const TIMED_WORK = 100
  */
 const SLOWNESS_MAX = 40
 /**
- * After this many µs of work, a script's elapsed time is charged in full, without the cap of `SLOWNESS_MAX`. On a busy
- * machine, it could otherwise run for seconds.
+ * Once a script has done this many µs of estimated work, it no longer counts as short: its elapsed time is charged in
+ * full, without the cap of `SLOWNESS_MAX`. With that cap, a script could run for seconds on a busy machine.
  */
 const SHORT_WORK_MAX = 50_000
 

@@ -19,7 +19,10 @@ const LEFT_BYTES_MAX = 8 * 2 ** 20
 /** The bytes charged for a compiled script in addition to its text. */
 const SCRIPT_OVERHEAD_BYTES = 512
 const SOURCE = '@user_script'
-/** The stack indexes of the two functions that stay on the Lua stack between scripts. */
+/**
+ * The stack indexes of the two functions that stay on the Lua stack between scripts. `PREPARE` sets `KEYS` and `ARGV`.
+ * `ON_ERROR` handles uncaught errors.
+ */
 const [PREPARE, ON_ERROR] = [1, 2]
 
 /** A Lua state with the scripts that it has compiled. If a method throws, it must not be used again. */

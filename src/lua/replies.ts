@@ -85,7 +85,10 @@ export function textField(lua: LuaStack, table: number, name: string): ByteStrin
   return text
 }
 
-/** Charges the script for the later removal of line breaks from `text`, and returns it unchanged. */
+/**
+ * To be called for a text that becomes a single-line reply, such as an error or a status. Its line breaks are removed
+ * later, so this charges the script for that work. Returns `text` unchanged.
+ */
 export function asLine(lua: LuaStack, text: ByteString): ByteString {
   lua.machine.spend(LINE_BYTE_WORK * text.length)
   return text

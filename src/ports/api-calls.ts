@@ -49,7 +49,7 @@ export function invokeCall<Name extends CallName>(api: CallMethods, { name, requ
   return Reflect.apply(api[name], api, [...request, respond]) as Cancel
 }
 
-/** Rejects the call: passes the `rejection` of its row to the callback. */
+/** Rejects the call: responds with the result that the method's entry in `CALLS` defines for a `rejection`. */
 export function rejectApiCall<Name extends CallName>({ name, respond }: ApiCall<Name>, detail: KvErrorDetail): Cancel {
   respond(rowOf(name).rejection(detail))
   return () => {}

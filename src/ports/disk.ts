@@ -204,9 +204,10 @@ export interface Disk {
    */
   reportDamageTo?(listener: (found: readonly Damage[]) => void): void
   /**
-   * Verifies the parts of the store's files that record checksums do not cover, and repairs them if possible. The check
-   * of the keys' index continues after `done`, and stops the node if reads may be wrong.
-   * @param done called once, between turns, with the reason for which the next start would fail, if there is one
+   * Verifies the parts of the store's files that record checksums do not cover, and repairs them if possible. The index
+   * of the keys (LevelDB's tables) is checked in the background, even after `done`. That check stops the node if reads
+   * may return wrong results.
+   * @param done called once, between turns, with the reason why the node's next start would fail, if there is one
    */
   verifyFiles?(done: (error: string | undefined) => void): void
   /**

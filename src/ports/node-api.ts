@@ -158,13 +158,13 @@ export interface ClusterVersionReport {
   /** The highest cluster version that this node's release knows. */
   readonly known: number
   /**
-   * The members that keep the cluster from its next cluster version. Empty if it has the cluster version `known`, or is
-   * about to rise.
+   * The members that prevent the cluster version from being raised. Empty if the cluster version already equals
+   * `known`, or is about to be raised.
    */
   readonly heldBackBy: readonly ClusterVersionHolder[]
   /**
-   * Why `current` is below `known` and what to do, in human-readable form. Undefined if it is not, or if there is no
-   * map.
+   * Why the cluster version (`current`) is below the highest that this node supports (`known`), and what to do, in
+   * human-readable form. Undefined if it is not below, or if there is no cluster map.
    */
   readonly advice: string | undefined
 }
@@ -295,8 +295,8 @@ export interface ReadinessReport {
   readonly checks: ReadonlyArray<{ readonly name: string; readonly ok: boolean; readonly detail: string }>
   /**
    * How many of the replicas that the map places on this node have not caught up with their masters since the process
-   * started, or wait for a repair. The cluster map counts as one. Until this is 0, stopping another node may pause or
-   * reject writes. Requests do not wait for it, so it has no part in `ready`.
+   * started, or wait for a repair. A replica of the cluster map is counted too. Until this is 0, stopping another node
+   * may pause or reject writes. This node can serve requests meanwhile, so the count does not affect `ready`.
    */
   readonly behindCount: number
 }
@@ -565,7 +565,7 @@ const change = <Request extends [...unknown[], CallOptions]>(row: { readonly per
 const cancellable = <Row>(row: Row) => ({ ...row, isCancellable: true as const })
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
-/** The Redis connections of other members that have a name. */
+/** The named Redis connections (`CLIENT SETNAME`) at the other members. */
 export interface NamedClientsReport {
   /** The name of the node that serves the call. */
   readonly ownName: string

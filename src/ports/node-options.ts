@@ -76,8 +76,8 @@ export interface NodeOptions {
   readonly hasSecret?: boolean | undefined
   readonly invite?: OwnInvite | undefined
   /**
-   * Whether this is a member without replicas (`src/node/peers/DESIGN.md`, "Members without replicas"). Its `origin` is
-   * then `joiner`, and no earlier process may have had its `peer`.
+   * Whether this is a member without replicas (`src/node/peers/DESIGN.md`, "Members without replicas"). If so, the
+   * option `origin` is `joiner`, and the peer id (`peer`) must be new: no earlier process may have used it.
    */
   readonly hasNoReplicas?: boolean
   /** The address of this node's HTTP server, as announced to other nodes: `http://HOST:PORT`. */

@@ -17,8 +17,9 @@ export interface Topic {
 }
 
 /**
- * Whether the topic is a Sentinel event channel. Only administrators may publish there. So any token may subscribe, and
- * no other node's confirmation is waited for.
+ * Whether the topic is one of Redis Sentinel's event channels. Only administrators may publish there, but any token may
+ * subscribe. A subscription is confirmed without waiting for other nodes, because Sentinel clients subscribe just when
+ * a node has failed.
  */
 export const isSentinelEvent = ({ kind, name }: Topic): boolean =>
   kind !== 'shard' && name.length < 32 && SENTINEL_EVENTS.has(String.fromCharCode(...name))
@@ -40,7 +41,7 @@ export const UNREAD_MESSAGES_BYTES_MAX = 16 * 1024 * 1024
  */
 export type GapCause = 'local' | 'remote'
 
-/** One client. The node tells subscribers apart by their identity. */
+/** One pub/sub client. The node tells subscribers apart by object identity. */
 export interface Subscriber {
   readonly requester?: Requester | undefined
   /**
@@ -54,8 +55,9 @@ export interface Subscriber {
    */
   gap(cause: GapCause): void
   /**
-   * Called in place of `deliver` once `requester` is invalidated. All its topics are removed by then. To learn of it
-   * also while nothing is published, an endpoint uses `Authenticator.whenInvalidated`.
+   * Called instead of `deliver` once the credential of `requester` is no longer valid. All its subscriptions are
+   * removed by then. This only happens when a message is published, so to learn of it sooner, an endpoint uses
+   * `Authenticator.whenInvalidated`.
    */
   ended?(detail: KvErrorDetail): void
 }

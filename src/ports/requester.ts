@@ -7,11 +7,14 @@ export interface Requester {
   readonly client: Holder
   /**
    * Returns the error if the client's credential is no longer valid, by this node's map and time. The node checks
-   * whenever it is about to execute the call, and before it serves a read (`../node/DESIGN.md`, "Revoking permissions").
-   * Undefined if the credential cannot be invalidated.
+   * whenever it is about to execute the call, and before it serves a read (`../node/DESIGN.md`, "Revoking
+   * permissions"). Undefined if the credential cannot be invalidated.
    */
   readonly invalidation: (() => KvErrorDetail | undefined) | undefined
-  /** Whether the client's permissions come from a token, which a node with an old map may wrongly accept. */
+  /**
+   * Whether the client's permissions come from a token. A node with an outdated cluster map may still accept a revoked
+   * token, so a token may not request a recovery that drops half or more of the map's voters.
+   */
   readonly hasToken?: boolean
   /**
    * Whether the client has closed its connection. Its requests then do not wait for a master, and are not sent again:

@@ -8,8 +8,8 @@ export interface SegmentRead {
 }
 
 /**
- * The numbered files of a node's log (`src/disk/log/DESIGN.md`). No callback is called before its call has returned.
- * A file that is missing, or ends before a read does, gives a `DiskError` with the code `corrupt`.
+ * The numbered files (segments) of a node's log (`src/disk/log/DESIGN.md`). Callbacks are never called synchronously. A
+ * missing file, or a read past the end of a file, gives a `DiskError` with the code `corrupt`.
  */
 export interface SegmentFiles {
   /** The numbers of the files, in ascending order. */
@@ -22,8 +22,8 @@ export interface SegmentFiles {
   read(read: SegmentRead): void
   readLater(reads: readonly SegmentRead[], done: DiskDone): void
   /**
-   * Calls `done` once the bytes are durable. One write at a time. A crash may keep any of its sectors, but changes no
-   * byte outside of it.
+   * Writes `parts` at `offset`, and calls `done` once they are durable. Only one write may be in flight. After a crash,
+   * any subset of the write's sectors may be on the disk, but no byte outside the written range has changed.
    */
   write(segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void
   /**

@@ -37,8 +37,9 @@ export interface StoreOptions extends CallOptions {
   readonly onTrace?: ((trace: RequestTrace) => void) | undefined
   /**
    * Only for `transact`: lets a single unconditional get, set or delete with `onFailure: 'abort'` run as the cheaper
-   * `NodeApi.get` or `write`. The caller must have checked the sizes of key and value. There is then no trace, a set's
-   * `created` is always false, and a get's transaction has the key's revision, or 0 if the key is missing.
+   * `NodeApi.get` or `write`. The caller must have checked the sizes of key and value. The response then differs: there
+   * is no trace, a set's `created` is always false, and for a get the transaction's revision is that of the key, or 0
+   * if the key is missing.
    */
   readonly allowsFastPath?: boolean
 }
@@ -83,8 +84,8 @@ export type TransactionResponse =
 
 /**
  * The response to `writeBlock`. `late`: this attempt has changed nothing, because the partition's logged time,
- * `timeMs`, is beyond the deadline. If the deadline passed less than `BLOCK_DEADLINE_MS_MAX` ago, no earlier attempt
- * has been applied either.
+ * `timeMs`, is beyond the block's deadline. If the deadline passed less than `BLOCK_DEADLINE_MS_MAX` ago, no earlier
+ * attempt has been applied either, since its idempotency record would still exist.
  */
 export type BlockResponse =
   | (BlockResult & { readonly kind: 'block' })
@@ -102,11 +103,15 @@ export interface ProgramRequest extends Pick<
 > {
   /** All scripts that the steps name, each with its text. */
   readonly scripts?: Program['scripts']
-  /** If set, even a read-only program runs after the blocked commands that were just woken. That takes a commit. */
+  /**
+   * If set, even a read-only program goes through the Raft log, so that it runs after the blocked commands (such as
+   * `BLPOP`) that earlier writes have just woken.
+   */
   readonly isOrdered?: boolean
   /**
-   * Set if the caller publishes pub/sub messages after the commit. If the outcome is unknown, subscribers are then told
-   * of a gap, as with scripts.
+   * Set if the caller publishes pub/sub messages once the program has committed. If the program's outcome is unknown,
+   * subscribers are told that they may have missed messages (`Subscriber.gap`). Programs with scripts are always
+   * treated that way.
    */
   readonly hasMessages?: boolean
 }

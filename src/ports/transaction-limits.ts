@@ -19,7 +19,7 @@ import { validateKey, validateValue } from './client-limits.js'
 const isIntegerUpTo = (number: number, max: number): boolean => Number.isInteger(number) && number >= 0 && number <= max
 const bad = (field: string, reason: string): KvErrorDetail => ({ code: 'bad_request', field, reason })
 
-/** A key for a message: in quotes, or in hex if it is not UTF-8. A long one is shortened. */
+/** Formats a key for an error message: in quotes, or in hex if it is not UTF-8. A long key is truncated. */
 export function readableKey(key: Uint8Array): string {
   const bytes = Buffer.from(key.subarray(0, 100))
   return (

@@ -139,23 +139,23 @@ export interface Transport {
   /** Closes the connection after all frames that are queued for the peer have been sent. */
   hangUp(peer: PeerId): void
   /**
-   * Accepts long frames and snapshots from a peer until it disconnects. To be called for peers that belong to the
-   * cluster or that may send this node the cluster map.
+   * Accepts long frames (over 64 KiB) and snapshots from a peer until it disconnects. To be called for peers that
+   * belong to the cluster or that may send this node the cluster map.
    * @param isMember false if the map does not list the peer. Anyone who reaches the port can claim to belong to the
    * cluster, so the incomplete long frames of all such peers share a fixed amount of memory, and further ones are
-   * dropped. So do the frames that wait to be sent to them. Default: true
+   * dropped. The frames that are queued for these peers have a shared limit too. Default: true
    */
   trust(peer: PeerId, isMember?: boolean): void
   /**
-   * Replaces the members at which this node keeps a reservation, so that others can reach it through them. Only the
-   * first `RELAYS_MAX` count. A reservation is made, renewed and made again whenever the relay is connected directly,
-   * and each of the two trusts the other as a member. A relay is not dialled for it.
+   * Sets this node's relays: the members at which it keeps a circuit relay reservation, so that others can reach it
+   * through them. Only the first `RELAYS_MAX` are used. A reservation is made and kept renewed whenever the relay is
+   * connected directly, and both nodes trust each other as members. No relay is dialled just to make a reservation.
    *
    * Every transport is a relay for the members that are connected to it directly. Relayed addresses are never
-   * announced: if a dial for `send` fails at the peer's own addresses, the transport tries its relays in this order,
-   * and then `OTHER_RELAYS_MAX` other directly connected members, different ones each time. One that holds a
-   * reservation of the peer connects the two. A relayed peer is dialled directly now and then. Once either side
-   * succeeds, the direct connection replaces the relayed one, and nothing is reported.
+   * announced: if a dial for `send` fails at the peer's own addresses, the transport tries its relays in the order of
+   * `peers`, and then `OTHER_RELAYS_MAX` other directly connected members, different ones each time. A member at which
+   * the peer has a reservation then relays the connection. A relayed peer is dialled directly now and then. Once either
+   * side succeeds, the direct connection replaces the relayed one, and nothing is reported.
    */
   useRelays(peers: readonly PeerId[]): void
   /** The member through which a peer is connected. Undefined if it is connected directly, or not at all. */

@@ -5,7 +5,8 @@ import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './youn
 
 /**
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one.
- * A higher value saves processor time, a lower value saves memory (`docs/internals/measurements.md`, "Memory settings").
+ * A higher value saves processor time, a lower value saves memory (`docs/internals/measurements.md`, "Memory
+ * settings").
  */
 const GROWTH_PERCENT = 60
 /**
@@ -28,9 +29,10 @@ const SOON_MS = 5000
 const OBJECTS_GROWTH_FACTOR = 1.1
 
 /**
- * Chooses how far the heap may grow. V8 counts new buffers as growth, but collects the young generation for their sake
- * only at 32 MiB. So while large values pass through a small heap, it would run one full collection after another, for
- * buffers that a young collection frees just as well.
+ * Chooses how far the heap may grow between full collections. V8 counts new buffers as heap growth, but they trigger a
+ * young collection only once they reach 32 MiB. A small heap hits its growth limit before that. So while large values
+ * pass through it, V8 would run one full collection after another, for buffers that a young collection frees just as
+ * well.
  */
 export class HeapGrowthTuner {
   #collectedMs = -Infinity
@@ -59,8 +61,8 @@ export class HeapGrowthTuner {
     this.#peakBytes = 0
     const busyBytes =
       youngBytes >= DOUBLED_BYTES_MIN ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // capped: a V8 flag may enlarge it
-    // Allow the larger growth for buffers only after several full collections in a row were attributed to them, because
-    // V8 also runs two or three when a process becomes idle.
+    // Use `BUFFERS_GROWTH_BYTES` only after several full collections in a row seem to have been triggered by new
+    // buffers. Fewer prove nothing, because V8 also runs two or three in quick succession when a process becomes idle.
     const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : busyBytes
     return Math.max(GROWTH_PERCENT, Math.round((100 * growthBytes) / oldBytes))
   }

@@ -5,8 +5,8 @@ import { MIB } from '../base/index.js'
 
 /**
  * The size of each of the young generation's two halves, which V8 would let grow to 16 MiB or more. With a lower value,
- * more objects of requests in progress survive a collection, which costs processor time (`docs/internals/measurements.md`,
- * "Memory settings").
+ * more objects of requests in progress survive a collection, which costs processor time
+ * (`docs/internals/measurements.md`, "Memory settings").
  */
 export const SEMI_SPACE_BYTES = 4 * MIB
 /** The size up to which the semi-spaces may double while young collections are costly. */

@@ -53,8 +53,9 @@ export async function runMain(usage: string, main: () => Promise<number>): Promi
 }
 
 /**
- * Runs the checks with these names, or else all, prints `N passed, N failed`, and exits.
- * @param read reads the command line, and may throw a `UsageError`
+ * Runs a suite's checks, prints `N passed, N failed`, and exits.
+ * @param read parses the command line, and returns all checks and the `names` of those to run (all, if empty). It may
+ * throw a `UsageError`
  */
 export function runChecks(
   usage: string,
@@ -72,7 +73,8 @@ export function runChecks(
 }
 
 /**
- * Runs a suite that is one check and prints its own figures. Then prints `N passed, N failed`, and exits.
+ * Runs a suite that consists of a single check, which prints its own measurements through `say`. Then prints `N passed,
+ * N failed`, and exits.
  * @param check reads the command line, may throw a `UsageError`, and returns whether it has passed
  */
 export function runCheck(usage: string, check: (say: (line: string) => void) => Promise<boolean>): Promise<never> {

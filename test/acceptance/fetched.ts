@@ -45,7 +45,10 @@ export async function installCondaPrograms(packages: readonly string[]): Promise
   return programs
 }
 
-/** Imports one of a suite's packages, through the file `import.cjs` among them. */
+/**
+ * Imports one of the npm packages that `installPackages` installs for a suite. The import goes through `import.cjs` in
+ * their folder, so that `name` is resolved from there.
+ */
 export async function importFrom<Module>(suite: string, name: string): Promise<Module> {
   const importThere = createRequire(join(await installPackages(suite), 'package.json'))('./import.cjs') as (
     name: string

@@ -68,7 +68,7 @@ export interface Reporter {
   error(message: string): void
 }
 
-/** The assumed rate of a load that has not run yet. */
+/** The rate, in operations per second, that is assumed for a load before its first run. */
 const FIRST_PER_SECOND = 500
 
 /** Takes the samples of one workload on one system. */

@@ -6,7 +6,10 @@ import { temporaryDirectory } from '../process/processes.js'
 
 const STREAMS = new URL('../../src/cli/output/command-streams.js', import.meta.url).href
 
-/** Prints `sizeBytes` at once to a file whose size is limited to one block, as on a disk that is nearly full. */
+/**
+ * Writes `sizeBytes` bytes at once to a stdout that is redirected to a file. The file's size is limited to one block,
+ * as on a disk that is nearly full.
+ */
 function printToSmallFile(sizeBytes: number): { readonly said: string; readonly fileBytes: number } {
   const path = join(temporaryDirectory(), 'out')
   const program = `import { CommandStreams } from '${STREAMS}'; console.error(await new CommandStreams(process).print(Buffer.alloc(${sizeBytes})).catch(String))`

@@ -22,8 +22,8 @@ const SURVEY_MS = 100
 const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
 
 /**
- * Returns the cluster overview of node `name`, after the node has queried other members once for the partitions' masters.
- * That query must finish within `limitMs`: it must not wait for a failed member.
+ * Returns the cluster overview of node `name`, after the node has queried other members once for the partitions'
+ * masters. That query must finish within `limitMs`: it must not wait for a failed member.
  */
 async function overviewAt(
   world: World,

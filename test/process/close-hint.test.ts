@@ -4,7 +4,10 @@ import { closeLinks, FaultyLinkProxy } from '../net/transport/links.js'
 import { Cluster } from '../support/cluster.js'
 import { eventually, freePorts, json } from './processes.js'
 
-/** Long enough that a suspicion raised within one second cannot be the result of a failed probe. */
+/**
+ * The SWIM probe interval. It is so long that a suspicion raised within one second cannot be the result of a failed
+ * probe.
+ */
 const PROBE_INTERVAL_MS = 1500
 /** How long a suspicion lasts here: always 4 intervals, because there is no third member to confirm it. */
 const SUSPICION_MS = 4 * PROBE_INTERVAL_MS

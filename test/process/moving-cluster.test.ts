@@ -15,7 +15,10 @@ suite('eight nodes whose addresses change, in real processes', ({ test, after })
   const cluster = new Cluster({ flags: ['--partitions', '4'] })
   after(() => cluster.killAll())
 
-  /** The first address of n1, through which all nodes join. Every start uses other ports. */
+  /**
+   * The address that n1 had at its first start, through which all nodes join. Nodes get other ports each time they
+   * start.
+   */
   let seed = ''
   const start = (names: readonly string[]): Promise<unknown> =>
     Promise.all(names.map((name) => cluster.startNode(name, '--join', seed)))

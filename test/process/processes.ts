@@ -130,7 +130,9 @@ export class NodeProcess {
  */
 export class StopWaitingError extends Error {}
 
-/** Waits until a condition holds. If the condition throws an error, that means "not yet", except for `StopWaitingError`. */
+/**
+ * Waits until a condition holds. If the condition throws an error, that means "not yet", except for `StopWaitingError`.
+ */
 export async function eventually(
   what: string,
   condition: () => boolean | Promise<boolean>,

@@ -75,7 +75,10 @@ const versionField = (field: number): string =>
     .finish()
     .toString('hex')
 
-/** Partition 1, term 9, and 0 for the previous entry, the commit index and the round. */
+/**
+ * The first fields of an encoded Raft append: partition 1, term 9, and 0 for the previous entry, the commit index and
+ * the heartbeat round.
+ */
 const APPEND_HEAD = hex('080110091800200028003000')
 /** Time limit in ms for rejecting a hostile frame, longer than any pause of a busy machine. */
 const SOON_MS = 20_000

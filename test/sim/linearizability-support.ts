@@ -75,7 +75,7 @@ export interface HistoryShape {
   /** How many out of every 10 generated operations are sets, on average. */
   readonly sets: number
   readonly deletes: number
-  /** One in this many results is unknown. */
+  /** One in this many generated operations never returns, so that its result is unknown. */
   readonly unknownOneIn: number
 }
 

@@ -6,8 +6,8 @@ import type { Latencies } from '../../sim/membership/threshold.js'
 import { suite, expect } from '../harness.js'
 
 /**
- * Runs a subset of workload W1, which measures how soon blocked members are declared dead. The subset gives medians
- * that are accurate to 1 %.
+ * Runs a subset of the simulator's threshold workload (W1), which measures how soon members whose messages are blocked
+ * are declared dead. The subset gives medians that are accurate to 1 %.
  */
 function latencies(name: ModeName, seed: string): Latencies {
   const into: Latencies = { firstS: [], fullS: [], virtualS: 0 }

@@ -25,8 +25,8 @@ export function load(directory: string, name: string) {
 }
 
 /**
- * Runs one test file's share of the directed scenarios. `share` is from 1 to `SHARD_COUNT`, and is also the seed of each
- * run.
+ * Runs one test file's share of the directed scenarios. `share` is from 1 to `SHARD_COUNT`, and is also the seed of
+ * each run.
  */
 export function directedScenarios(share: number): void {
   runsAsExpected(

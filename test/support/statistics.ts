@@ -22,9 +22,9 @@ export const formatPercent = ({ value, error }: Estimate): string =>
 type Sample = readonly [amount: number, per: number]
 
 /**
- * Compares two rates, each the sum of its amounts divided by the sum of its `per`. Samples with the same index were
- * taken together, so noise that they share cancels. The error is that of the delta method, which needs some dozens of
- * pairs.
+ * Estimates the ratio of two rates. Each rate is the sum of its samples' `amount` divided by the sum of their `per`.
+ * Samples with the same index were taken together, so noise that they share cancels. The error is estimated by the
+ * delta method, which needs some dozens of pairs.
  */
 export function ratioOfSums(first: readonly Sample[], second: readonly Sample[]): Estimate {
   const rateOf = (samples: readonly Sample[]): { readonly rate: number; readonly influences: readonly number[] } => {

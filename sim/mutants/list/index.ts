@@ -74,7 +74,10 @@ export const MUTANTS: readonly Mutant[] = [
   ...determinismMutants
 ]
 
-/** The classic mistakes of `docs/internals/measurements.md`, "Coverage of random faults". */
+/**
+ * The ids of the mutants (planted bugs) that are classic mistakes in Raft implementations. See
+ * `docs/internals/measurements.md`, "Coverage of random faults".
+ */
 export const CLASSIC_MUTANT_IDS: readonly string[] = [
   'duplicate-vote-counted',
   'minority-elects',

@@ -2,9 +2,10 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * Common fields of the mutants that remove a condition for skipping a read's leadership confirmation round. Only a unit
- * test can detect them: the requesting follower's own reply would complete that round anyway, so a cluster returns the
- * same values. (A `DamagedReplica` would not confirm the round, but never requests reads.)
+ * Common fields of the mutants that drop a condition of a read shortcut: a leader serves a follower's read request
+ * without a round of heartbeats if the two are a quorum. Only a unit test can detect these mutants: that follower's
+ * reply would complete the round anyway, so a cluster returns the same values. (A `DamagedReplica` would not reply, but
+ * never requests reads.)
  */
 const REDUNDANT_GUARD = {
   area: 'reads',

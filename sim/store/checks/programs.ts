@@ -1,4 +1,7 @@
-/** Pairs the programs in the logs with the clients' calls, and checks the responses of those that are not logged. */
+/**
+ * Matches the programs (batches of Redis commands) in the Raft logs with the clients' calls. Also checks the responses
+ * of calls that leave no log entry, such as reads.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { ProgramCall } from '../clients.js'
@@ -23,8 +26,9 @@ function fits({ response, returnedUs }: ProgramCall, { loggedUs, revision, outpu
 }
 
 /**
- * Checks that each response matches a distinct logged program, and that each logged program matches a distinct call
- * with that response or an unknown outcome. As the model has run them all, no element is lost or popped twice.
+ * Checks that each response matches a distinct logged program (batch of Redis commands), and that each logged program
+ * matches a distinct call with that response or an unknown outcome. The model has run all logged programs, so this
+ * proves that no element was lost or popped twice.
  */
 export function checkPrograms(
   { model, report, totals }: CheckContext,
@@ -147,8 +151,8 @@ export function findMissedWakeUp(model: StoreModel, waiting: readonly ProgramCal
 }
 
 /**
- * Finds a blocking pop that overtook older ones and left too few elements for them. Pops that were woken together may
- * run in any order after a failover.
+ * Finds a blocking pop that was served before older ones, and left too few elements in the list for them. Overtaking
+ * alone is no violation, because pops that were woken together may run in any order after a failover.
  * @param pops in the order of their calls. Each names one list
  */
 export function findOvertakingPop(

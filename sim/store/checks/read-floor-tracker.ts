@@ -1,8 +1,8 @@
 /**
- * Tracks the newest model step of each bucket that clients have seen, over time. A linearizable request must not see an
- * older state than any response showed before the request was sent. The checks take the responses in the order of their
- * times, and give each read the earliest step that explains it. As the order of the writes is known, this finds a valid
- * order whenever there is one, without a search.
+ * Tracks each bucket's floor over time: the newest model step (state in the replayed log) that clients have seen. A
+ * linearizable request must not see an older state than any response showed before the request was sent. The checks
+ * process the responses in time order, and assign each read the earliest step that matches its response. As the order
+ * of the writes is known, this finds a linearization whenever there is one, without a search.
  */
 export class ReadFloorTracker {
   readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()

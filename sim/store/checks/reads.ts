@@ -28,8 +28,9 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
     request.operations.filter((_, at) => results[at]?.kind === 'missing').map(({ key }) => textOf(key))
   )
   /**
-   * Whether the model's state after `step` gives this response. `adapt` changes the items that the read finds. The
-   * partition's revision is copied from the response, because the keys' revisions give only a lower bound for it.
+   * Whether the model's state after `step` gives this response. `adapt` may alter each stored key that the read finds,
+   * for example to treat it as expired. The partition's revision is copied from the response, because the keys'
+   * revisions give only a lower bound for it.
    */
   const explains = (step: number, adapt: (item: Item, key: string) => Item = (item) => item): boolean => {
     const find = (key: string): Item | undefined => {

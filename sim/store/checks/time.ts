@@ -22,7 +22,10 @@ const EXACT_ERROR_MS = 5
 const READING_ERROR_MS = 1000 + 250
 /** A node does not notice a jump of its monotonic clock up to this many ms. */
 const UNNOTICED_JUMP_MS = 250
-/** How long after the faults a node may still extrapolate its time estimate from a drifting clock, in µs. */
+/**
+ * The time allowed for nodes to reconnect after the faults end, in µs. Until then, a node may still extrapolate its
+ * estimate of the cluster's time from a drifting clock.
+ */
 const RECONNECT_US = 20_000_000
 /**
  * A key that expires within this many ms counts as expiring soon. The workloads' keys expire either within seconds or
@@ -78,8 +81,8 @@ export class ExpiryTimeChecker {
   }
 
   /**
-   * Checks that no key expires early: no log's time is ahead of the true time, and no time to live counts from before
-   * its call.
+   * Checks that no key expires early: no partition logs a time ahead of the true time, and no time to live starts
+   * before the client sent the call that set it.
    * @param untilUs from this virtual time on, all wall clocks may be wrong
    */
   check(model: StoreModel, clients: RecordingStoreClient, report: Report, untilUs: number): void {

@@ -48,7 +48,8 @@ function walk(forest: Forest, node: Buffer, height: number, found: Buffer[]): Bu
 }
 
 /**
- * Walks the trees whose top nodes are stored in a collection's root record.
+ * Walks all trees of one collection. A collection may have several trees, and its root record holds the top node of
+ * each.
  * @returns the values in the first tree
  */
 function walkRoot(forest: Forest, root: Buffer, totals: EventCounters): Buffer[] {
@@ -65,8 +66,8 @@ function walkRoot(forest: Forest, root: Buffer, totals: EventCounters): Buffer[]
 }
 
 /**
- * Checks that each record of a collection's tree is reachable exactly once, from a key or from the stack of deleted
- * trees, and that the stored counts are exact.
+ * Checks the tree records in which a disk stores collections. Each must be reachable exactly once, either from a key or
+ * from the stack of deleted trees that await garbage collection. The stored counts must be exact.
  * @param contentOf returns the model's content for a key written since its database was last cleared
  */
 export function checkTrees(

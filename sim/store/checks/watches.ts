@@ -201,8 +201,8 @@ class WatchEventChecker {
   }
 
   /**
-   * Finds the positions in a bucket's list of changes at which it held exactly `keys`. Keys that have expired by `atUs`
-   * may be missing.
+   * Finds the positions in a bucket's list of changes at which the bucket held exactly `keys`. Keys that have expired
+   * by `atUs` may be missing from `keys`.
    */
   #placesWith({ database, changes }: Lane, keys: readonly KeyChange[], atUs: number): number[] {
     const held = new Map<string, Change>()
@@ -257,7 +257,7 @@ class WatchEventChecker {
 
   /**
    * Called when a partition's change at model step `step` was delivered. That proves that the watch began before this
-   * step, so the candidate start positions after it are discarded.
+   * step, so later positions are no longer candidates for the watch's unknown start.
    * @returns an undelivered change that should have come first
    */
   #passed(partition: number, step: number): Change | undefined {

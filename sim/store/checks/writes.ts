@@ -14,7 +14,10 @@ import type { AppliedClear, AppliedTransaction } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
 import type { CheckContext } from './check-context.js'
 
-/** For each write that returned a result: the buckets it accessed, each with the model step whose state it saw. */
+/**
+ * For each write that returned a result: its position in the model's history. That is each bucket it accessed, with the
+ * model step (the number of a replayed operation) whose state it saw there.
+ */
 export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
 
 /** Whether a client was told the model's result. */
@@ -58,8 +61,8 @@ export function checkWrites(checkContext: CheckContext, clients: RecordingStoreC
     commands.delete(name)
   }
   for (const command of [...commands.values()].flat()) {
-    // Skip plain sets and deletes (the short form). The simulator's other clients (`../../run/client-workload.ts`) send
-    // them too, and their responses are checked for linearizability.
+    // A logged plain set or delete (`isShort`) needs no matching call here. The simulator's other clients
+    // (`../../run/client-workload.ts`) send such writes too, and their responses are checked for linearizability.
     if (command.isShort) continue
     report('store-results', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
   }
@@ -79,8 +82,9 @@ function pair(
   placed: Placed
 ): AppliedTransaction[] {
   const left = new Set(commands)
-  // Match calls in the order of their responses. A call can match only a command logged before its response, so the
-  // calls that returned later can still match the later commands.
+  // Match calls in the order of their responses. A call can match only a command that was logged before its response.
+  // So calls that returned early have the fewest candidates and choose first, and later calls can still match the later
+  // commands.
   for (const call of calls.filter(hasResult).toSorted((one, other) => one.returnedUs - other.returnedUs)) {
     const meanwhile = [...left].filter(({ loggedUs }) => loggedUs >= call.calledUs && loggedUs <= call.returnedUs)
     const command = meanwhile.find((each) => matchesResult(call, each))

@@ -46,8 +46,9 @@ export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength
 }
 
 /**
- * Splits an effect that merges several changes of one key into one effect per change. Only the final root of the
- * collection's tree is logged. It is assigned to the first change, which is harmless because clients never see roots.
+ * In a batch, several changes of one key are logged as a single effect. This splits that effect into one per change.
+ * Only the final root node of the collection's tree is logged, and it is assigned to the first change. That is
+ * harmless, because clients never see root nodes.
  */
 function splitEffect(effect: KeyEffect): Array<KeyEffect & { readonly offset: number }> {
   const unchanged = { keptStart: Infinity, keptEnd: 0, bytes: new Uint8Array() }

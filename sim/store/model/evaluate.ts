@@ -1,7 +1,8 @@
 /**
  * The model of a transaction's effects and result, written from the contract of the store. It shares no code with
  * `src/core/kv`, so that each checks the other. Where the contract is silent, it follows `src/core/kv/DESIGN.md`: a key
- * that is written several times changes once, and a time that is past becomes now.
+ * that a transaction writes several times changes only once, and an expiry time in the past is replaced by the current
+ * time.
  */
 import { toRevision } from '../../../src/base/index.js'
 import type {

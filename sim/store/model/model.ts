@@ -359,8 +359,9 @@ export class StoreModel {
   }
 
   /**
-   * Whether logged effects come from a block (bulk write) that restores collections. They do if they are in a restore's
-   * target database, where no client runs programs, and have replies, which the master's internal programs lack.
+   * Whether logged effects come from a block (bulk write) that restores collections. Such effects are recognised by two
+   * facts: they are in a restore's target database, where no client runs Redis commands, and they have replies, unlike
+   * the master's internal writes.
    */
   #isOfBlock({ database, result }: Effects): boolean {
     return (

@@ -36,8 +36,9 @@ export class CollectionRestoreModel {
   readonly #unfinishedNames = new Map<string, string>()
 
   /**
-   * Computes the counts and writes of a block that restores collections. Returns undefined if the block must be
-   * rejected, because a clear has deleted the earlier parts.
+   * Computes the key counts and the writes of a block (bulk write) that restores collections. A large collection
+   * arrives in several parts. Returns undefined if the block must be rejected, because a clear has deleted the earlier
+   * parts.
    */
   evaluate(
     block: Block,

@@ -28,7 +28,10 @@ type Written = Map<string, Content | undefined>
 
 /** The logged outcome of one client call: a whole program, or that call's share of a batch. */
 export interface LoggedCall extends Pick<Effects, 'result'> {
-  /** Returns the call's logged effects on keys. @param written the model's writes for the call */
+  /**
+   * Returns this call's logged effects on keys. In a batch of calls, each effect is returned for only one call.
+   * @param written the writes that the model predicts for the call
+   */
   takeKeys(written: Written): Effects['keys']
 }
 
@@ -140,8 +143,8 @@ export function evaluateEffects(
   const output = decodeProgramOutput(result.output!)
   const [first] = output.replies
   const mark = markIn(first)
-  // Tries the client calls that could have produced this program. There are none if it has no reply: it is then a
-  // garbage collection, or a blocking command that found no element.
+  // Runs each client call that could have produced this logged program on the model. A program without replies has no
+  // candidates: it is a garbage collection, or a blocking command that found no element.
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
     .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))

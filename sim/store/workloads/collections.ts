@@ -1,5 +1,6 @@
 /**
- * The workload `collections`: programs, scripts and blocking commands on a few keys of all types, and plain writes over them.
+ * The workload `collections`: clients send programs (batches of Redis commands), scripts and blocking commands for a
+ * few keys of all types, and overwrite those keys with plain sets and deletes.
  */
 import type { CollectionType, Operation, ProgramStep, Words } from '../../../protocols/kv/index.js'
 import { encodeReply, hasWrites } from '../../../src/core/redis/index.js'
@@ -416,7 +417,8 @@ export class CollectionWorkload extends SimulatedClient {
     const timeoutMs = random.chance(1, 4) ? 1 : this.options().timeoutMs
     for (let left = random.between(12, 20); left > 0; left--) {
       const steps = [stepOf(space, [[markOf(this.unique())]]), this.#burstStep(space)]
-      // Sometimes add a key with another hash tag. In database 0, that stops the call after it has changed something.
+      // Sometimes add a step whose key has another hash tag. In database 0, the store rejects that key, so the program
+      // stops after its earlier steps have made changes.
       if (random.chance(1, 6)) steps.push(stepOf(space, [['llen', '{other}list']]))
       const requester = new CheckedConnection()
       const fault = random.chance(1, 4) ? this.pick(['isClosed', 'isRevoked'] as const) : undefined
@@ -511,7 +513,10 @@ export class CollectionWorkload extends SimulatedClient {
     })
   }
 
-  /** Overwrites a key with a plain set or delete, which is unaware of collection trees. */
+  /**
+   * Overwrites a key that may hold a collection, with a plain set or delete instead of a Redis command. Such writes
+   * know nothing of the tree records that store a collection.
+   */
   #overwrite(): void {
     const space = this.pick(this.#spaces)
     const key = bytesOf(keyOf(space, this.pick(NAMES)))

@@ -13,7 +13,10 @@ export class CheckedConnection implements Requester {
   isClosed = false
   isRevoked = false
   #wasPermitted = false
-  /** Whether the node has routed the call since it last checked, with `hasLeft`, that the connection is open. */
+  /**
+   * Whether the node has routed this call (detected by its calling `invalidation`) since it last called `hasLeft` to
+   * check that the connection is open. Routing twice without that check is a violation.
+   */
   #wasRouted = false
   #violation: string | undefined
 

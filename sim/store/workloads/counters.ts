@@ -43,7 +43,8 @@ export function runCounters(stage: WorkloadContext): readonly Counter[] {
       }
       actor.transactWithRetry(increment, ({ response, through }) => {
         if (response?.kind === 'committed') counter.raisedCount++
-        // A client whose connection broke just before the response arrived retries, perhaps much later.
+        // Sometimes resend the completed increment, perhaps much later. This simulates a client whose connection broke
+        // just before the response arrived.
         if (actor.random.chance(1, 4))
           actor.after(actor.pick([1000, 1_000_000]), () => {
             if (!stage.isClosing) actor.transact(increment, () => {}, through)

@@ -20,8 +20,9 @@ export interface Scan {
 }
 
 /**
- * The prefix of keys that are written once, and so exist throughout most scans. They are in every partition of database
- * 0, and among the keys of each space.
+ * The prefix of "standing" keys: they are written once and then left alone, so they exist throughout most scans. They
+ * are spread over the partitions of database 0. Each key space (`Space`) gets a few such keys too, under its own
+ * prefix.
  */
 const STANDING_PREFIX = 'standing/'
 const STANDING_COUNT = 32

@@ -25,7 +25,8 @@ const spaceOf = (database: number, prefix: string): Space => ({
 })
 
 /**
- * The key spaces that the workloads share. The databases above 0 have the same keys, and 1 and 1025 may share a bucket.
+ * The key spaces (groups of keys in one bucket) that the workloads share. The same key names occur in several
+ * databases, and the databases 1 and 1025 may share a bucket.
  */
 export const SPACES: readonly Space[] = [
   spaceOf(0, '{t1}'),

@@ -11,7 +11,9 @@ import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 import type { Space } from './spaces.js'
 import { trueWallMs } from '../wall-time.js'
 
-/** The longest of the short ttls, in ms. Every other key outlives the run. */
+/**
+ * The longest of the short times to live in `TTLS_MS`, in ms. A key with a longer one does not expire during the run.
+ */
 const SHORT_TTL_MS_MAX = 3000
 const TTLS_MS = [1, 20, 100, 100, 400, 400, 1200, SHORT_TTL_MS_MAX, 86_400_000]
 const ADDENDS = [1n, 1n, 5n, -3n, 0n, 2n ** 63n - 1n, -(2n ** 63n)]

@@ -125,8 +125,8 @@ export class StoreWatcher extends SimulatedClient implements WatchHistory {
       this.#broken(
         `${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`
       )
-    // A watcher that never resumes schedules its disconnect only now, after its first event, so that slow watch starts,
-    // which are the most error-prone, are not cut short.
+    // A watcher that never resumes (`isForgetful`) schedules its disconnect only now, at its first event. An earlier
+    // disconnect could cut short a watch that is slow to start, and those are the most likely to reveal bugs.
     if (this.habits.isForgetful && this.#positions.length === 0) this.#leaveLater(connection)
     if (event.kind === 'reset') totals.add('watches: resets for lost history', this.hasPosition ? 1 : 0)
     if (event.kind === 'reset') this.#positions.splice(0, Infinity, { position: 'start', at: 'start' })
@@ -171,8 +171,8 @@ export class StoreWatcher extends SimulatedClient implements WatchHistory {
 }
 
 /**
- * A watcher that briefly watches all keys and never resumes. It connects to the node of another watcher (its host),
- * which already follows some of the buckets.
+ * A watcher that briefly watches all keys, and never resumes from a position. It connects to the same node as another
+ * watcher (`host`), so that this node is already watching some of the buckets.
  */
 class TransientWatcher extends StoreWatcher {
   readonly #host: StoreWatcher

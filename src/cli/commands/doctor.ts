@@ -160,7 +160,8 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
       : undefined
   if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
     return [...own, ...(await diagnoseRunningNode(reached, machine))]
-  // The running node has another data directory, such as one of `gokeydb local`, so it is checked by its address alone.
+  // A node responded, but it does not use this data directory (for example, `gokeydb local` started it). If the user
+  // named no node (`isUnnamed`), diagnose that one by its address, without disk checks.
   if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDeniedError))
     return diagnoseAddress(ownUrl(settings), undefined, machine)
   const [ports, reach, clock] = await Promise.all([
@@ -194,7 +195,10 @@ const ownUrl = ({ httpHost, httpPort, tls }: StartSettings): string =>
     `${tls === undefined ? 'http' : 'https'}://${endpointText({ host: dialableIp(httpHost), port: httpPort })}`
   )
 
-/** Contacts the node that the settings describe. Authenticates with the node's key only if it requires a token. */
+/**
+ * Contacts the node that the settings describe. If the node denies access, tries again with a credential signed by the
+ * key in its data directory.
+ */
 async function contactOwn(settings: StartSettings, machine: Machine): Promise<Contact> {
   const url = ownUrl(settings)
   const credentials = await machine.getCredentials(false)

@@ -94,7 +94,8 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
     const members = peers.filter(isAdmitted)
     // Looks the member up by id, because a new node may take over its name at any moment.
     const found = members.find(({ memberId }) => memberId === leavingMemberId)
-    // Re-evaluated at each poll, because a member can become unreachable while it is leaving.
+    // Whether the member is being removed as lost (unreachable) instead of leaving by itself. This is re-evaluated at
+    // each poll, because a member can become unreachable while it is leaving.
     isLost ||= found === undefined ? !isReported : found.peer === '' || isUnreachable(found.health ?? '')
     if (!isReported) {
       isReported = true
@@ -105,8 +106,9 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
       )
     }
     const named = members.find((each) => each.name === member)
-    // If the leaving member never joined and has no replicas, the cluster removes its name from the map, so that name
-    // must not be reported as free. The queried node may still list the member for a while.
+    // `isUnused`: the leaving member has no replicas. If it also never joined, the cluster removes its name from the
+    // map, so the name must not be reported as free for a replacement node. The queried node may still list such a
+    // member for a while.
     const isUnused = named === found && named?.replicas === 0
     if (named?.peer === '' && !named.leaving && !isUnused) {
       for (const line of freeNameLines(member, peers)) io.say(line)

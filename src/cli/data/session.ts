@@ -32,7 +32,10 @@ export async function reportFailure(
   return exitCode
 }
 
-/** Prints the result of a write. If that fails, the exit code must still say that the write was made. */
+/**
+ * Prints the result of a write. A failure to print is only reported on stderr and not thrown, because the exit code
+ * must still say that the write was made.
+ */
 export async function printWritten({ streams }: Session, text: string): Promise<void> {
   await streams.print(text).catch((error: unknown) => {
     streams.printMessage(`the request was executed, but ${(error as Error).message}`)

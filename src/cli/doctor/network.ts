@@ -102,8 +102,8 @@ export async function diagnosePorts({ httpHost, httpPort, redisPort, listen }: S
 }
 
 /**
- * Checks before a node starts: whether it reaches the others and has their secret, and whether its addresses are of any
- * use to them.
+ * Checks, before a node starts, whether it can reach the other nodes, whether it has the same cluster secret, and
+ * whether they can dial its addresses.
  */
 export async function diagnoseReachability(settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
   const { name, nodes, listen, announce } = settings

@@ -49,7 +49,10 @@ export interface Command<Parsed, FlagName extends string = string> extends Comma
   run(parsed: Parsed, context: Context): Promise<string | number> | string
 }
 
-/** Infers the types, so that `parse` can read only the command's own flags, and `run` gets what it returns. */
+/**
+ * Returns `command` unchanged. It exists only for type inference: `parse` can then read only the command's own flags,
+ * and `run` gets the type that `parse` returns.
+ */
 export const defineCommand = <Parsed extends object, FlagName extends string>(
   command: Command<Parsed, FlagName>
 ): Command<Parsed> => command
@@ -88,7 +91,8 @@ export interface Context extends Host {
   readonly commands: CommandTable
   /**
    * Reads the command's token and client certificate.
-   * @param withKey whether to use the node key in the `--data` directory. False if that node is not a member
+   * @param withKey whether to authenticate with the node key in the `--data` directory. Default: true. Pass false if
+   * that directory may belong to a node that is not a cluster member yet
    */
   readonly getCredentials: (withKey?: boolean) => Promise<ClientCredentials>
 }

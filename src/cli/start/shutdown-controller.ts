@@ -27,8 +27,8 @@ export type StopSignal = (typeof STOP_SIGNALS)[number]
 /** What `ShutdownController` needs from the node. */
 export interface StoppableNode {
   /**
-   * Requests that this node leave the cluster; the request expires when this process ends. `onDecided` is called with the
-   * reason if the cluster rejects the request, and with undefined if it agrees. If the cluster agrees,
+   * Requests that this node leave the cluster; the request expires when this process ends. `onDecided` is called with
+   * the reason if the cluster rejects the request, and with undefined if it agrees. If the cluster agrees,
    * `ShutdownController.onDeparted` must be called once the node no longer holds any data.
    */
   leave(onDecided: (failure: KvErrorDetail | undefined) => void): void

@@ -43,7 +43,8 @@ export class Screen {
     const styled = lines.map(({ text, style }) =>
       style === undefined || (!hasColours && style !== 'heading') ? text : `${CSI}${STYLES[style]}m${text}${CSI}0m`
     )
-    // Each line is cleared before it is written: clearing after a full line would take its last character.
+    // Each line is cleared before it is written. Clearing afterwards would erase the last character of a line that
+    // fills the terminal's width.
     const body = Array.from(
       { length: rows },
       (_, row) => `${CSI}${row + 1};1H${CSI}2K${styled[row] ?? (row === rows - 1 ? 'q quits' : '')}`

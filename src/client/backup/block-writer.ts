@@ -40,8 +40,8 @@ const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
  */
 const RUNNING_COUNT_MAX = 6
 /**
- * The minimum and initial load limit, measured in full-size requests in flight. As the limit falls, requests first
- * shrink (down to `min` of the full size), and then fewer are sent at once.
+ * The minimum and the initial value of the adaptive load limit, whose unit is one full-size request in flight. As the
+ * limit falls, requests first shrink (down to `min` of the full size), and then fewer are sent at once.
  */
 const LOAD = { min: 1 / 8, first: 1.5 } as const
 /**
@@ -145,8 +145,9 @@ export class BlockWriter {
   #load: number = LOAD.first
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
   /**
-   * The error that stopped the writer. It is never a `GoKeyDbError`: `walk` would mistake that for a lost export
-   * (partition snapshot), and retry after the timeout.
+   * The error that stopped the writer. It is never a `GoKeyDbError`, because the writer may be used inside `walk`
+   * (walk.ts). That function would mistake a temporary `GoKeyDbError` for the loss of an export (partition snapshot),
+   * and retry although the write has already timed out.
    */
   #failure: BackupError | undefined
   #wake = (): void => {}
@@ -200,8 +201,8 @@ export class BlockWriter {
   }
 
   /**
-   * Adds one part of a collection, once its bucket has no pending block. So the parts of a collection are applied in
-   * order, and share an idempotency slot.
+   * Adds one part of a large collection, after waiting until its bucket has no block (bulk write) in flight. The wait
+   * ensures that the parts are applied in order, and all use the same idempotency slot.
    */
   async #addPart(saved: SavedKey): Promise<void> {
     const gathered = this.#buckets[saved.bucket]!

@@ -96,8 +96,9 @@ export async function openExport(
 }
 
 /**
- * Converts the keys' expiry times from the partition's clock (the time in its Raft log) to wall-clock time. While the
- * partition's clock is ahead of the wall clock, it runs at half speed.
+ * Converts the keys' expiry times from the partition's clock (the time in its Raft log) to wall-clock time. A
+ * partition's clock that is ahead of the wall clock runs at half speed until the wall clock catches up, so a key that
+ * expires before then has twice its nominal time left.
  */
 function toWallClockExpiries(page: Buffer, { timeMs, aheadMs }: HeldExport): Buffer {
   if (aheadMs === 0) return page

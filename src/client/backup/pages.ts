@@ -88,8 +88,8 @@ export async function* mergeDiffering(left: Pages, right: Pages, pick: Choice): 
   const cursors = { left: new PageCursor(left), right: new PageCursor(right) }
   let [one, other] = [await cursors.left.next(), await cursors.right.next()]
   while (one.length > 0 || other.length > 0) {
-    // Skips identical bytes without decoding. Encoded keys are self-delimiting, so these bytes end at a key boundary in
-    // both pages.
+    // If one page is a prefix of the other, the common bytes are skipped without decoding. Encoded keys are
+    // self-delimiting, so these bytes end at a key boundary in both pages.
     const common = Math.min(one.length, other.length)
     let [leftBytes, rightBytes] = [common, common]
     if (common === 0 || one.compare(other, 0, common, 0, common) !== 0) {

@@ -150,8 +150,8 @@ async function deleteOthers(
 }
 
 /**
- * Writes the keys that have not expired by the cluster's time. This machine's clock decides nothing, and a key that
- * expires during the restore is removed by the cluster.
+ * Writes the backup's keys to the cluster, except those that have already expired. Expiry is judged by the cluster's
+ * time, never by this machine's clock. A key that expires during the restore is removed by the cluster.
  */
 async function load(
   cluster: Cluster,

@@ -6,7 +6,9 @@ import type { Bytes } from './bytes.js'
 import type { ErrorCode, Outcome } from './errors.js'
 import type { CollectionType } from './types.js'
 
-/** The default of a call's timeout: three attempts with the nodes' own default deadline. */
+/**
+ * The default timeout of a call, in ms. It allows three attempts, each as long as a node's default request deadline.
+ */
 export const TIMEOUT_MS_DEFAULT = 15_000
 /**
  * The longest timeout of a call: half of the ten minutes for which the cluster remembers a write. A later retry could

@@ -122,7 +122,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return new Database({ ...this.#view, encoding: BYTES })
   }
 
-  /** A view that returns keys and channels as bytes, for those that are not UTF-8. Every view takes such keys. */
+  /**
+   * A view that returns keys and channels as bytes instead of strings. Use it if they may not be valid UTF-8. As
+   * arguments, every view accepts keys as bytes.
+   */
   byteKeys(): Database<Value, Input, Uint8Array> {
     return new Database({ ...this.#view, decodeKey: bytesOf })
   }

@@ -41,7 +41,8 @@ export function findDifference(written: unknown, read: unknown): Difference | un
     return undefined
   }
   if (isObject(written) && isObject(read) && classOf(written) === classOf(read)) {
-    // Compares by JSON, because a schema may restore a Date or a URL, whose state is not in fields.
+    // Objects with `toJSON` are compared by their JSON. A schema may parse a value into a Date or a URL, which has no
+    // fields to compare.
     if (hasToJson(written) && hasToJson(read) && JSON.stringify(written) === JSON.stringify(read)) return undefined
     if (isRecord(written) && isRecord(read)) {
       for (const name of new Set([...Object.keys(written), ...Object.keys(read)])) {
@@ -84,7 +85,8 @@ export function keepUnknownFields(name: string, { stored, read, next }: Versions
     const element: unknown = read[index]
     const merged = keepUnknownFields(name, { stored: stored[index], read: element, next: element }, [...path, index])
     if (Object.is(merged, element)) continue
-    // Also compares with the stored element, because the schema itself may have sorted or filtered the array.
+    // The element must be unchanged in `next`, and must also match the stored element at this index, because the schema
+    // itself may have sorted or filtered the array.
     if (findDifference(next[index], element) !== undefined || !isSameElement(stored[index], element))
       throw invalidArgument(
         name,

@@ -129,7 +129,8 @@ async function awaitChange(
     const request = { database, keys: [key], prefixes: [], withPrevious: false, latestOnly: true }
     for await (const { kind } of followChanges(backend, request, done.signal)) {
       if (kind === 'changes') done.abort()
-      // Triggers a read of the key, which may have changed before the watch began.
+      // `news` wakes the polling loop below to read the key, which may have changed before the watch began or was
+      // reset.
       else if (!hasBegun || kind === 'current') news.abort()
       hasBegun = true
     }

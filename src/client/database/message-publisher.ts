@@ -25,8 +25,8 @@ type Encoded = Pending & { readonly message: Message }
 const isEncoded = (pending: Pending): pending is Encoded => !(pending.message instanceof Promise)
 
 /**
- * Queues and batches the published messages of one `BackendHandle`. One batch is sent at a time, which keeps their order
- * through retries, and lets a burst share requests.
+ * Queues and batches the published messages of one `BackendHandle`. One batch is sent at a time, which keeps their
+ * order through retries, and lets a burst share requests.
  */
 export class MessagePublisher {
   readonly #backend: Backend

@@ -1,7 +1,8 @@
 /** Timer and `AbortSignal` helpers that work in every JavaScript runtime. */
 import { exponentialDelays, withJitter } from '../../base/backoff.js'
 
-// Captured at import time, so that fake timers that a test installs later stop neither requests nor renewals.
+// The timers and clocks are captured at import time, so that fake timers that a test installs later do not stall the
+// client's requests and lock renewals.
 const { setTimeout, clearTimeout, performance, Date } = globalThis
 const { setImmediate } = globalThis as Partial<typeof globalThis>
 
@@ -52,8 +53,8 @@ export function afterInput(ms: number, body: () => void): () => void {
 const listeners = new WeakMap<AbortSignal, Set<() => void>>()
 
 /**
- * Calls `listener` when the signal aborts, or now if it has. Thousands of calls may share a signal, and Node.js warns
- * of more than ten listeners, so they share one.
+ * Calls `listener` when the signal aborts, or now if it already has. All callers share one event listener per signal,
+ * because thousands of calls may use the same signal, and Node.js warns of more than ten listeners.
  * @returns a function that ends the listening
  */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {

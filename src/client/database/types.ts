@@ -104,8 +104,9 @@ export interface ListOptions extends ReadOptions {
    */
   readonly order?: 'bytes' | 'any' | undefined
   /**
-   * Called for each key whose value is damaged on every node, with the error `value_lost`, and the listing continues.
-   * Default: the listing fails at the first such key. Listings of keys alone include them.
+   * Called with the error `value_lost` for each key whose value is damaged on every node. The listing then continues.
+   * Default: the listing fails at the first such key. A listing without values, such as `keys()`, includes these keys
+   * as usual.
    */
   readonly onLost?: ((error: GoKeyDbError) => void) | undefined
 }

@@ -40,8 +40,8 @@ import type { ServerEvent } from './server-events.js'
  */
 const CLEAR_DEADLINE_MS = 60_000
 /**
- * A stream times out after this many keep-alive intervals of silence. A node that has missed two marks or keep-alives
- * is frozen or isolated.
+ * A stream times out after this many keep-alive intervals of silence. A node that has missed two keep-alives (for a
+ * watch, `mark` events) is frozen or isolated.
  */
 const SILENCE_FACTOR = 2.5
 /**

@@ -167,8 +167,8 @@ export class NodePool {
   }
 
   /**
-   * Like `request`, for a streaming response. It fails if the node is silent for `silenceMs`. If the node ends it, the next
-   * request goes to another.
+   * Like `request`, for a streaming response. It fails if the node is silent for `silenceMs`. If the node ends it, the
+   * next request goes to another.
    */
   async *stream(request: Request, silenceMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
     const [node, exchange] = await this.#failOver(request, { signal }, async (each, { attemptMs }) => {
@@ -249,7 +249,7 @@ export class NodePool {
     const now = nowMs()
     const at = this.#nodes.indexOf(node)
     const others = [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, Math.max(0, at))]
-    // Nodes in backoff are skipped, until all others have failed too.
+    // Nodes in backoff are skipped, until there have been more consecutive failures than there are nodes.
     const skipsAvoided = ++this.#failureCount <= this.#nodes.length
     const next = others.find(({ avoidance }) => !skipsAvoided || now >= avoidance.untilMs) ?? others[0] ?? node
     if (now > next.learnedAtMs + LEARN_EVERY_MS_MIN) next.learnedAtMs = -Infinity

@@ -49,8 +49,8 @@ interface Call {
   readonly slots: SlotPool | undefined
   readonly attempts: RetryTracker
   /**
-   * The call's queue, chosen by its timeout and consistency. Calls of one lane can share a request. Lower lanes are
-   * sent first, and odd ones hold local reads.
+   * The number of the call's lane (queue), chosen by its timeout and consistency. Calls of one lane can share a
+   * request. Lanes with lower numbers (shorter timeouts) are sent first, and odd numbers are for local reads.
    */
   readonly lane: number
   /**
@@ -109,8 +109,8 @@ export class RequestBatcher {
   #inFlightCount = 0
   #inFlightLength = 0
   /**
-   * When queued calls last made progress; unsent calls time out relative to this. Infinity until the queue's first
-   * flush.
+   * When a call last completed, or else when the queue was first flushed; Infinity before that. An unsent call with the
+   * default timeout counts its timeout from this time.
    */
   #movedAtMs = Infinity
   #isFlushDue = false
@@ -282,8 +282,8 @@ export class RequestBatcher {
   ): Array<[Call, GoKeyDbError]> {
     const failures: Array<[Call, GoKeyDbError]> = []
     const responses = lines.filter((line) => line !== '').map((line) => parseObject(line) ?? {})
-    // Look up all calls first. If a line is malformed, this throws while every call still belongs to the request, and
-    // so fails or is retried with it.
+    // Look up the calls of all lines before resolving any. A malformed line then throws while every call is still
+    // attached to the HTTP request, so that all of them fail or are retried with that request.
     const responded = responses.map((json) => calls[readNumber(json, 'index')])
     for (const [index, json] of responses.entries()) {
       const call = responded[index]

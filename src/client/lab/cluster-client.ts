@@ -10,8 +10,8 @@ import type { WriteOutcome } from './history-verifier.js'
  */
 const DEADLINE_MS = 2000
 /**
- * The client-side request timeout. When a frozen node is thawed, the requests that were sent to it within this time are
- * still pending.
+ * The client-side timeout of a request, in ms. When a frozen node is resumed, the client is therefore still waiting for
+ * the requests that it sent to that node during the last `SILENCE_MS`.
  */
 const SILENCE_MS = 3000
 

@@ -162,8 +162,8 @@ export class ConsistencyCheckWorkload {
       const verifiedCount = due.length === 0 ? 0 : await this.#readAgain(due)
       const isDrained = this.#writingCount === 0 && this.#unaudited.size === 0
       if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) {
-        // Deletes the keys that faults have left behind: a deletion has failed, or a write with an unknown outcome came
-        // after its key was read.
+        // Delete the check's leftover keys. A key is left over if its deletion failed, or if a write with an unknown
+        // outcome took effect only after the key was read back.
         await this.#world.client.deletePrefix(this.#nextHealthyNode(), this.#prefix)
         return this.abort()
       }

@@ -31,7 +31,10 @@ const STATE_BY_KIND = { kill: 'killed', freeze: 'frozen', cut: 'cut' } as const
 const BEGUN = { kill: 'is killed', freeze: 'is frozen', cut: 'is isolated' } as const
 const ENDED = { kill: 'is started again', freeze: 'is thawed', cut: 'is reconnected' } as const
 
-/** `running` means that the node's ports are listening. */
+/**
+ * The state of a node's process. `running` means that the node's ports are listening. `by_hand` means that a user
+ * started the process, not the lab.
+ */
 export type ProcessState = Extract<LabNodeState, 'starting' | 'running' | 'stopped' | 'by_hand'>
 
 /** The nodes' processes, by name. */
@@ -115,7 +118,10 @@ export class FaultLab {
     if (!isRepairDue && !this.#world.layout.names.some((each) => this.#canRelay(each))) this.#repairAll()
   }
 
-  /** To be called before the nodes are stopped. Thaws and reconnects them, so that they can stop in order. */
+  /**
+   * To be called before the nodes are stopped. Resumes frozen nodes and reconnects isolated ones, so that they can shut
+   * down cleanly.
+   */
   stop(): void {
     this.#isStopping = true
     this.#unwatched?.cancel()

@@ -9,8 +9,8 @@ const FIRST_STEP_MS = 2000
  */
 export const IDLE_MS_MAX = 5000
 /**
- * The longest time between two steps during a fault: long enough for every election, and for a silent member to be
- * declared dead.
+ * Caps the gap between two steps of a generated simulator scenario while a fault is active. It is long enough for all
+ * elections to finish, and for an unresponsive member to be declared dead.
  */
 export const FAULTY_MS_MAX = 30_000
 

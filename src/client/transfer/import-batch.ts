@@ -127,7 +127,8 @@ export class ImportBatch {
     const expiresAtMs = given.expiresAtMs && Math.min(given.expiresAtMs, TIME_MS_MAX)
     for (let at = 0, hasPart = encoded.length > 0 || isLast; hasPart; hasPart = at < encoded.length) {
       const { text, end } = cutPart((each) => encoded[each]!, at, encoded.length)
-      // All later parts get number 1, because the cluster checks only whether a part is the first.
+      // A collection is sent in parts. The first has number 0, and all later ones get number 1, because the cluster
+      // checks only whether a part is the first.
       const part = { type, number: isFirst && at === 0 ? 0 : 1, isLast: isLast && end === encoded.length }
       const value = Buffer.from(part.isLast && history !== undefined ? text + encodeElement(history) : text, 'latin1')
       this.entries.push({ database, key, value, expiresAtMs, part })

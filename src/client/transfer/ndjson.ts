@@ -1,6 +1,7 @@
 /**
- * One key as a line of JSON, with the fields of `gokeydb scan --json` and `db`. `src/client/http/json.ts` has the same
- * fields, but must run in browsers, and takes several times as long without `Buffer`.
+ * Converts keys to and from NDJSON, one line each. A line has the fields of `gokeydb scan --json`, plus `db`.
+ * `src/client/http/json.ts` handles the same fields, but is not reused here: it must run in browsers, so it cannot use
+ * `Buffer`, and is several times slower.
  */
 import { isUtf8 } from 'node:buffer'
 import { toTerminalSafeJson } from '../../base/index.js'
@@ -78,7 +79,10 @@ export const formatLine = ({ database, key, value, expiresAtMs, part }: Entry): 
     expiresAtMs === undefined ? '' : `,"expiresAt":${expiresAtMs}`
   }}\n`
 
-/** Whether an element's word at this index is a score or a stream id, which are never in base64. */
+/**
+ * Whether field `at` of a collection's element is a sorted set's score or a stream entry's id. These are always written
+ * as plain text, never in base64.
+ */
 const isPlain = (type: CollectionType, at: number): boolean =>
   type === 'zset' ? at === 1 : type === 'stream' && at === 0
 

@@ -1,7 +1,7 @@
 /**
- * Bootstrap among nodes that were started with `expect` (`BOOTSTRAP.md`, "Bootstrapping with an expected node count"). Each node sends the
- * others its `BootstrapStatus`, and derives all that it does from the last status of each. So a lost status only causes a
- * delay.
+ * Bootstrap among nodes that were started with `expect` (`BOOTSTRAP.md`, "Bootstrapping with an expected node count").
+ * Each node sends the others its `BootstrapStatus`, and derives all that it does from the last status of each. So a
+ * lost status only causes a delay.
  */
 import { toClusterId, type ClusterId, type PeerId } from '../../base/index.js'
 import {
@@ -24,7 +24,10 @@ import type {
 import { memberById } from './lookup.js'
 import { createInitialMap } from './map.js'
 
-/** The initial phase, before peer discovery. No proposal is resumed, because a restart withdraws it. */
+/**
+ * The initial phase of a node that was started with `expect`, before it has discovered any peers. It has no proposal,
+ * because a restart withdraws any earlier one.
+ */
 export const INITIAL_EXPECTING_PHASE: ExpectingPhase = {
   kind: 'gathering',
   bootstrapPeers: new Map(),
@@ -101,8 +104,8 @@ export function ownStatus(setup: BootstrapSetup, record: BootstrapRecord, phase:
 }
 
 /**
- * Summarizes the part of this node's status that other nodes act on, apart from the `BootstrapRecord`. When the summary
- * changes, the status is announced at once.
+ * A string of the fields in this node's bootstrap status that other nodes act on, apart from the `BootstrapRecord`. It
+ * serves only to detect changes: when the string changes, the status is announced at once.
  */
 function summarizeStatus(setup: BootstrapSetup, record: BootstrapRecord, phase: ExpectingPhase): string {
   const { blocker, isStranded, isCandidate, preferredProposer } = assess(setup, record, phase)
@@ -177,7 +180,7 @@ export function withUniqueNames(
   return bootstrapPeers.filter(({ name }) => !taken.has(name) && taken.add(name))
 }
 
-/** Whether every Raft group of a first map has a majority among these peers. */
+/** Whether these peers would form a majority of the voters in every Raft group of `map`, a new cluster's first map. */
 export function hasQuorums(map: ClusterMap, peers: ReadonlySet<PeerId | undefined>): boolean {
   return [map.systemVoters, ...map.partitions.map(({ initialVoters }) => initialVoters)].every(
     (voters) => 2 * voters.filter((voter) => peers.has(memberById(map, voter)?.peer)).length > voters.length
@@ -185,8 +188,9 @@ export function hasQuorums(map: ClusterMap, peers: ReadonlySet<PeerId | undefine
 }
 
 /**
- * Whether this node can keep up its proposal. A new cluster begins with all its members present, so a proposal is
- * withdrawn when one of its members is gone, unless this node is stranded (see `isStranded`).
+ * Whether the cluster that this node has proposed can still be bootstrapped. Normally that requires all its members to
+ * be present. The exception is a stranded node, which has promised to join a cluster and lost contact with its
+ * proposer: it proposes that same cluster again, even without that proposer.
  */
 function isStillPossible(
   setup: BootstrapSetup,

@@ -28,7 +28,11 @@ import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
  */
 const EPOCHS_AHEAD = 2 ** 20
 
-/** A number that rises with every recovery. It also rises once in a million other changes of the map. */
+/**
+ * The number of recoveries from permanently lost members, derived from the map's epoch (version), which each recovery
+ * raises by `EPOCHS_AHEAD` (about a million). An ordinary change of the map raises the epoch by 1, so a million of
+ * those also count as one recovery.
+ */
 export const recoveryCountOf = ({ epoch }: ClusterMap): number => Math.floor(epoch / EPOCHS_AHEAD)
 
 type Recover = MapCommand & { readonly kind: 'recover' }
@@ -67,7 +71,10 @@ export function applyLose(map: ClusterMap, id: MemberId): MapStep {
  */
 type Replacer = (ids: readonly MemberId[]) => MemberId[]
 
-/** @param successors the successor of each lost member, or undefined for one that has none */
+/**
+ * Creates a `Replacer`.
+ * @param successors for each lost member, the new member that takes over its name, or undefined if there is none
+ */
 const replacer =
   (successors: ReadonlyMap<MemberId, MemberId | undefined>): Replacer =>
   (ids) =>
@@ -146,9 +153,9 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
   const systemVoters = replaced(map.systemVoters)
   const divided = dividePartitions(map, groups)
   const partitions = divided.map((partition, index): MapPartition => {
-    // The member whose replica the group continues from is added to the desired replicas, if missing. But if the
-    // configuration file places the replicas (`PLACED_BY_FILE`), the member is not added, and later transfers its
-    // replica to the nodes that replace the lost ones.
+    // A recovered Raft group continues from one surviving replica. The member with that replica is added to the
+    // partition's desired replicas, if missing. But if the configuration file places the replicas (`PLACED_BY_FILE`),
+    // the member is not added, and later transfers its replica to the nodes that replace the lost ones.
     const recovery = recoveries.get(partition.id)
     const desired = replaced(partition.replicas)
     const ofLeft = recoveries.get(divided[index - 1]?.id ?? partition.id)
@@ -167,7 +174,7 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
         : [recovery.member, ...desired].slice(0, PARTITION_REPLICA_COUNT_MAX)
     return { ...partition, replicas, recovery, merge }
   })
-  // Cancel all pending leaves if the leaving members are now needed to hold replicas.
+  // If the remaining members are too few to hold the replicas, the members that were leaving the cluster have to stay.
   const cancelsLeaves = first.leaving || remaining.length < map.replicaCount
   const { map: recovered, outcome } = changed(
     { ...map, epoch: toEpoch(map.epoch + EPOCHS_AHEAD) },
@@ -188,8 +195,9 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
 }
 
 /**
- * Divides partitions whose parts survive on different members. In `groups`, the entry with a partition's own id names
- * the last bucket that the partition keeps. The entries after it have new ids, and get the rest of the buckets.
+ * During a recovery, splits each partition whose bucket ranges survive on different members. `groups` lists the Raft
+ * groups to recover. The entry with a partition's own id gives the last bucket that the partition keeps. The entries
+ * after it have new partition ids, and get the remaining buckets.
  */
 function dividePartitions({ partitions, partitionIdMax }: ClusterMap, groups: Recover['groups']): MapPartition[] {
   return partitions.flatMap((partition): MapPartition[] => {

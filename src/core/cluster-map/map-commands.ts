@@ -180,8 +180,8 @@ function applyPlace(
 }
 
 /**
- * A hint for rejections. A failed member counts as running until the failure detector notices, and until then it cannot
- * be declared lost.
+ * Advice for the message that rejects the removal of a member because it still seems to be running. A failed member
+ * counts as running until the failure detector notices, and until then it cannot be declared lost.
  */
 const justFailedText = (name: string): string =>
   `if ${name} has only just failed, try again once "gokeydb members" says that it cannot be reached`

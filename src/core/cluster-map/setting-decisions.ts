@@ -42,8 +42,10 @@ export interface FileDecision {
 }
 
 /**
- * Records the file's new edits, and applies each of its edits that is still the newest request for that setting.
- * @param blocker a reason not to begin a plan now even if the map allows it, or undefined
+ * Decides what to do about the settings in a node's configuration file. Records the file's new edits as requests, and
+ * applies each edit that is still the newest request for its setting.
+ * @param blocker a reason not to begin a plan (the steps towards the new settings) now even if the map allows it, or
+ * undefined
  */
 export function decideOnFile(
   map: ClusterMap,
@@ -127,8 +129,9 @@ function findNonMembers(map: ClusterMap, names: readonly NodeName[]): NonMembers
 }
 
 /**
- * The members that have begun to leave, or have left, since a request was recorded. Empty if the request's lists may
- * have been truncated.
+ * The members that have begun to leave, or have left, since a request to change a setting was recorded. `then` has the
+ * leaving and missing nodes that were stored with the request, and `now` the current ones. Returns nothing if a list in
+ * `then` has its maximum length, because it may then be incomplete.
  */
 function newNonMembers(then: NonMembers, now: NonMembers): readonly NodeName[] {
   if (Math.max(then.leaving.length, then.missing.length) >= SETTING_NAME_COUNT_MAX) return []
@@ -163,10 +166,10 @@ function completesInitialGroups(
 }
 
 /**
- * Adds an accepted `scale` command to the record of requests. Returns the new record, or undefined if the command is
- * already recorded.
+ * Adds an accepted `scale` command to the cluster map's list of requests to change a setting. Returns the new list, or
+ * undefined if the command is already in it.
  * @param requested the command as the node sent it
- * @param complete the command as it is applied
+ * @param complete the same command with the details that the coordinator has added
  */
 export function recordScale(
   map: ClusterMap,

@@ -144,9 +144,9 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
 }
 
 /**
- * Returns the map's requests to change a setting, with those marked `cancelled` whose plan (the steps towards the new
- * value) was cancelled. The exception is a request from a file edit when the coordinator itself aborted the plan: that
- * request goes back to `waiting`.
+ * Returns the map's requests to change a setting, updated for a cancelled plan (the steps towards the new value). The
+ * requests that this plan was carrying out are marked `cancelled`. But a request that came from editing a configuration
+ * file goes back to `waiting`, unless an operator cancelled the plan.
  */
 function withCancellation(map: ClusterMap): readonly SettingRequest[] {
   const { plan, requests = [] } = map
@@ -162,9 +162,9 @@ function withCancellation(map: ClusterMap): readonly SettingRequest[] {
 }
 
 /**
- * Appends a request. If its setting then has more than its share of `SETTING_REQUEST_COUNT_MAX`, the setting's oldest
- * request is dropped. Two are exempt: the request that the cluster follows, and the newest edit, which operators might
- * still be copying to other nodes' files.
+ * Appends a request to change a setting. The limit `SETTING_REQUEST_COUNT_MAX` is divided equally among the settings,
+ * and a setting that exceeds its part loses its oldest request. Two requests are never dropped: the newest accepted
+ * one, and the newest edit of a configuration file, which operators might still be copying to other nodes' files.
  */
 export function withRequest(requests: readonly SettingRequest[], request: SettingRequest): readonly SettingRequest[] {
   const all = [...requests, request]

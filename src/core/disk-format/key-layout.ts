@@ -12,8 +12,8 @@ import {
 
 /**
  * Each hash bucket has two storage areas in the database, called its front and back side. One side holds the bucket's
- * data. The other is empty, except while a snapshot replaces the data (`BucketDoubleBuffer`). This array says for each bucket
- * whether its data is on the back side (`KEY_PREFIX.backData`).
+ * data. The other is empty, except while a snapshot replaces the data (`BucketDoubleBuffer`). This array says for each
+ * bucket whether its data is on the back side (`KEY_PREFIX.backData`).
  */
 export type Sides = readonly boolean[]
 

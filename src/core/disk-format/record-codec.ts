@@ -18,7 +18,10 @@ export function encodeWithChecksum(key: Uint8Array, write: (writer: Writer) => v
  */
 export const LARGE_VALUE_BYTES = 4096
 
-/** Like `encodeWithChecksum`, but large fields are not copied: they are among the parts of the result. */
+/**
+ * Like `encodeWithChecksum`, but returns the record as a list of buffers. Each large field is one of these buffers, so
+ * that it need not be copied.
+ */
 export function encodeInParts(key: Uint8Array, write: (writer: Writer) => void): Uint8Array[] {
   const writer = new Writer(undefined, LARGE_VALUE_BYTES).raw(CHECKSUM_PLACE)
   write(writer)

@@ -70,8 +70,8 @@ export interface ReplicaStateRecord {
    */
   readonly log?: { readonly lastIndex: LogIndex; readonly configuration: StoredConfiguration } | undefined
   /**
-   * The buckets in which an unfinished recovery has skipped a logged write instead of applying it. Absent if there are
-   * none.
+   * The buckets in which a recovery from a lost quorum has skipped a write in the Raft log instead of applying it.
+   * Cleared when the recovery finishes. Absent if there are none.
    */
   readonly skippedBuckets?: readonly Bucket[] | undefined
 }

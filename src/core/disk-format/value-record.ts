@@ -12,8 +12,8 @@ const LAYOUT_MASK = 0x0f
 const LAYOUT_PLAIN = 0
 const LAYOUT_EXPIRING = 1
 /**
- * A flag that is added to either layout. It marks a hole: a placeholder for a value whose bytes are missing
- * (`encodeHole`).
+ * A flag that is added to `LAYOUT_PLAIN` or `LAYOUT_EXPIRING`. It marks a hole: a placeholder for a value whose bytes
+ * are missing (`encodeHole`).
  */
 const LAYOUT_HOLE = 2
 const EXPIRY_BYTES = 6
@@ -104,8 +104,10 @@ export const isHole = (record: Uint8Array): boolean =>
   ((record[CHECKSUM_BYTES] ?? 0) & LAYOUT_MASK & ~LAYOUT_EXPIRING) === LAYOUT_HOLE
 
 /**
- * Verifies a record's checksum and returns its header. For a hole, returns the original record's header.
- * @param restBytes only if `record` is the first of `valueRecordParts`, checked by the disk: the size of the second
+ * Verifies a record's checksum and returns its header. For a hole (a placeholder for a lost value), returns the
+ * original record's header.
+ * @param restBytes the size of the value, if `record` is only the header (the first buffer of `valueRecordParts`). The
+ * checksum is then not verified here: the disk layer has already checked that header
  * @throws {DecodeError}
  */
 export function decodeRecordHeader(key: Uint8Array, record: Uint8Array, restBytes?: number): RecordHeader {

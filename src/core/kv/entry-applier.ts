@@ -35,7 +35,8 @@ import type { KvChange, KvPatch, KvWrite, SizeReader, StoredValue, ValueReader }
 
 const NO_KEY = new Uint8Array(0)
 /**
- * The default `KeyEffect.revisionOffsets`, for a program that is not a batch of calls: a single change, at offset 0.
+ * The default for `KeyEffect.revisionOffsets`, which only a batch of several Redis calls sets. Without a batch, a key
+ * has a single change, and that change has the program's own revision (offset 0).
  */
 const UNBATCHED = Uint8Array.of(0)
 /**
@@ -46,7 +47,7 @@ const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
 /**
  * An idempotency slot is an idempotency key that a client reuses for one write after another. A slot's record may grow
  * only while all idempotency records take less than this share of their byte limit. The master reserves the rest for
- * small clients. Reusing a slot without growth is always allowed.
+ * clients that use little of that space. Reusing a slot without growth is always allowed.
  */
 const SLOT_GROWTH_SHARE = 3 / 4
 
@@ -284,8 +285,9 @@ export class EntryApplier {
 
   /**
    * Records a key's deletion (a tombstone), so that `WATCH` can detect it. The tombstone gets the deleted record's
-   * revision, so removing a key that expired before a `WATCH` is no conflict. If the record is lost and so has revision
-   * 0, the tombstone gets the partition's newest revision.
+   * revision, not a new one. Otherwise, removing a key that had already expired before a `WATCH` would abort the
+   * watching transaction. If the record is lost and so has revision 0, the tombstone gets the partition's newest
+   * revision.
    */
   #addTombstone({ database, key }: KeyLocation, stored: StoredValue | undefined): void {
     const revision = stored === undefined || stored.revision === 0 ? this.revision : stored.revision

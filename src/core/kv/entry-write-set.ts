@@ -104,8 +104,9 @@ export class EntryWriteSet {
   #enteredCount = 0
 
   /**
-   * `read` and `patchableSizeOf` must report records as they were before this log entry. See
-   * `WriteBuffer.patchableSizeOf`.
+   * @param read reads a record as it was before this log entry
+   * @param patchableSizeOf the size that a record had before this log entry, if the record can be patched in place
+   * (`WriteBuffer.patchableSizeOf`)
    */
   constructor(counts: PartitionCounters, read: ValueReader, patchableSizeOf: SizeReader) {
     this.#patchableSizeOf = patchableSizeOf

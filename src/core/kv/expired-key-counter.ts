@@ -73,11 +73,14 @@ export class ExpiredKeyCounter {
   readonly #cursors = new Map<Bucket, IndexPosition>()
   #secondCount = 0
   /**
-   * The number of per-second counters that were left after `#shorten` last dropped some. It drops none again until
-   * there are more than twice as many.
+   * The number of per-second counters of expiring keys that remained after `#shorten` last dropped some to save memory.
+   * `#shorten` does not drop any again until their number has more than doubled.
    */
   #keptCount = 0
-  /** The time up to which a read of the expiry index was last requested. */
+  /**
+   * The highest expiry time, as Unix time in ms, up to which the last call of `unread` requested that the expiry index
+   * be read.
+   */
   #wantedMs = 0
   /**
    * The changes of the expiry index that happened during the current read of that index, and that are not counted yet.
@@ -197,8 +200,9 @@ export class ExpiredKeyCounter {
   }
 
   /**
-   * The positions from which the expiry index must be read next, most urgent first.
-   * @param timeMs wall-clock time
+   * For each bucket whose expiry index is not counted far enough into the future yet, the position from which to read
+   * on. The earliest expiry comes first.
+   * @param timeMs the current wall-clock time
    */
   unread(timeMs: number): Array<{ readonly bucket: Bucket; readonly from: Uint8Array }> {
     this.#wantedMs = timeMs + AHEAD_MS

@@ -19,7 +19,10 @@ import { hasExpired } from './entry-write-set.js'
 
 /** How long a write's result is kept under its idempotency key, in ms on the partition's replicated clock. */
 export const IDEMPOTENCY_MS = 10 * 60_000
-/** If a result has more bytes of values than this, a retry is only told that the transaction was committed. */
+/**
+ * If the values in a transaction's result total more bytes than this, they are not stored under its idempotency key. A
+ * retry is then only told that the transaction was committed.
+ */
 export const KEPT_VALUE_BYTES_MAX = 64 * 1024
 /**
  * Extra lifetime of the record of an idempotency slot (an idempotency key that is reused for successive writes), so
@@ -27,13 +30,13 @@ export const KEPT_VALUE_BYTES_MAX = 64 * 1024
  */
 const SLOT_EXTRA_MS = 60_000
 /**
- * A result of up to this size is never truncated. Any single operation's result fits, unless it contains a stored
- * value.
+ * A result that encodes to at most this many bytes is always stored in full in its idempotency record, even if the
+ * record should not grow. The result of any single operation is this small, unless it contains a stored value.
  */
 const SMALL_RESULT_BYTES = 40
 /**
  * A block (bulk write) gets a new idempotency slot (a reusable idempotency key) only while all idempotency records take
- * less than this share of their byte limit. The rest is reserved for clients.
+ * less than this share of their byte limit. The rest is reserved for ordinary transactions.
  */
 const BLOCK_SLOT_SHARE = 1 / 2
 const SEQUENCE_BYTES = 8

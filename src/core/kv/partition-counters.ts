@@ -24,7 +24,10 @@ export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'ca
 export class PartitionCounters {
   /** The logged time: the partition's replicated clock, which log entries advance. Unix time in ms; never decreases. */
   timeMs: number
-  /** Commands that began up to this time are rejected, because their sessions may be forgotten. It never decreases. */
+  /**
+   * Commands that began at or before this time are rejected: the sessions (records of applied commands) from that time
+   * may have been removed, so a duplicate could go undetected. The value never decreases.
+   */
   forgottenMs: number
   readonly first: Bucket
   /** Counts expired keys. Must be notified of every client key that enters or leaves the expiry index. */
@@ -320,8 +323,8 @@ export class PartitionCounters {
     const databases = this.entries.databases.filter(({ bucket }) => bucket >= at)
     const buckets = this.entries.buckets.filter(({ bucket }) => bucket >= at).map((each) => ({ ...each }))
     const plainCount = plain.keyCounts.slice(at - this.first).reduce((sum, each) => sum + each, 0)
-    // Estimates the bytes that are split off. With only plain keys, uses the same formula as older releases, which may
-    // run other replicas of this partition.
+    // Estimates the bytes that are split off. If the partition has only plain keys (strings in database 0, before any
+    // clear), the formula must be that of older releases, because they may run other replicas of this partition.
     let sizeBytes =
       this.#databases.size + this.#trees.size > 0
         ? Math.floor(plainCount * plain.bytesPerKey)

@@ -119,8 +119,9 @@ export class SessionTable {
   }
 
   /**
-   * Recomputes the active session count and the highest stamp (the logical time of a session's last change), which may
-   * have been removed. A replica that loads the sessions from a snapshot gets the same values.
+   * Recomputes the number of sessions with results, and the highest stamp (the logical time of a session's last
+   * change), since the session with that stamp may have been removed. This keeps both values equal to those of a
+   * replica that loads the sessions from a snapshot.
    */
   #recount(): void {
     this.#stamp = this.#activeCount = 0

@@ -9,8 +9,8 @@ const UNKNOWN = -1
 const SLOT_BYTES = 2 * Int32Array.BYTES_PER_ELEMENT
 const FIRST_ADDRESS = 1
 /**
- * Bytes reserved for cache entries per slot of the index. With keys of 26 bytes, the index and the entries fill up
- * together.
+ * Bytes reserved for cache entries per slot of the hash index. With keys of 26 bytes, the entries use up this space
+ * just when the index reaches its maximum load.
  */
 const ENTRY_BYTES_PER_SLOT = 24
 const LOAD_MAX = 3 / 4
@@ -25,7 +25,8 @@ const PROBE_COUNT_MAX = 32
  * saves a database read. Unlike in `ValueCache`, entries are always small, and are updated in place. A full cache
  * doubles in size or, at its limit, is emptied.
  *
- * Index slots are never freed individually, so `put` finds every entry that `get` could find.
+ * Slots of the hash index are never freed individually, so linear probing always finds a key's existing entry. `put`
+ * therefore never leaves an outdated entry that `get` could return.
  */
 export class SizeCache {
   readonly #slotCountMax: number

@@ -24,11 +24,17 @@ export interface EvaluationContext {
   readonly revision: Revision
   /** The time of the evaluation. Keys that expire at this time or earlier count as absent, and TTLs count from it. */
   readonly timeMs: number
-  /** The offset that is added to a client's absolute expiry time (`CommandEntry.aheadMs`). */
+  /**
+   * How far the partition's replicated clock is ahead of the estimated true time, in ms (`CommandEntry.aheadMs`). It is
+   * added to a client's absolute expiry time, to convert that time to the partition's clock.
+   */
   readonly aheadMs: number
 }
 
-/** Bytes of the stored values that a transaction has touched, returned, and has to write again. */
+/**
+ * Running totals of one transaction, in bytes of stored values: the values that it has accessed, those that it returns
+ * to the client, and those that it has to write back although they are unchanged, as when only an expiry changes.
+ */
 interface Totals {
   touchedBytes: number
   returnedBytes: number
@@ -72,7 +78,7 @@ class TouchedKey implements KeyEditor {
 
   /**
    * Converts a TTL or deadline to an absolute expiry time. A time in the past is raised to the transaction's time, so
-   * that nothing is inserted into the expiry index before the logged time.
+   * that no new entry of the expiry index is earlier than the partition's replicated clock.
    */
   resolveExpiry(expiry: Expiry | undefined): number | undefined {
     if (expiry === undefined) return undefined

@@ -81,8 +81,9 @@ export class ValueCache {
   readonly #setCountMax: number
   #slabs: Slab[] = []
   /**
-   * `#start` is the oldest slab's address, `#end` the next entry's. An index slot with an address below `#start` is
-   * free.
+   * Addresses in the cache's append-only log of entries: `#start` is where the oldest slab (block of entries) begins,
+   * and `#end` is where the next entry goes. An index slot with an address below `#start` refers to an evicted entry,
+   * and so is free.
    */
   #start: number
   #end: number

@@ -107,9 +107,9 @@ export class WriteBuffer {
   }
 
   /**
-   * Adds a write.
-   * @returns the write if the caller has to put it into a batch, or undefined if it replaced an earlier write that is
-   * not frozen
+   * Buffers a write.
+   * @returns the buffered write, which the caller must put into a storage batch. Undefined if the write only updated an
+   * earlier write of the same record that is not being flushed yet, because the caller already has that object
    */
   put(given: KvWrite): UnflushedWrite | undefined {
     const { text, value } = given
@@ -173,7 +173,10 @@ export class WriteBuffer {
     }
   }
 
-  /** Records that `batch` contains these writes, and freezes them. Batch numbers never decrease. */
+  /**
+   * Records that the storage batch with number `batch` contains these writes, and makes the writes immutable. `batch`
+   * must not be lower than in the previous call.
+   */
   store(writes: readonly UnflushedWrite[], batch: BatchNumber): void {
     const newest = this.#batches.at(-1)?.batch
     assert(newest === undefined || newest <= batch, `batch ${batch} comes after batch ${newest}`)
@@ -241,8 +244,8 @@ export class WriteBuffer {
   readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
 
   /**
-   * The size of a record's value if `patch` can change it in place, which requires a buffered write that is not frozen.
-   * Otherwise undefined, and the caller must use `put`.
+   * The size of a record's value, if `patch` can change that value in place. That requires a buffered write of the
+   * record that is not being flushed yet (not frozen). Otherwise returns undefined, and the caller must use `put`.
    */
   readonly patchableSizeOf: SizeReader = (text) => {
     const write = this.#writes.get(text)

@@ -55,8 +55,8 @@ export function recordsNewerThan(digest: Digest, view: LocalView): MemberRecord[
       return
     }
     const order = compareStatements(record, known.version)
-    // An equal version is sent too if the peer has the member only in its address book. The peer then puts the member
-    // back into its list.
+    // A record with an equal version is sent too if the peer remembers the member only as a former member (in its
+    // address book). The peer then puts the member back into its member list.
     if (order > 0 || (order === 0 && !known.isListed && isPresent(record.health))) records.push(record)
   }
   consider(view.own.record)

@@ -72,8 +72,8 @@ export class MessageSender {
   }
 
   /**
-   * Responds to a digest: sends the records that the peer lacks and, if `requestsNewer` is true, requests the records that this
-   * node lacks.
+   * Responds to a digest: sends the records that the peer lacks and, if `requestsNewer` is true, requests the records
+   * that this node lacks.
    */
   respondToDigest(to: PeerId, digest: Digest, requestsNewer: boolean): void {
     this.sync(to, recordsNewerThan(digest, this.#view))

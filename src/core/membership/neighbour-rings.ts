@@ -51,8 +51,8 @@ export class NeighbourRings {
     const positions = positionsOf(peer)
     for (let ring = 0; ring < OVERLAY_RINGS; ring++) {
       const ahead = (positions.uint32() - this.#positions[ring]!) >>> 0
-      // If a member is at this node's own position, the ids decide: it is directly ahead if its id is higher, otherwise
-      // a whole ring ahead.
+      // If the peer has the same ring position as this node, the peer ids break the tie: the peer's distance is 0 if
+      // its id is higher, and otherwise a full turn of the ring.
       const isAhead = ahead > 0 || peer > this.#own
       isNearest = this.#offer(2 * ring, peer, isAhead ? ahead : RING_LENGTH) || isNearest
       isNearest =

@@ -104,8 +104,9 @@ export class OwnMemberRecord {
   }
 
   /**
-   * Continues with a later generation, because other members have accepted the record of another process that has this
-   * node's key.
+   * Raises the generation (count of process starts) in this node's own record. Needed when other members have accepted
+   * a record from another process that uses this node's private key: the higher generation makes this node's record the
+   * newer one.
    */
   supersede(generation: Generation): void {
     assert(generation > this.#record.generation, 'generations only rise')

@@ -157,9 +157,9 @@ function chooseSets(
 }
 
 /**
- * Chooses the first member of each set among the `allowed` ones. As many sets as possible keep their present first
- * member. If zones rule out equal shares, the overloaded members become pools of their own, which get only the
- * partitions that have no other choice.
+ * Chooses each partition's preferred master among its `allowed` members. As many partitions as possible keep their
+ * current one (`firsts`). The members of a pool should get equal numbers of masterships. If zones make that impossible,
+ * the overloaded members are moved to separate pools, and get only the partitions that have no other choice.
  * @param poolOf for each member, its pool. The allowed members of a partition are all in one pool.
  */
 function chooseMasters(

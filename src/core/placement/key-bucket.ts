@@ -48,8 +48,8 @@ function tagStart(key: Uint8Array): number {
 }
 
 /**
- * The bucket of a database above 0: the ten low bits of its number, reversed, so that neighbouring numbers fall to
- * different partitions.
+ * The bucket that holds all keys of a database other than 0. It is the ten low bits of the database's number in reverse
+ * order, so that consecutive databases are spread over different partitions.
  */
 export function databaseBucket(database: number): Bucket {
   let bucket = 0

@@ -53,7 +53,8 @@ export function assign(input: AssignmentInput): AssignmentResult {
 }
 
 /**
- * Each member of a pool gets `share` partitions. `extraMax` of them may get one more, and `extraCount` already have.
+ * A group of members that get equal numbers of partitions. Each gets `share` partitions. Up to `extraMax` members may
+ * get one more, and `extraCount` members already have one more.
  */
 interface Pool {
   readonly share: number
@@ -62,9 +63,9 @@ interface Pool {
 }
 
 /**
- * The state of one calculation. The nodes of the flow graph are numbered from 0: first `#stride` nodes for each
- * partition, then the members. Without zones, a partition is one node. With zones, what it may get depends on what it
- * gives up, so it has a further node for each of its members.
+ * The state of one call of `assign`. The nodes of the flow graph are numbered from 0: first `#stride` nodes for each
+ * partition, then one for each member. Without zones, a partition has one node. With zones, the members that a
+ * partition may get depend on which member it gives up, so it has an additional node for each of its members.
  */
 class AssignmentSolver {
   /** For each partition, the members assigned to it so far. */
@@ -130,7 +131,8 @@ class AssignmentSolver {
   }
 
   /**
-   * Lets partitions keep as many of their present members as the shares allow.
+   * Assigns to the partitions as many as possible of the members that they already have (`present`), without giving any
+   * member more than its equal share of the replicas.
    * @param keepsPreferred if true, a partition that already has its preferred member never gives it up to another
    * partition
    */
@@ -260,8 +262,9 @@ class AssignmentSolver {
         })
       }
     }
-    // After a failed search, mark the nodes reached as dead ends. A partition's per-member nodes are exempt, because
-    // they stand for other members after the next exchange.
+    // After a failed search, mark the flow graph's nodes that it reached as dead ends, which later searches skip. The
+    // nodes for a partition's individual members (used with zones) are not marked: each stands for a position in the
+    // partition's member list, and a later reassignment may put another member there.
     if (end === undefined) for (const node of queue) if (node >= firstMember || node % stride === 0) dead[node] = 1
     return end
   }

@@ -18,7 +18,10 @@ export interface BatchConditions {
   readonly bytesMax: number
   /** Whether the batch accepts only calls that remove data and add none. Any other call fails as `disk-full`. */
   readonly mustShrink: boolean
-  /** Whether an exception of the keyspace's source or clock affects only the call that has caused it. */
+  /**
+   * Whether an exception that was thrown while reading a record or the time should only skip the call that caused it.
+   * Any other exception is rethrown.
+   */
   readonly isCallError: (error: unknown) => boolean
 }
 

@@ -107,8 +107,8 @@ function setHistory(collection: Collection, [last, deleted, added]: Element): vo
   const history = { lastId: parseStreamId(last), maxDeletedId: parseStreamId(deleted), addedCount: integer(added) }
   if (history.lastId < stream.history.lastId || history.addedCount < stream.entries.size)
     throw new CommandError('its last id, or its number of added entries, is below that of its entries')
-  // `XADD` stops counting at 2^53. A count of 2^56 or more would wrap around when stored, and a restore would reject
-  // it.
+  // Reject a count of added entries that no stream can reach, since `XADD` stops counting at 2^53. A count of 2^56 or
+  // more would overflow its stored field, and a later restore would reject the stream.
   if (history.addedCount > 2 ** 53) throw new CommandError('its number of added entries is above 2^53')
   stream.history = history
 }

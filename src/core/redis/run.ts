@@ -56,9 +56,9 @@ export interface Conditions {
   readonly isLogged: boolean
   readonly freeSpace: FreeSpace
   /**
-   * If set, a blocking command such as `BLPOP` must stop instead of popping an element. It may pop only while the
-   * master has an open offer for it (a notice that an element is ready), and there is none now. This prevents a pop for
-   * a client that disconnected before the element was pushed.
+   * If true, a blocking command such as `BLPOP` must stop instead of popping an element. Such a command may pop only in
+   * response to an offer (the master's notice that an element is ready), and the master has no open offer for it now.
+   * This prevents a pop for a client that disconnected before the element was pushed.
    */
   readonly needsOffer?: boolean
   /**
@@ -111,8 +111,9 @@ export function runProgram(
     keys.keepStep()
   }
   /**
-   * Whether a step only reads, but follows other steps in a program that goes into the Raft log. If its reply is too
-   * long, the sending node retries it as an unlogged read, and may split it.
+   * Whether a step (one command or `MULTI`) only reads, but is not the first step of a program that goes into the Raft
+   * log. If such a step's reply is too long to log, the program stops before the step. The sending node then retries
+   * the step as a read that is not logged, and may split it.
    */
   const isLoggedRead = (step: ProgramStep): boolean => conditions.isLogged && replies.length > 0 && !hasWrites([step])
   const spentBefore = work.spent

@@ -33,7 +33,10 @@ export interface ScriptEngine {
   /** Checks asynchronously that a script compiles. The error text, if any, begins with a Redis error code. */
   check(text: ByteString, done: (error: ByteString | undefined) => void): void
   has(sum: string): boolean
-  /** Caches a script under its SHA-1. It may evict others, but not those of the present program. */
+  /**
+   * Caches a script under its SHA-1 (`sum`). This may evict other scripts, but none that the commands now being
+   * executed use.
+   */
   add(sum: string, text: ByteString): void
   /**
    * @returns the script's reply, or the error that it has raised

@@ -77,8 +77,8 @@ export class AppendSender {
       const isReleased = progress.nextIndex <= log.releasedIndex
       const entries = isReleased ? noEntries : this.#batch(progress)
       const isLarge = isReleased || bytesOf(entries) > PROBE_BYTES_MAX
-      // If the entries are too large, the probe is sent empty. It then needs a new round number (see `HeartbeatRoundCounter`), or the
-      // follower would not reply to it.
+      // If the entries are too large, the probe is sent empty. A follower need not reply to an empty append unless it
+      // has a new heartbeat round number (see `HeartbeatRoundCounter`), so begin a new round.
       if (isLarge) this.#rounds.begin()
       this.#append(progress, toLogIndex(progress.nextIndex - 1), isLarge ? noEntries : entries)
       progress.isProbeSent = true

@@ -76,8 +76,8 @@ export class FollowerRole {
   }
 
   /**
-   * The latest time as of which the applied state is known to be up to date (`FreshnessTracker`). In a quiescent group, this
-   * time comes from node heartbeats instead of appends.
+   * The latest time as of which the applied state is known to be up to date (`FreshnessTracker`). In a quiescent group,
+   * this time comes from node heartbeats instead of appends.
    */
   get asOfMs(): number {
     const { liveness, partition, freshness, appliedIndex } = this.#state
@@ -87,9 +87,9 @@ export class FollowerRole {
   }
 
   /**
-   * A quiescent follower has everything that is committed, unless its leader was replaced and has not noticed that yet.
-   * A replaced leader notices within an election timeout, so the state is up to date as of one election timeout before
-   * the last contact.
+   * The time as of which a quiescent (idle) follower's state is up to date, given its last contact with the leader.
+   * Such a follower has everything that is committed, unless its leader was replaced and has not noticed that yet. A
+   * replaced leader notices within an election timeout, so the result is one election timeout before `contactMs`.
    */
   #quiescentAsOfMs(contactMs: number): number {
     const { appliedIndex, commitIndex, options } = this.#state
@@ -130,8 +130,9 @@ export class FollowerRole {
   onWoken(heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
-    // This replica may have been woken by a node heartbeat that is older than the leader's offer of quiescence. In that
-    // case, the leader still counts this replica as quiescent, and must be told that the replica is awake.
+    // The node-to-node heartbeat that woke this replica may have been sent before the leader offered quiescence (going
+    // idle). The leader then still counts this replica as quiescent, so take back this replica's acceptance of the
+    // offer.
     if (this.#leader !== undefined) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.recordFreshAsOf(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false

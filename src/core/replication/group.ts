@@ -26,8 +26,8 @@ export class ReplicationGroup extends GroupView {
   readonly #roles: RoleStateMachine
   #hasEffects = true
   /**
-   * The highest index given to `learnCommitted`. Entries up to it are applied regardless of `committedCountMax`,
-   * because that method's callers cannot wait.
+   * The highest index that was passed to `learnCommitted`. `takeEffects` returns all entries up to it for applying,
+   * even beyond its limit `committedCountMax`, because the callers of `learnCommitted` cannot wait.
    */
   #learnedIndex = 0
 
@@ -262,8 +262,8 @@ export class ReplicationGroup extends GroupView {
     state.fitness = fitness
     const role = this.#roles.current
     if (role.role === 'leader' && fitness === 'unfit') role.transferIfUnfit()
-    // Wake the group, or a quiescent leader would not learn that this replica can lead again. It may become the
-    // preferred voter later.
+    // Wake the group, or a quiescent leader would not learn that this replica can lead again. The leader must know that
+    // if this replica later becomes the preferred leader.
     if (role.role === 'follower' && fitness === 'fit') role.wake()
     // Wake the group, or a quiescent leader would not learn that this node is draining.
     if (role.role === 'follower' && beginsToDrain) role.wake()
@@ -287,8 +287,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Sets whether the log has reached its size limit. To be called while this replica has no applied state, and so
-   * cannot compact its log.
+   * Sets whether the log has reached its size limit. Only needed while this replica waits for or installs a snapshot:
+   * it has no applied state then, and so cannot shrink its log by compaction.
    */
   setLogFull(isFull: boolean): void {
     this.#state.isLogFull = isFull
@@ -312,8 +312,8 @@ export class ReplicationGroup extends GroupView {
   /**
    * Handles a leader's offer of a snapshot. Returns false if the offer is from an older term, or if the snapshot is
    * invalid or not needed (`canInstall`).
-   * @param keepsState if true, this replica keeps using its old state until the snapshot is complete and `discardStateForSnapshot`
-   * is called. If false, it discards its state as soon as it accepts the offer.
+   * @param keepsState if true, this replica keeps using its old state until the snapshot is complete and
+   * `discardStateForSnapshot` is called. If false, it discards its state as soon as it accepts the offer.
    */
   offerSnapshot(from: MemberId, position: SnapshotPosition, nowMs: number, keepsState = false): boolean {
     const state = this.#state
@@ -329,8 +329,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * To be called before `onSnapshotInstalled` if this replica has kept its state until the snapshot was complete. Returns
-   * false if the snapshot is no longer valid or no longer needed.
+   * To be called before `onSnapshotInstalled` if this replica has kept its state until the snapshot was complete.
+   * Returns false if the snapshot is no longer valid or no longer needed.
    */
   discardStateForSnapshot(position: SnapshotPosition, nowMs: number): boolean {
     this.#touch(nowMs)
@@ -401,7 +401,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * To be called when the state has become much smaller. A snapshot that failed for lack of disk space may succeed now.
+   * To be called when the partition's data has become much smaller. A snapshot that did not fit on a follower's disk
+   * may fit now.
    */
   onStateShrank(nowMs: number): void {
     const role = this.#roles.current

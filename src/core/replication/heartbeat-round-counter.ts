@@ -1,6 +1,6 @@
 /**
- * The time at which a round (see `HeartbeatRoundCounter`) began. Kept only for rounds begun with `beginTimed`, and only for
- * `rememberMs`.
+ * The time at which a round (see `HeartbeatRoundCounter`) began. Kept only for rounds begun with `beginTimed`, and only
+ * for `rememberMs`.
  */
 interface Checkpoint {
   readonly round: number

@@ -513,7 +513,10 @@ export class LeaderRole {
     }
   }
 
-  /** Whether this leader and one follower are a quorum of a committed configuration (READS.md, "Two messages"). */
+  /**
+   * Whether this leader and `member` alone form a quorum of a committed configuration. A read request from that member
+   * then confirms the leadership by itself, without a round of appends (READS.md, "Two messages").
+   */
   #isQuorumWith(member: MemberId): boolean {
     const { voters, self, configurations, commitIndex } = this.#state
     return (

@@ -58,9 +58,9 @@ export class Progress {
    */
   echoedRound = 0
   /**
-   * The time at which this leader sent the newest round or node heartbeat that the follower has echoed. The follower
-   * still followed this leader at that time or later. (A node heartbeat is a single heartbeat between two nodes for all
-   * the idle groups that they share.)
+   * The time at which this leader sent the newest round of appends, or node heartbeat, that the follower has echoed
+   * (acknowledged). The follower still followed this leader at that time or later. (A node heartbeat is a single
+   * heartbeat between two nodes for all the idle groups that they share.)
    */
   contactMs: number
   /** The time at which the first reply to the newest echoed round of appends (`echoedRound`) arrived. */
@@ -219,7 +219,10 @@ export class Progress {
     return nowMs - this.repliedMs > this.#unreachableAfterMs
   }
 
-  /** Whether the follower is responsive, replicates and has the partition's state. */
+  /**
+   * Whether the follower is responsive, has the partition's state, and is in `replicate` mode (neither being probed nor
+   * waiting for a snapshot).
+   */
   isFollowing(nowMs: number): boolean {
     return this.#mode === 'replicate' && !this.wantsSnapshot && !this.isSilent(nowMs)
   }
@@ -230,8 +233,9 @@ export class Progress {
   }
 
   /**
-   * The follower has confirmed that its log is durable up to `index`, in a reply to `round`. Returns whether that is
-   * more than before.
+   * Records that the follower's log is durable up to `index`. Returns whether that raises its match index.
+   * @param round the number of the leader's round of appends that the follower's reply echoes
+   * @param startIndex the start of the leader's log
    */
   onAccepted(index: LogIndex, round: number, startIndex: LogIndex): boolean {
     if (round > this.#acceptedRound) this.#acceptedRound = round

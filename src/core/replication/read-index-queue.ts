@@ -34,10 +34,11 @@ interface Batch {
 }
 
 /**
- * ReadIndex (thesis section 6.4): the leader notes its commit index when a read arrives, begins a round, and waits
- * until a quorum has acknowledged it. The quorum's replies show that no later leader had been elected when the read
- * arrived. The read is served once the noted index is applied. A new leader does not know the commit index of the group
- * until it has committed an entry of its own term, so reads also wait for that commit.
+ * Queues a leader's linearizable reads, using ReadIndex (thesis section 6.4). The leader notes its commit index when a
+ * read arrives, sends a round of appends to its followers, and waits until a quorum has acknowledged that round. The
+ * quorum's replies show that no later leader had been elected when the read arrived. The read is served once the noted
+ * index is applied. A new leader does not know the commit index of the group until it has committed an entry of its own
+ * term, so reads also wait for that commit.
  */
 export class ReadIndexQueue {
   readonly #state: ReplicaState
@@ -88,8 +89,8 @@ export class ReadIndexQueue {
       batch = { round: Infinity, index: undefined, ids: [], requests: [] }
       this.#batches.push(batch)
     }
-    // At `BATCHES_MAX`, the read may be added to a batch whose round has already begun. That round cannot confirm it,
-    // so the whole batch waits for the next.
+    // Once there are `BATCHES_MAX` batches, a new read may join a batch whose round of appends has already begun. A
+    // round cannot confirm a read that arrived after it began, so the whole batch now waits for the next round.
     batch.round = Infinity
     batch.index = isReady ? this.#state.commitIndex : undefined
     return batch
@@ -120,8 +121,9 @@ export class ReadIndexQueue {
   }
 
   /**
-   * To be called once an entry of this term is committed and a quorum (counting this replica) has acknowledged `round`.
-   * @param round the acknowledged round, or Infinity if the leader has a lease and needs no round
+   * Confirms the reads that wait for the given round of appends, or for an earlier one. To be called once an entry of
+   * this term is committed and a quorum (counting this replica) has acknowledged that round.
+   * @param round the number of the acknowledged round, or Infinity if the leader has a lease and needs no round
    * @returns whether this confirms any read
    */
   confirm(round: number): boolean {

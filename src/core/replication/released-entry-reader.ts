@@ -16,12 +16,15 @@ export interface StoredRun {
 export type LogReader = (from: LogIndex) => StoredRun
 
 /**
- * The oldest entries of a log, which have left memory and are only on the disk. Their terms stay known, so only sending
- * them needs a read.
+ * Reads released entries: the oldest entries of a log, which have left memory and are only on the disk. Their terms are
+ * kept in memory, so the disk is read only when the entries have to be sent to a follower.
  */
 export class ReleasedEntryReader {
   readonly #reader: LogReader | undefined
-  /** The first released entry of each term, in ascending order. */
+  /**
+   * The index of the first released entry (an entry that has left memory and is only on disk) of each term, in
+   * ascending order.
+   */
   #terms: Array<{ readonly index: LogIndex; readonly term: Term }> = []
 
   constructor(reader: LogReader | undefined) {

@@ -245,7 +245,10 @@ export class ReplicaState {
     return Math.max(this.nowMs, this.promisedUntilMs)
   }
 
-  /** To be called when the leader of a new term is known (`PreferredLeaderBackoff`). */
+  /**
+   * To be called when the leader of a new term is known. Passes the leader on to `PreferredLeaderBackoff`, which delays
+   * the return of leadership to a preferred voter that keeps losing it.
+   */
   onLeaderKnown(leader: MemberId): void {
     this.returnDelay.recordLeader(leader, this.preferred, this.nowMs)
   }

@@ -100,9 +100,9 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Handles the follower's newest reply. If the follower no longer needs a snapshot, the retry delay is reset. It is
-   * also reset if the follower has read the last snapshot to its end but still needs one, so that the next is sent
-   * immediately.
+   * Handles the follower's newest reply. If the follower no longer needs a snapshot, the retry backoff is reset. If it
+   * has read the last snapshot to its end but still needs one, the next snapshot may be sent immediately.
+   * @param round the number of the leader's round of appends that the reply echoes
    */
   recordReply(isNeeded: boolean, round: number): void {
     if (isNeeded && round <= this.#readRound) return

@@ -6,10 +6,10 @@ import { PRIVATE_FILE_MODE } from '../../base/index.js'
 const CHUNK_BYTES = 1024 * 1024
 
 /**
- * To make room for opening the database, the ballast file (see `BallastFile`) is shrunk to this size, or further if opening
- * needs more space. These bytes are kept because LevelDB starts to compact as soon as it is open. If that compaction
- * fills the disk, LevelDB accepts no more writes until the database is reopened. The kept bytes can then be freed to
- * make room for reopening it.
+ * To make room for opening the database, the ballast file (see `BallastFile`) is shrunk to this size, or further if
+ * opening needs more space. These bytes are kept because LevelDB starts to compact as soon as it is open. If that
+ * compaction fills the disk, LevelDB accepts no more writes until the database is reopened. The kept bytes can then be
+ * freed to make room for reopening it.
  */
 const KEPT_BYTES = 2 * CHUNK_BYTES
 

@@ -27,13 +27,15 @@ const TRIED_DESCRIPTORS = 4096
  * (`docs/internals/measurements.md`, "How LevelDB's lock is lost").
  *
  * A claim is an open descriptor of `CLAIM_FILE`: all threads and all copies of this package see the same descriptors,
- * and none outlives its process. A claimant opens one, and has won once it finds no other. Two cannot both win, because
- * the later one finds that of the earlier. The one with the higher number withdraws, so they do not both lose.
+ * and none outlives its process. A thread opens the file, and has won once it finds no other descriptor of it. Two
+ * threads cannot both win, because the later one finds the earlier one's descriptor. If they find each other, only the
+ * thread with the higher descriptor number withdraws.
  *
- * When a worker thread dies, Node.js awaits its file operations, then runs the cleanup hook that closes LevelDB, and
- * only then closes what `openSync` has opened. A `FileHandle` has no such place in the order.
+ * The claim must outlast LevelDB even if a worker thread dies, so the file is opened with `openSync`. Node.js then
+ * awaits the thread's file operations, runs the cleanup hook that closes LevelDB, and only then closes such
+ * descriptors. A `FileHandle` gives no such guarantee.
  * @returns `release`, to be called once, after LevelDB is closed
- * @throws {DiskError} `locked` if it is already claimed
+ * @throws {DiskError} `locked` if the directory is already claimed
  */
 export async function claimDirectory(directory: string): Promise<{ readonly release: () => void }> {
   const own = openSync(join(directory, CLAIM_FILE), constants.O_RDONLY | constants.O_CREAT, PRIVATE_FILE_MODE)

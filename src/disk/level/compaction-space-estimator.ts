@@ -30,7 +30,7 @@ export class CompactionSpaceEstimator {
 
   /**
    * `compactionBytes` is the free space that the next compaction may need. `isShrinking` tells whether a compaction of
-   * LevelDB's level 0 or 1 is running or due.
+   * LevelDB's level 0 or 1 is running or due, which will make these levels smaller.
    */
   measure(): { readonly compactionBytes: number; readonly isShrinking: boolean } {
     let compactionBytes = this.#startBytes
@@ -40,7 +40,8 @@ export class CompactionSpaceEstimator {
       const [level, tableCount = 0, mebibytes = 0] = line.trim().split(/\s+/).map(Number)
       if (level !== 0 && level !== 1) continue
       compactionBytes += mebibytes * MEBIBYTE
-      // LevelDB reports the size of a level rounded to MiB.
+      // LevelDB reports the size of a level rounded to MiB, so only a reported size above the limit proves that the
+      // limit is exceeded.
       isShrinking ||= level === 0 ? tableCount >= FIRST_TABLES_MIN : mebibytes > SECOND_MEBIBYTES_MIN
     }
     return { compactionBytes, isShrinking }

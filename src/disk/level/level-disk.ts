@@ -130,8 +130,8 @@ export class LevelDisk implements Disk {
   /**
    * From now on, writes do not fail if the disk is full. They wait until there is space, and the database is then
    * reopened. While they wait, the caller gets no result, as if the disk did not respond.
-   * @param onUnavailable called with true before the database is closed, and with false once it is open again; nothing can be
-   * read in between
+   * @param onUnavailable called with true before the database is closed, and with false once it is open again; nothing
+   * can be read in between
    */
   reopenWhenFull(onUnavailable: (isUnavailable: boolean) => void): void {
     this.#target.reopener ??= new DatabaseReopener(this.#opened)

@@ -16,7 +16,8 @@ export interface LogExamination {
   /** The paths of the segment files whose first record header is damaged or belongs elsewhere. */
   readonly damaged: readonly string[]
   /**
-   * The log is on another file system than the data directory, whose free space is the only one that a node watches.
+   * Whether the log is on another file system than the data directory. That is a risk, because a node monitors only the
+   * free space of the data directory's file system.
    */
   readonly isElsewhere: boolean
 }

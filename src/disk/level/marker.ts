@@ -52,7 +52,10 @@ export interface DirectoryState {
   readonly marked: boolean
   /** Whether LevelDB's CURRENT file exists. Without it, LevelDB would create a new, empty database. */
   readonly current: boolean
-  /** Whether LevelDB's log or table files exist. LevelDB creates them only after it has created CURRENT. */
+  /**
+   * Whether any of LevelDB's log or table files exist. LevelDB creates them only after CURRENT, so if CURRENT is
+   * missing, they are the remains of a damaged database.
+   */
   readonly remains: boolean
   /** Whether the directory has the file with its format version, which `writeFormat` creates. */
   readonly hasFormat: boolean

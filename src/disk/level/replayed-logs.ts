@@ -28,11 +28,11 @@ export async function measureOpeningBytes(directory: string): Promise<number> {
 
 /**
  * Checks the write-ahead logs that LevelDB will replay and delete when it opens the database. LevelDB would skip
- * missing batches and continue with later ones, so that acknowledged keys and Raft votes were lost. Only the last
- * batches may be missing: a power failure may have interrupted one, and the node's own log has them too.
+ * missing batches and continue with later ones, which would lose acknowledged keys and Raft votes. Only the last
+ * batches may be missing: a power failure may have interrupted their write, and the node's segment log still has them.
  *
- * The files are read in an order that is safe even if another process has the database open. LevelDB reports that
- * conflict later.
+ * The files are read in an order that reports no false damage if another process has the database open. LevelDB itself
+ * detects such a process later, when it tries to lock the database.
  * @throws {DecodeError} if batches are missing before others
  */
 export async function checkReplayedLogs(directory: string): Promise<void> {

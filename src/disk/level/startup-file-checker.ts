@@ -66,7 +66,8 @@ export class StartupFileChecker {
 
   async #run(): Promise<string | undefined> {
     if (this.#isClosed) return undefined
-    // Start a new LevelDB log instead of checking the current one, whose truncation could not be detected.
+    // A check could not detect that LevelDB's current write-ahead log was truncated. So make LevelDB flush its data to
+    // a table and start a new log, after which the current one is no longer needed.
     await this.#disk.database.rotateLog()
     let error = await this.#findError()
     for (let count = 1; error !== undefined && count < TRY_COUNT; count++) {

@@ -10,10 +10,10 @@ const TRAILER_BYTES = 5
 const SNAPPY = 1
 
 /**
- * Checks all blocks of a table, and corrects in `file` those that have one wrong bit.
+ * Verifies the checksums of all blocks of a table. A block with a single flipped bit is corrected in place, in `file`.
  * @param corrected called with the offset of each byte that was changed
- * @returns after each block, its size in bytes
- * @throws {DecodeError} while iterating, at other damage
+ * @returns a generator that yields each block's size in bytes after checking that block
+ * @throws {DecodeError} while iterating, if there is any other damage
  */
 export function* checkTable(file: Buffer, corrected: (offset: number) => void): Generator<number, void, undefined> {
   if (!file.subarray(-MAGIC.length).equals(MAGIC)) throw new DecodeError('its footer is damaged')

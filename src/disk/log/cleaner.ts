@@ -14,10 +14,11 @@ import { getStoredValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
 /**
- * A segment is emptied if at most this share of it is live, depending on the cleaner's mode. Moving a share s writes s
- * / (1 - s) bytes for each byte of new data: at most 0.5 under load. Not moving it costs space: at worst 1 / s times
- * the live data. On a full disk, even mostly live segments are emptied for one round: partitions share all segments, so
- * deleting one of sixteen frees only a sixteenth of each.
+ * A segment is emptied if at most this fraction of it is live, depending on the cleaner's mode. A higher limit costs
+ * writes: with a live fraction s, the cleaner copies s / (1 - s) bytes for each byte of new data, at most 0.5 under
+ * load. A lower limit costs space: at worst, the log takes 1 / s times the size of the live data. On a full disk, even
+ * mostly live segments are emptied, for one pass over all segments. The reason: partitions share all segments, so
+ * deleting one of sixteen partitions frees only a sixteenth of each segment.
  */
 const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 } as const
 /**
@@ -42,7 +43,7 @@ const LOOKUPS_MAX = 4096
 /**
  * A cleaning step ends after this many key lookups if all those keys were dead (overwritten or deleted). Such a step
  * writes nothing, so it gains nothing from being longer. Short steps matter because each step blocks the event loop,
- * and a client's write may have to wait for one at each of its hops.
+ * and a client's write may have to wait for a step on each node that it passes through.
  */
 const DEAD_LOOKUPS = 32
 /**
@@ -125,8 +126,9 @@ export class SegmentCleaner {
   #move: { readonly segment: number; tickCount: number } | undefined
   #isShort = false
   /**
-   * How many more segments the cleaner examines in its aggressive `full` mode. The mode continues after the disk is no
-   * longer full, because an incoming snapshot may need more space.
+   * How many more segments the cleaner examines in its `full` mode, in which it empties even mostly live segments. The
+   * mode lasts for one more pass over all segments after the disk is no longer full, because an incoming snapshot may
+   * need more space.
    */
   #fullSurveysLeft = 0
   #quietTicks = 0
@@ -205,9 +207,9 @@ export class SegmentCleaner {
       if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
       const segment = this.#round.pop()!
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
-      // Normally only fully checkpointed segments are examined, and the newest segment may never be one. So while few
-      // writes arrive, also examine any segment that follows a gap in the numbering. That finds the key lists which the
-      // missing segments have left behind in the database.
+      // Normally only fully checkpointed segments are examined, and the newest segment may never become one. So while
+      // few writes arrive, also examine any segment that follows a gap in the segment numbers. Examining it also
+      // handles the referrer lists (lists of keys) that the missing segments have left behind in the database.
       const followsGap = this.#quietTicks >= QUIET_TICKS && segment > this.#previous + 1
       if (segments.isSettled(segment, segments.checkpoint) || followsGap) {
         this.#survey(segment)
@@ -218,10 +220,11 @@ export class SegmentCleaner {
   }
 
   /**
-   * Estimates how much of a segment is live, and empties it if that is worthwhile. Each segment has referrer lists,
-   * which name the keys that point into it. Lists of earlier segments that have no file are handled first. Usually a
-   * crash has left them, and they are deleted. But if a key still needs the file, they are kept and reported: the file
-   * may be restored, and would look dead without its lists.
+   * Estimates how much of a segment is live, and empties it if that is worthwhile. Each segment has referrer lists in
+   * the database, which name the keys that point into it. If earlier segments have such lists but no file, they are
+   * handled first. Usually a crash has left those lists behind, and they are deleted. But if a key still points into
+   * the missing file, the loss is reported and the lists are kept: an operator may restore the file, and without its
+   * lists the cleaner would take it for garbage.
    */
   #survey(segment: number, hasFile = true): void {
     const { segments, memtable } = this.#writer
@@ -417,8 +420,8 @@ export class SegmentCleaner {
 
   /**
    * Queues the write that copies live values out of a segment. If that write times out (`MOVE_TICKS_MAX`), neither
-   * `build` nor `done` is called. The reason: new writes may then refer to the segment again, so the copied values may
-   * be stale.
+   * `build` nor `done` is called. The reason: after the timeout, the segment is no longer marked as being emptied. New
+   * writes may then refer to it again, so the copied values may be stale.
    */
   #append(segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
     const move = (this.#move = { segment, tickCount: 0 })

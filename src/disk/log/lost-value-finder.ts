@@ -16,7 +16,10 @@ const RANGES_MAX = 64
 /** One step of the search for lost values looks up at most this many keys, because lookups block the event loop. */
 const LOOKUPS = 512
 
-/** Segments whose files are missing or truncated, given as the database range that lists the keys stored in them. */
+/**
+ * One or more segments whose files are missing or truncated, and whose values may therefore be lost. The key range is
+ * the part of the database that holds their referrer lists (the lists of keys that point into them).
+ */
 interface Suspect extends KeyRange {
   /** The size of the truncated segment file. Undefined if the files are missing altogether. */
   readonly sizeBytes?: number

@@ -49,7 +49,10 @@ class MemtableLayer {
     return changes
   }
 
-  /** Decodes the oldest `recordCount` log records, and indexes each change or files it in `#groups`. */
+  /**
+   * Decodes the oldest `recordCount` log records, and indexes their changes by key. Changes of bulk (very large)
+   * records, and later changes in the same key groups, are put in `#groups` instead, to be indexed on demand.
+   */
   #open(recordCount: number): void {
     if (recordCount === 0) return
     const groups = this.#groups
@@ -102,7 +105,10 @@ class MemtableLayer {
   }
 }
 
-/** A key's group: its first three bytes, as a number. For a client's key, they include its bucket. */
+/**
+ * The group of a key, for indexing the memtable's changes one group at a time: the key's first three bytes, as a
+ * number. In a client's key, these bytes include the key's bucket.
+ */
 const groupOf = (key: Uint8Array): number => ((key[0] ?? 0) << 16) | ((key[1] ?? 0) << 8) | (key[2] ?? 0)
 
 const operationsOf = (record: KeptRecord): readonly DiskOperation[] =>

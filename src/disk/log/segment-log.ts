@@ -28,7 +28,10 @@ import { LogWriter } from './writer.js'
 const CHECKPOINT_TICKS = 5
 const UNREADABLE = new Uint8Array(0)
 
-/** Everything before `end` is durable, and the database has everything before `checkpoint`. */
+/**
+ * Two positions in the log. All records before `end` are durable, and all records before `checkpoint` have also been
+ * written to the database.
+ */
 export interface LogProgress {
   readonly end: Position
   readonly checkpoint: Position

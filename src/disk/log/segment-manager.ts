@@ -22,7 +22,7 @@ interface Reader {
 export class SegmentManager {
   /** Where the next record goes. Everything before it is durable. */
   end: Position
-  /** The database has everything before this position. */
+  /** The position of the last checkpoint: all log records before it have been written to the database. */
   checkpoint: Position
   /** The segment that the cleaner is emptying. */
   emptying: number | undefined
@@ -70,9 +70,9 @@ export class SegmentManager {
   }
 
   /**
-   * Whether the current segment has grown to the most that a restart may have to replay. It grows beyond the normal
-   * size while the next segment file cannot be created. Without this limit, offsets would overflow on a file system
-   * that has run out of inodes.
+   * Whether the current segment has reached the most bytes that a restart may have to replay, so that writes must wait
+   * for the next segment file. A segment grows beyond its normal size while that file cannot be created, for example if
+   * the file system has run out of inodes. Without this limit, its offsets would eventually overflow.
    */
   get isOverlong(): boolean {
     return this.endsAt === Infinity && this.end.offset >= this.#options.replayedSegmentsMax * this.#options.segmentBytes
@@ -128,8 +128,9 @@ export class SegmentManager {
   }
 
   /**
-   * Whether this segment's file could not be freed after emptying it, because a long-running reader may still need it.
-   * Only readers that already keep another emptied segment from being freed are considered.
+   * Whether a long-running reader (a read view or a range read) would keep this segment's file from being freed if the
+   * segment were emptied now. A reader counts as long-running if it already keeps another emptied segment from being
+   * freed.
    */
   wouldBeHeld(segment: number): boolean {
     for (const readers of this.#held.values())

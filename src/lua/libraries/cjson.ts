@@ -29,7 +29,9 @@ const SPECIAL = /[\u0000-\u001f"\\/\u007f]/g
 const ESCAPES = Array.from({ length: 128 }, (_, code) =>
   code === 0x7f ? '\\u007f' : code === 0x2f ? '\\/' : JSON.stringify(String.fromCharCode(code)).slice(1, -1)
 )
-/** Long strings are escaped in parts, between which the time is checked. */
+/**
+ * Long strings are escaped in parts of this many bytes, so that the script's time limit is checked between the parts.
+ */
 const PART_BYTES = 16_384
 
 function quote(lua: LuaStack, text: ByteString): ByteString {

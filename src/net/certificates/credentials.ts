@@ -64,8 +64,8 @@ const PEM_TEXT = /-----BEGIN|\n|^[A-Za-z\d+][A-Za-z\d+/]{63}/
 const NO_TRUST: Trust = { ca: undefined, authorities: [] }
 
 /**
- * Checks that the files are intact and match each other, and reports all errors. An expired certificate is not an
- * error, because the node also serves its peers.
+ * Checks that the TLS files are intact and match each other, and reports all errors. An expired certificate is not an
+ * error: it affects only clients, and must not keep the node from starting and serving its peers.
  */
 export function checkCredentials(paths: TlsFiles, read: Read): CredentialsResult {
   const files = new TlsFileLoader(paths, read)

@@ -60,8 +60,8 @@ export class ClientCertificateTracker {
   }
 
   /**
-   * Closes all connections with a client certificate. Node.js does not tell which CA signed each, so all clients must
-   * authenticate again.
+   * Closes all connections with a client certificate. To be called when a CA is no longer trusted. Node.js does not
+   * tell which CA signed each certificate, so all clients must authenticate again.
    */
   revokeAll(): void {
     for (const socket of this.#sockets) {

@@ -41,8 +41,8 @@ const BACKLOG = 4096
 let accepted = 0
 
 /**
- * How many connections all servers that were given to `listen` have accepted. They share one event loop, even if they
- * belong to several nodes.
+ * The total number of connections accepted by all servers that were started with `listen`. There is one counter even if
+ * the servers belong to several nodes, because they all share one event loop.
  */
 export const acceptedCount = (): number => accepted
 

@@ -137,7 +137,10 @@ export class ChannelReceiver {
     return this.#isMember
   }
 
-  /** From now on, this peer may also send snapshots and long frames (over 64 KiB). */
+  /**
+   * Marks the peer as trusted: from now on, it may also send snapshots and long frames (over 64 KiB).
+   * @param isMember whether the cluster map lists the peer
+   */
   trust(isMember: boolean): void {
     this.#isTrusted = true
     this.#isMember = isMember

@@ -45,7 +45,9 @@ export const channelNames: readonly ChannelName[] = [
  */
 export const DHT_PROTOCOL = '/gokeydb/kad/1.0.0'
 
-/** Each byte on a stream of this protocol is sent back. It confirms the arrival of bulk data (`BulkCongestionWindow`). */
+/**
+ * Each byte on a stream of this protocol is sent back. It confirms the arrival of bulk data (`BulkCongestionWindow`).
+ */
 export const ECHO_PROTOCOL = '/gokeydb/echo/1.0.0'
 
 /**

@@ -109,7 +109,7 @@ export class FrameDecoder {
         if (payload !== undefined) onFrame(payload, false)
       }
     }
-    // an empty frame, whose length prefix is the end of the chunk
+    // Deliver an empty frame whose length prefix ends exactly at the end of the chunk.
     if (this.#lengthBytes === FRAME_LENGTH_BYTES && this.#length === 0) {
       this.#lengthBytes = 0
       onFrame(chunk.subarray(chunk.length), true)

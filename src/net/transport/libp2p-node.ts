@@ -33,7 +33,10 @@ export interface NodeOptions {
   readonly announceFilter: () => Libp2pMultiaddr[]
   /** Called before each dial, including those of the DHT. Returns false to block it. */
   readonly mayDial?: (address: Libp2pMultiaddr) => boolean
-  /** Decides whom this node serves as a relay. Default: nobody */
+  /**
+   * Returns the direct connection to a peer if that peer is a member. This node serves as a relay only for such peers,
+   * and by default for nobody.
+   */
   readonly memberConnection?: MemberConnection
 }
 

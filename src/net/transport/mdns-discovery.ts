@@ -42,8 +42,9 @@ const silent = { forComponent: () => Object.assign(() => {}, { error: noop, trac
 
 /**
  * The mDNS service name of the nodes that share a secret. It contains 24 bits derived from the secret with scrypt, so
- * it makes guessing the secret no cheaper than the handshake does. If two secrets collide, the handshake fails.
- * @param machine keeps nodes that only listen at loopback from being found by other machines
+ * it makes guessing the secret no cheaper than the handshake does. If two secrets give the same name, their nodes find
+ * each other, but the handshake fails.
+ * @param machine the host name, for nodes that listen only on loopback, so that other machines do not find them
  */
 function serviceTag(prologue: Uint8Array, machine = ''): string {
   const digest = createHash('sha256').update('gokeydb/mdns/1').update(prologue).update(machine).digest('hex')

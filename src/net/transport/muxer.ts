@@ -50,7 +50,10 @@ const UNUSED_STREAMS_MS = 30_000
  * although no stream can be opened.
  */
 const CLOSE_GRACE_MS = 500
-/** A chunk is copied if it would keep more memory alive than twice its size plus this many bytes. */
+/**
+ * A received chunk is a view that keeps its whole underlying buffer alive. The chunk is copied if that buffer is larger
+ * than twice the chunk's size plus this many bytes.
+ */
 const SLACK_BYTES = 256
 
 /** The stream muxer for libp2p's options: libp2p's own yamux, on a connection that is wrapped in `MuxedConnection`. */

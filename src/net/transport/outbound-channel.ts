@@ -10,7 +10,7 @@ import { FrameQueue } from './frame-queue.js'
 import type { TransportLimits } from './options.js'
 import type { WriteScheduler, Writer } from './write-scheduler.js'
 
-/** What a channel needs from its peer. */
+/** What a channel needs from its owner, the `PeerLink` to its peer. */
 export interface ChannelHost {
   readonly limits: TransportLimits
   readonly counters: Counters

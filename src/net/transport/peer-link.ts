@@ -148,7 +148,10 @@ export class PeerLink implements ChannelHost {
     return undefined
   }
 
-  /** The direct connection, if the peer is a member. Only such connections carry relayed ones. */
+  /**
+   * The direct connection to the peer, if the peer is a member. Relayed traffic may only use direct connections to
+   * members.
+   */
   get memberConnection(): Connection | undefined {
     return this.inbound.isMember ? this.#directConnection : undefined
   }

@@ -8,10 +8,13 @@ import { waitAtMost } from './stop-node.js'
 
 /** A reservation is renewed this often within its lifetime, so that a late or failed renewal does no harm. */
 const RENEWALS = 3
-/** How long, in ms, a dial waits for the relays. They keep trying, but must not hold up the next direct dial. */
+/**
+ * How long, in ms, `RelayClient.dial` waits for a connection through a relay before it resolves. The attempt then
+ * continues in the background, so that it does not delay the next direct dial.
+ */
 const RELAY_WAIT_MS = 1000
 
-/** What this class needs of `PeerLinkRegistry`. */
+/** The part of `PeerLinkRegistry` that `RelayClient` uses. */
 interface Links extends Pick<LinkHost, 'limits' | 'log' | 'dialer'> {
   get(peer: PeerId): PeerLink | undefined
   filter(isWanted: (link: PeerLink) => boolean): PeerLink[]

@@ -31,7 +31,8 @@ export async function createTransport(
   const listeners = new Set<Listener>()
   const announced = (options.announce ?? []).map((each) => multiaddr(each))
   const self = toPeerId(peerIdFromPrivateKey(options.privateKey).toString())
-  // libp2p's own list omits public addresses that AutoNAT (its reachability check) has not verified
+  // Collect the addresses here instead of taking libp2p's list, which omits public addresses that AutoNAT (libp2p's
+  // reachability check) has not verified.
   const ownAddresses = (): Multiaddr[] =>
     addressesToAnnounce(announced.length > 0 ? announced : [...listeners].flatMap((each) => each.getAddrs())).map(
       (address) => withPeer(toMultiaddr(address), self)

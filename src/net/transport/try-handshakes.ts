@@ -13,9 +13,9 @@ import { stopLibp2p } from './stop-node.js'
 export type HandshakeOutcome = 'accepted' | 'wrong_secret' | 'unresponsive'
 
 /**
- * Finds out for each address whether the node there has the secret or the fallback, within `dialTimeoutMs` for each of
- * the two. Each dial expects a made-up peer id, so it ends after the handshake's second message, which proves the
- * secret. The other node thus never gets a connection.
+ * Finds out for each address whether the node there has this node's secret or its fallback secret. Each of the two
+ * attempts takes at most `dialTimeoutMs`. Each dial expects a made-up peer id, so it is aborted after the handshake's
+ * second message, which already shows whether the secrets match. The other node thus never gets a connection.
  */
 export async function tryHandshakes(
   multiaddrs: readonly string[],

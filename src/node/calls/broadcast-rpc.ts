@@ -23,7 +23,7 @@ export interface Poll<Name extends RpcName> {
   /** Sends the request to the members that are due now. `send` returns false if there is no route to the member. */
   attempt(send: (member: MemberId, request: RpcRequest<Name>) => boolean): void
   take(member: MemberId, reply: RpcReply<Name>, nowMs: number): void
-  /** Called once when the poll ends, at its deadline at the latest. */
+  /** Called once when the poll (a request to several members) ends, at the latest at the poll's deadline. */
   end(nowMs: number): void
 }
 

@@ -27,7 +27,7 @@ export class MessageRelay {
   /**
    * Sends a message to the voters of the system partition, the Raft group that replicates the cluster map. That group's
    * master is the coordinator, which decides on changes to the cluster.
-   * @returns whether the message was sent to at least one of them, or to a helper
+   * @returns whether the message was sent to at least one voter, or to a helper (a member that forwards it)
    */
   sendToVoters(message: ForwardableMessage): boolean {
     const { cluster } = this.#node
@@ -39,7 +39,7 @@ export class MessageRelay {
 
   /**
    * Sends a message to all running nodes among `peers` except this one.
-   * @returns whether it was sent to at least one of them, or to a helper
+   * @returns whether the message was sent to at least one of them, or to a helper (a member that forwards it)
    */
   send(peers: readonly PeerId[], message: ForwardableMessage): boolean {
     const { outbox, cluster, health, peerManager, turn } = this.#node

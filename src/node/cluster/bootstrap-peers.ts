@@ -83,7 +83,8 @@ export class BootstrapPeers {
 
   /**
    * Returns the inputs for the bootstrap logic since the last call. They include the current blocker: the reason why
-   * this node must not bootstrap yet. A blocker comes before the other inputs, and "no blocker" comes after them.
+   * this node must not bootstrap yet. A blocker is listed first, so that it takes effect before any other input can
+   * start a bootstrap. "No blocker" is listed last, so that the other inputs are applied before the block ends.
    */
   take(nowMs: number): ExpectingInput[] {
     for (const [peer, { atMs }] of this.#heard) {

@@ -24,10 +24,10 @@ export interface BootstrapperOwner {
 }
 
 /**
- * Bootstraps a cluster, or joins one. Functions without I/O (`src/core/cluster-map/bootstrap.ts`) make the decisions and
- * return effects, which this class executes. A message is sent only when everything that earlier effects wrote to disk
- * is durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting a
- * proposed cluster id.
+ * Bootstraps a cluster, or joins one. Functions without I/O (`src/core/cluster-map/bootstrap.ts`) make the decisions
+ * and return effects, which this class executes. A message is sent only when everything that earlier effects wrote to
+ * disk is durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting
+ * a proposed cluster id.
  */
 export class ClusterBootstrapper {
   readonly #node: NodeContext

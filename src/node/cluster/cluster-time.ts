@@ -69,8 +69,8 @@ export class ClusterTime implements TimeEstimate {
   readonly #log: Logger
   readonly #options: Pick<NodeOptions, 'peer' | 'tuning'>
   /**
-   * The clocks of connected peers. Those of peers that are not members do not count, but their nodes may be members in
-   * the next map.
+   * The clock readings of connected peers. Readings of non-members do not count towards the estimate, but are kept
+   * because those peers may be members in the next cluster map.
    */
   readonly #readings = new Map<PeerId, { readonly offsetMs: number; readonly atMs: number }>()
   #members: ReadonlySet<PeerId> = new Set()
@@ -111,7 +111,7 @@ export class ClusterTime implements TimeEstimate {
     return this.#clock.testTimeMs
   }
 
-  /** The number of peers whose clocks are kept. */
+  /** The number of peers for which a clock reading is stored. */
   get readingCount(): number {
     return this.#readings.size
   }

@@ -301,7 +301,10 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return this.#handshakes
   }
 
-  /** The highest storage batch number that this node is allowed to announce as durable. */
+  /**
+   * The number of the newest storage batch (group commit) that this node may announce to its peers as durable. See
+   * `DiskIdentity.announcedBatch`.
+   */
   get announcedBatch(): BatchNumber {
     return this.#identity.announcedBatch
   }
@@ -601,7 +604,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   onPeerIntroduced(from: PeerId, hello: Hello): void {
-    // A member without replicas takes no part in bootstrapping, and its cluster may no longer exist.
+    // While this node has no cluster, ignore a member without replicas. Such a member takes no part in bootstrapping,
+    // and its cluster may no longer exist.
     if (hello.hasNoReplicas === true && this.#clusterId === undefined) return
     this.#bootstrapper.onHandshake(from, hello, this.#nowMs)
     this.#bootstrapper.step(
@@ -681,8 +685,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   /**
-   * Implements `BootstrapperOwner.joinCluster`: this node joins a cluster permanently. The cluster's id and map become durable
-   * together, and take effect only then.
+   * Implements `BootstrapperOwner.joinCluster`: this node joins a cluster permanently. The cluster's id and map become
+   * durable together, and take effect only then.
    */
   joinCluster(map: ClusterMap): void {
     const { commit, log } = this.#node

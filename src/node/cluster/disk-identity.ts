@@ -51,8 +51,8 @@ export class DiskIdentity {
    */
   readonly #isLineageInherited: boolean
   /**
-   * The last storage batch (group commit) before this node began to wait for a member to accept it. Until that happens,
-   * the node keeps announcing this batch as its newest one. Undefined after that.
+   * The number of the last storage batch (group commit) before this node began to wait for a member to accept it. While
+   * it waits, the node keeps announcing this batch as its newest one. Undefined once it is accepted.
    */
   #unrecognisedSince: BatchNumber | undefined
   /**

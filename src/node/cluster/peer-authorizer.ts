@@ -32,9 +32,9 @@ const notInvited = (reason: string): AuthorizationResult => ({ code: 'not_invite
 
 /**
  * Decides which peers this node talks to, by its own copy of the cluster map (`src/core/cluster-map/DESIGN.md`,
- * "Invites and revoked nodes"). Revoked peers get nothing. If the cluster is closed, a peer with an invite gets the map
- * and gossip, and only members get keys and may request changes. A member without replicas counts as one while its
- * invite is unused.
+ * "Invites and revoked nodes"). Revoked peers get nothing. If the cluster is invite-only, a peer with an invite gets
+ * the map and gossip, but only members may access keys and request changes. A member without replicas has the
+ * permissions of a member for as long as its invite is valid and unused.
  */
 export class PeerAuthorizer {
   readonly #node: NodeContext
@@ -160,8 +160,9 @@ export class PeerAuthorizer {
   }
 
   /**
-   * Accepts a peer that a member of this map has invited after this map's epoch. If no such member is left to send the
-   * newer map, this is the only way to tell a node that joined in the meantime from an outsider.
+   * Accepts a peer whose invite is newer than this node's map, if a member listed in the map has signed the invite. If
+   * none of the listed members is left to send the newer map, that signature is the only way to tell a node that joined
+   * in the meantime from an outsider.
    */
   #authorizeByIssuer(map: ClusterMap, peer: PeerId, proof: InviteProof): AuthorizationResult {
     const { cluster, signatures } = this.#node

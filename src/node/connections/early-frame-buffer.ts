@@ -25,7 +25,8 @@ interface Kept {
  * Holds frames that arrived before their sender's handshake. Each channel is a separate stream, so frames on other
  * channels can overtake the handshake. Such a frame is usually the ping or client request for which the peer opened the
  * connection. If the frame were dropped, the peer would suspect this node of having failed, or the client would wait a
- * second longer. Frames that have overtaken a revocation wait in the same way.
+ * second longer. A frame also waits here if its sender knows of revoked permissions that this node's cluster map does
+ * not show yet.
  */
 export class EarlyFrameBuffer {
   readonly #keptByPeer = new Map<PeerId, Kept>()

@@ -144,7 +144,10 @@ export class HandshakeManager {
   readonly #links = new Map<PeerId, Link>()
   /** The number of the newest durable storage batch that each peer ever announced. */
   readonly #heard = new Map<PeerId, BatchNumber>()
-  /** The newest known mark of each member's disk. */
+  /**
+   * The newest known mark of each member's disk. A mark is a random number that a node adds to its disk at each start,
+   * so that the disk can be told from its copies.
+   */
   readonly #marks = new Map<PeerId, LineageMark>()
   /**
    * For each peer whose disk was rolled back, the newest mark of that disk. This node recognises the disk by that mark.
@@ -247,7 +250,10 @@ export class HandshakeManager {
     return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.isAuthoritative(peer))
   }
 
-  /** The newest known mark of a member's disk, or undefined if none is known. */
+  /**
+   * The newest known mark of a member's disk (a random number added at each start, to tell the disk from its copies),
+   * or undefined if none is known.
+   */
   markOf(peer: PeerId): LineageMark | undefined {
     return this.#marks.get(peer)
   }
@@ -378,7 +384,10 @@ export class HandshakeManager {
     return false
   }
 
-  /** The map has changed: trusts connected peers that have become members, and remembers their marks. */
+  /**
+   * Called when the cluster map has changed. Trusts connected peers that have become members, and remembers the marks
+   * that identify their disks (`LineageMark`).
+   */
   onMapChanged(nowMs: number): void {
     for (const [peer, { accepted, hello, sinceMs }] of this.#links) {
       if (!accepted || hello === undefined) continue

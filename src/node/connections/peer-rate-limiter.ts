@@ -25,9 +25,9 @@ export class PeerRateLimiter {
   }
 
   /**
-   * Counts a costly request.
-   * @param account names the requests that are counted together
-   * @returns whether to respond to it
+   * Counts a costly request from a peer.
+   * @param account the name of the counter to use. Each of a peer's counters has its own limit
+   * @returns whether the request is within the limit, and should be served
    */
   allows(peer: PeerId, nowMs: number, account = ''): boolean {
     if (nowMs >= this.#periodEndsMs) {

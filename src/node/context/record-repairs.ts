@@ -21,8 +21,8 @@ export type FetchResult =
   /** A write has replaced the record since it was read. The reader has to begin again with a newer state. */
   | { readonly kind: 'overwritten' }
   /**
-   * Not known yet, for example because a member is unresponsive. The repair continues, and the reader may try again
-   * later.
+   * The result is not known yet, for example because a member is unresponsive. The repair continues, and the reader may
+   * try again later.
    */
   | { readonly kind: 'unknown'; readonly reason: string }
 
@@ -47,7 +47,8 @@ export interface RepairCounts {
 }
 
 /**
- * Receives reports of damaged records in buckets, and repairs them (`../repair/DESIGN.md`). `RecordRepairer` implements it.
+ * Receives reports of damaged records in buckets, and repairs them (`../repair/DESIGN.md`). `RecordRepairer` implements
+ * it.
  */
 export interface RecordRepairs {
   readonly counts: RepairCounts
@@ -79,7 +80,10 @@ export interface RecordRepairs {
    * counts as unrepaired until `markRescanned`.
    */
   readonly overflowed: ReadonlySet<Bucket>
-  /** To be called when a scrub begins to read a bucket. */
+  /**
+   * Removes the bucket from `overflowed`, and retries the repair of its lost records. To be called when a scrub (the
+   * background check of the disk's data) begins to read the bucket.
+   */
   markRescanned(bucket: Bucket): void
 }
 

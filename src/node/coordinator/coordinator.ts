@@ -398,8 +398,8 @@ export class Coordinator {
 
   /**
    * Whether a voter of the system partition is leaving, while a member that would take over from it does not respond.
-   * Either that member returns, or the leaving voter has to stay (`MapChangeValidator.isNeeded`). Both outcomes leave the
-   * system partition with three voters, so it must not be reduced to one voter in the meantime.
+   * Either that member returns, or the leaving voter has to stay (`MapChangeValidator.isNeeded`). Both outcomes leave
+   * the system partition with three voters, so it must not be reduced to one voter in the meantime.
    */
   #isLeaveUncertain(map: ClusterMap, seated: readonly MemberId[]): boolean {
     const { isPresent } = this.#availability
@@ -466,8 +466,8 @@ export class Coordinator {
   }
 
   /**
-   * How many partitions lack replicas (`under-replication.ts`). The result is cached, because every new node polls several
-   * times a second, and counting takes as long as a check of the placement.
+   * How many partitions lack replicas (`under-replication.ts`). The result is cached, because every new node polls
+   * several times a second, and counting takes as long as a check of the placement.
    */
   countUnderReplicated(map: ClusterMap, nowMs: number): number {
     if (this.#missing?.map !== map || nowMs >= this.#missing.atMs + CHECK_EVERY_MS)

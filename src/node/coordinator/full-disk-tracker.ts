@@ -37,7 +37,10 @@ interface FullDisk {
    * disk has free space again.
    */
   readonly reportedMs: Map<PartitionId, number>
-  /** The time since which the disk has been full, apart from pauses shorter than the backoff. */
+  /**
+   * The time since which the disk has been full. Having free space for less than the backoff (`avoided`) does not reset
+   * this time.
+   */
   sinceMs: number
   /** The time of the last report that the disk is nearly full. */
   lastMs: number

@@ -21,9 +21,9 @@ type Conditions = ReadonlyMap<MemberId, NodeCondition>
 export type PollMembers = (isWanted: (member: MemberId) => boolean, callback: (conditions: Conditions) => void) => void
 
 /**
- * The coordinator's side of `JoinReadinessPoller`: tells a new node how many partitions it has to wait for (`LOSSES.md`, "Rolling
- * deploys"). The failure detector does not know of a member that is draining or was killed a moment ago, so the
- * result is 0 only if the members have confirmed, after the request arrived, that they keep running.
+ * The coordinator's side of `JoinReadinessPoller`: tells a new node how many partitions it has to wait for
+ * (`LOSSES.md`, "Rolling deploys"). The failure detector does not know of a member that is draining or was killed a
+ * moment ago, so the result is 0 only if the members have confirmed, after the request arrived, that they keep running.
  */
 export class JoinReadinessChecker {
   readonly #node: ClusterContext

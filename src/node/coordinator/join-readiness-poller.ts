@@ -4,7 +4,10 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 
 /** How often to poll the coordinator for the number of partitions that lack replicas, in ms. */
 const REQUEST_EVERY_MS = 300
-/** How long to wait for the coordinator's response, in ms. It may have to wait for two polls of a second each. */
+/**
+ * How long to wait for the coordinator's response, in ms. Before it responds, the coordinator may have to poll the
+ * members twice, which takes up to a second each time.
+ */
 const RESPONSE_TIMEOUT_MS = 4000
 
 /**

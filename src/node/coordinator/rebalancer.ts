@@ -125,7 +125,10 @@ export class Rebalancer {
     return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)?.tolerance
   }
 
-  /** Like `reportedTolerance`, for the zones that must not fail. */
+  /**
+   * The zones that must not fail, as assumed for partitions whose masters have not reported to this node. That is `all`
+   * if masters report to this node, and otherwise the coordinator's result (undefined until it arrives).
+   */
   reportedZones(nowMs: number): NeededZones | undefined {
     return this.reports.isListener ? 'all' : this.#tolerance.at(nowMs)?.neededZones
   }

@@ -273,7 +273,8 @@ export class PlacementReconciler {
     if (!isSettled) this.#checkBy(nowMs + (configuration.voters.length % 2 === 0 ? SHORT_STEP_EVERY_MS : STEP_EVERY_MS))
     if (!isCommitted || !isDue) return undefined
     const latestRoles = this.#currentRoles(replica, map, desired, nowMs)
-    // A change of the voters is reported only once it is committed, because a new node's readiness relies on it.
+    // A change of the voters is reported only once it is committed, because the coordinator uses these reports to
+    // decide when a new node is ready.
     const roles = isSameList(latestRoles.voters, committedRoles.voters) ? latestRoles : committedRoles
     // `#step` may just have added a learner, which has no data yet.
     const incomplete = [

@@ -27,7 +27,10 @@ const SETTLE_MS = 5000
  * members suspects each of them for half a minute, because no other member is left to confirm the suspicions.
  */
 const SUSPECT_MS_MAX = 10_000
-/** How long a response stays valid, in ms, while a group without a master might be electing one. */
+/**
+ * How long a member's response (its list of replicas) stays valid while a group without a master might be electing one,
+ * in ms.
+ */
 const ELECTING_RESPONSE_VALID_MS = 1000
 
 type Recover = Extract<MapCommand, { readonly kind: 'recover' }>
@@ -43,8 +46,8 @@ interface ReplicaInventory {
  * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group
  * that has no quorum without them continues from the newest remaining replica. Nothing is decided before all members
  * that are present (not known to be down) have reported their replicas. The cluster map then names the one member on
- * which each group continues (`LOSSES.md`, "Recovery from permanent quorum loss"). Every node has a `QuorumRecovery`, not only the
- * coordinator (the node that manages the map).
+ * which each group continues (`LOSSES.md`, "Recovery from permanent quorum loss"). Every node has a `QuorumRecovery`,
+ * not only the coordinator (the node that manages the map).
  */
 export class QuorumRecovery {
   readonly #node: ClusterContext
@@ -91,7 +94,8 @@ export class QuorumRecovery {
           failure !== undefined ||
           (isReadable && group.isInstalling && group.lastIndex > 0) ||
           !group.mayVote ||
-          // Also bar a replica that cannot apply its next log entry, because that entry needs a lost value.
+          // `isBarred` means that the group cannot count on this replica to elect a master. That also holds if the
+          // replica cannot apply its next log entry, because that entry needs a lost value.
           (hasState && !isReadable && slice !== undefined && this.#node.repairs.lostIn(slice.range).length > 0),
         voters: group.configuration.voters,
         range: slice?.range,

@@ -89,8 +89,8 @@ export class ReplacementPolicy {
   }
 
   /**
-   * Whether a member certainly holds no replica. Masters do not report spare replicas, so every partition must also
-   * have all its replicas elsewhere.
+   * Whether a member certainly holds no replica. A partition with too few replicas may keep a spare one on this member,
+   * and masters do not report spares. So every partition must have its full number of replicas on other members.
    */
   #holdsNothing(map: ClusterMap, member: MemberId): boolean {
     return (

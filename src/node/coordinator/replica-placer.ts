@@ -305,7 +305,10 @@ export class ReplicaPlacer implements ReplicaPlacement {
     }
   }
 
-  /** Leaves out moves that would bring too many replicas at once to a member whose disk was full before. */
+  /**
+   * Leaves out moves that would bring too many replicas at once to a member whose disk was full before. Each such move
+   * is a trial of whether the disk has free space again.
+   */
   #limitTrials(commands: readonly MapCommand[]): readonly MapCommand[] {
     const counts = new Map<MemberId, number>()
     return commands.filter((command) => {

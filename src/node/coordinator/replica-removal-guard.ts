@@ -4,7 +4,8 @@ import type { Replica } from '../replicas/replica/replica.js'
 import type { ReplicaVerifier } from '../snapshots/replica-verifier.js'
 
 /**
- * Decides whether a master may remove a member, whose replica is then deleted (`../snapshots/DESIGN.md`, "The last intact replica").
+ * Decides whether a master may remove a member, whose replica is then deleted (`../snapshots/DESIGN.md`, "The last
+ * intact replica").
  */
 export class ReplicaRemovalGuard {
   readonly #node: ClusterContext
@@ -53,8 +54,8 @@ export class ReplicaRemovalGuard {
           each.hasState &&
           each.matchIndex >= configuration.index
       )
-    // If values are lost, verify the master's replica even though a new replica is complete. The verification queries the
-    // member that is to be removed for those values again: it may have been away when the loss was found.
+    // If values are lost, verify the master's replica even though a new replica is complete. The verification queries
+    // the member that is to be removed for those values again: it may have been away when the loss was found.
     return (hasNewReplica && repairs.lostIn(slice.range).length === 0) || this.#verified.ensure(replica)
   }
 }

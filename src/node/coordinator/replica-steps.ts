@@ -142,8 +142,8 @@ export function nextStep(view: StepView): Step | undefined {
   const isCurrent = (member: MemberId): boolean => member === self || isReady(member)
   const votersBeside = (member: MemberId): number => othersInZone(voters, member, zoneOf)
   /**
-   * Voters that should not vote any more: unreachable ones first, then those that are behind, then by zone, this master
-   * last.
+   * Voters that should not vote any more, in the order in which they lose their votes: unreachable ones first, then
+   * those that are behind, then those in the zones with the most voters, and this master last.
    */
   const leavers = voters
     .filter((member) => !desired.voters.includes(member))

@@ -210,10 +210,11 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * The placement changes that the coordinator would also make without a plan. A plan that is being cancelled may give
-   * up on a member (see `#isAwaited`). Changes that need such a member are left out, because the plan would undo them
-   * immediately. So are those of partitions that are being merged: the map rejects them, and they could crowd the
-   * command that ends the merge out of its log.
+   * The placement changes that the coordinator would also make without a plan, except for two kinds:
+   * - Changes that need a member on which a plan that is being cancelled has given up (see `#isAwaited`). The plan
+   * would undo them immediately.
+   * - Changes to partitions that are being merged. The cluster map rejects them, and they could keep the command that
+   * ends the merge from getting into the map's Raft log.
    */
   #placeReplicas(map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
     const { placement } = this.#parts

@@ -71,7 +71,7 @@ export function failureTolerance(view: ToleranceView): number | undefined {
   return reported === undefined ? undefined : Math.max(0, Math.min(lowest, reported))
 }
 
-/** The zones that must not fail. */
+/** The names of the zones whose failure would make some data unavailable, or `all` if that holds for every zone. */
 export type NeededZones = readonly string[] | 'all'
 
 /**

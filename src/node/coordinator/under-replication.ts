@@ -53,8 +53,9 @@ export function countUnderReplicated({ map, toRepair, reportOf, isAwaited }: Und
     // - Four members are desired (three voters and a learner) and a voter is gone. If the placement comes from the
     //   configuration file, the learner is not promoted to replace that voter. So two voters are enough.
     const voterCount = Math.min(rolesOf(desired).voters.length, rolesOf(replicas).voters.filter(isAwaited).length)
-    // Accept a single learner in place of a voter if its promotion would make the number of voters even, and no voter
-    // leaves. `nextStep` never promotes it, so the wait would not end.
+    // One missing voter is acceptable if promoting its learner would make the number of voters even, and no voter is
+    // about to be removed. `nextStep` never makes that promotion, so the partition would count as under-replicated
+    // forever.
     const isLearnerEnough =
       report.voters.length % 2 === 1 &&
       report.voters.every((member) => rolesOf(replicas).voters.includes(member)) &&

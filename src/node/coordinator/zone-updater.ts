@@ -7,8 +7,8 @@ import type { MapChangeProposer } from './map-change-proposer.js'
 const REQUEST_EVERY_MS = 2000
 
 /**
- * Sends the coordinator this node's configured zones for as long as the map lists different ones. That also undoes a
- * late request of an earlier process.
+ * Sends the coordinator this node's configured zones for as long as the cluster map lists different ones. So the map is
+ * also corrected if a delayed request from before this node's restart sets the old zones again.
  */
 export class ZoneUpdater {
   readonly #node: ClusterContext

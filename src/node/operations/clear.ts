@@ -185,8 +185,8 @@ export class ClearOperation {
   }
 
   /**
-   * Sends a command to its partition's log. @param take consumes the command's result, and returns an error if it is
-   * invalid
+   * Sends a command to its partition's log.
+   * @param take consumes the command's result, and returns an error if it is invalid
    */
   #log(
     bucket: Bucket,

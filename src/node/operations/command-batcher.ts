@@ -45,8 +45,8 @@ interface Queue {
   /** When the first of `calls` arrived. */
   sinceMs: number
   /**
-   * How many calls the next batch waits for: one per client of the previous round, plus those already queued when it
-   * ended.
+   * How many calls the next batch waits for: the most calls that were in flight at once in the previous `Round` (one
+   * per client), plus those that were already queued when its last call ended.
    */
   expectedCount: number
 }

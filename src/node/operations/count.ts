@@ -4,8 +4,8 @@ import { bucketsOf, Deadline, failure, inParallel, checkMapKnown, splitByPartiti
 import type { StoreContext } from './bucket-requests.js'
 
 /**
- * How many partitions are queried at a time. All 1,024 at once would take a good part of the requests that a node
- * admits.
+ * How many partitions are queried at a time. Querying all 1,024 at once would use up much of the node's limit on
+ * concurrent requests.
  */
 const QUERY_COUNT_MAX = 64
 

@@ -35,8 +35,8 @@ export class ExportCallHandler {
   readonly #gateway: Gateway
   readonly #held: ExportRegistry
   /**
-   * Page requests in flight. They are never resent, since a second page would queue behind the first. The client
-   * retries instead.
+   * Requests for export pages that are in flight to other nodes. They are never resent, since the duplicate response
+   * would only queue behind the original. The client retries instead.
    */
   readonly fetching: PeerRequestTable
 

@@ -23,8 +23,8 @@ export class GarbageCollector {
   #isBusy = false
   #inFlightCount = 0
   /**
-   * How many batches of collection programs were sent so far. Used to rotate through the buckets and databases that
-   * have garbage, so that one whose collection fails does not hold up the others.
+   * How many batches of garbage collection programs were sent so far. Used to rotate through the buckets and databases
+   * that have garbage, so that a failure in one of them does not hold up the others.
    */
   #roundCount = 0
 

@@ -159,10 +159,10 @@ export class ProgramDispatcher {
   }
 
   /**
-   * Counts a program output that the partition retains, and acknowledges the outputs once they reach
-   * `UNCONFIRMED_BYTES_MAX`. Normally they are dropped when this node's floor (lowest pending sequence number) passes
-   * them. But a write that waits for another partition holds the floor back, and the last outputs would stay until the
-   * next write.
+   * Counts a program output that the partition retains for retries, and acknowledges the outputs once they reach
+   * `UNCONFIRMED_BYTES_MAX`. Normally the partition drops an output when this node's floor (its lowest pending sequence
+   * number, logged with each write) passes that program. But a write that waits for another partition holds the floor
+   * back, and the last outputs would stay until the next write.
    * @param loggedFloor the program was logged with at least this floor
    */
   #recordOutput(bucket: Bucket, output: KeptOutput, loggedFloor: number): void {

@@ -1,4 +1,7 @@
-/** Serves read-only programs and timed-out waits at a replica. */
+/**
+ * Runs read-only programs (lists of Redis commands) at a replica, and responds to blocking commands whose wait has
+ * timed out.
+ */
 import { toRevision } from '../../base/index.js'
 import { Keyspace, runProgram, WorkMeter } from '../../core/redis/index.js'
 import type { Host } from '../../core/redis/index.js'

@@ -12,8 +12,8 @@ import type { ScanPosition, ScanParameters } from './scans/scan-cursor.js'
 import { transact } from './transact.js'
 
 /**
- * How many partitions are queried at a time. Each may respond with one value of 1 MiB beyond its share, so this bounds
- * the memory of a round.
+ * How many partitions are queried at a time for one page of a scan. Each response may exceed its byte limit by one
+ * value of 1 MiB, so this bounds the memory that the responses take together.
  */
 const QUERY_COUNT_MAX = 16
 /**
@@ -40,8 +40,8 @@ export type Page =
 
 /**
  * Collects one page of a scan from the partitions. One key more than the limit is gathered, so that a scan does not end
- * with an empty page. A page that is inherently slow ends when half of its time is over, with the keys that it has: a
- * retry would fail again. A page that only had to wait, as for an election, is completed.
+ * with an empty page. If a page needs many reads, it is returned early, at half of its timeout, because a retry after a
+ * timeout would be just as slow. A page that was only delayed, for example by an election, is completed.
  */
 export class ScanPageCollector {
   readonly #node: StoreContext

@@ -33,8 +33,8 @@ interface Known {
 
 /**
  * Finds members that are absent again and again: their processes crash soon after each start, or their machines keep
- * losing the network. No single absence is long, but replicas on such a member cannot be relied on. Each absence adds
- * to the time that the member owes, and presence reduces it.
+ * losing the network. No single absence is long, but replicas on such a member cannot be relied on. Each member has a
+ * counter of absence time (`owedMs`), which grows while it is absent and shrinks while it is present.
  */
 export class FlapDetector {
   readonly #owedMsMax: number

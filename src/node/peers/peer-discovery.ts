@@ -42,8 +42,8 @@ const DIALS_AT_ONCE_MAX = NEIGHBOURS_MAX
 
 /**
  * Finds the other nodes after a start. It dials the nodes in the configuration file until all are connected. It also
- * dials the addresses of its `SeedResolver` and those on its disk until one peer of the cluster is connected. `Membership`
- * dials all other members.
+ * dials the addresses of its `SeedResolver` and those on its disk until one peer of the cluster is connected.
+ * `Membership` dials all other members.
  */
 export class PeerDiscovery {
   readonly sources: SeedResolver

@@ -74,8 +74,8 @@ export class PeerManager implements PeerHealth {
    */
   readonly #searchAtMs: number
   /**
-   * The time of the first DHT search if no member is missing. It is Infinity after that search, since the transport
-   * then keeps the node's record in the DHT.
+   * The time of the first DHT search if no member is missing. That search stores ("provides") this node's record in the
+   * DHT. Infinity afterwards, since the transport then keeps the record there.
    */
   #provideAtMs: number
   #nowMs: number

@@ -442,8 +442,9 @@ export function beginBoot(
     }
   }
   if (systemMapFailure !== undefined) {
-    // The node's own copy of the map replaces the damaged one if both have the same epoch. The epoch of the damaged map
-    // is known, because it equals the system partition's revision.
+    // The system partition's stored cluster map is damaged. The node keeps a separate copy of the map, which can
+    // replace it if both have the same epoch. The damaged map's epoch is known, because it equals the system
+    // partition's revision.
     if (map === undefined || loaders.get(SYSTEM_PARTITION)?.revision !== toRevision(map.epoch))
       throw systemMapFailure.error
     systemMap = map

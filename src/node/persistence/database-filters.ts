@@ -6,7 +6,10 @@ import type { FrozenState, RangeReader } from './range-reader.js'
 
 /** The size of a Bloom filter per key of capacity. It gives a full filter a false positive rate of about 1 %. */
 const BYTES_PER_KEY = 2
-/** A new filter has capacity for this many times the keys of its database; at least half as many if memory is short. */
+/**
+ * A new Bloom filter's capacity is this many times the number of keys in its database. If memory is short, the capacity
+ * may be lower, down to half of that.
+ */
 const CAPACITY_FACTOR = 4
 /** A Bloom filter's minimum capacity, in keys. Lowered if `FILTER_COUNT_MIN` filters would not fit in memory. */
 const CAPACITY_MIN = 16_384

@@ -1,10 +1,10 @@
 import type { GroupCommit } from './group-commit.js'
 
 /**
- * Returns a function that says whether a read view of the disk that is opened now has to be abandoned. An open view
- * keeps overwritten and deleted data on the disk. It has to be abandoned once half of the free space is gone, or the
- * reserve has run out. A view that is opened without any free space may continue, because little is written then, and
- * the view may be the only way to get the data off this disk.
+ * Call this when opening a read view of the disk. Returns a function that says whether the view has to be abandoned,
+ * since an open view keeps overwritten and deleted data on the disk. That is the case once half of the free bytes are
+ * gone, or `freeSpace` has fallen to `none`. A view that was opened at `none` may continue, because little is written
+ * then, and the view may be the only way to get the data off this disk.
  */
 export function monitorFreeSpace(commit: GroupCommit): () => boolean {
   const { freeBytes, freeSpace } = commit

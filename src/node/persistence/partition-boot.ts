@@ -24,7 +24,10 @@ export interface PartitionBoot {
    */
   readonly slice: Slice | undefined
   readonly sessions: readonly Session[]
-  /** The buckets in which an unfinished recovery has skipped a write (`ReplicaStateRecord.skippedBuckets`). */
+  /**
+   * The buckets in which an unfinished recovery from quorum loss has skipped a logged write instead of applying it
+   * (`ReplicaStateRecord.skippedBuckets`).
+   */
   readonly skippedBuckets?: readonly Bucket[]
   /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
   readonly map: ClusterMap | undefined
@@ -39,8 +42,8 @@ export interface PartitionBoot {
    */
   readonly failure: string | undefined
   /**
-   * Whether the buckets still have records of an unreadable replica, from which other members may repair theirs
-   * (`InstallingRecord.hasRemains`).
+   * Whether the records of an unreadable replica are still on disk in its buckets. Other members may use them to repair
+   * their own damaged records (`InstallingRecord.hasRemains`).
    */
   readonly hasRemains?: true
   /** The reason, if the log's beginning was dropped because of damage. The new start is not on the disk yet. */
@@ -67,7 +70,10 @@ export interface FoundLogRecord {
   }
 }
 
-/** The stored state of a replica that must not run, with the entries after it that can be read. Only for a recovery. */
+/**
+ * What a recovery from quorum loss can still use of a damaged replica: its stored state, and the readable log entries
+ * after that state. The replica must not run otherwise.
+ */
 export interface Salvage {
   readonly boot: PartitionBoot
   /** The position up to which the log has no missing entries. */

@@ -267,8 +267,8 @@ function decodeResults(
 }
 
 /**
- * Merges the unflushed writes into the disk's entries. Writes beyond the last entry count only if the disk has nothing
- * more.
+ * Merges the unflushed writes into the entries that were read from the disk. A write whose key comes after the last of
+ * those entries is included only if the disk has no more entries in the range.
  * @throws {DecodeError}
  */
 function mergeUnflushed(

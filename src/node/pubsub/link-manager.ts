@@ -163,8 +163,8 @@ export class LinkManager {
     }
     const peer = frame.from ?? sender
     if (frame.from !== undefined && (options.hasNoReplicas !== true || !cluster.isMember(sender))) return
-    // This node must learn of the sender's revocations before it delivers anything (`../DESIGN.md`, "Revoking permissions").
-    // The link retransmits the dropped frame.
+    // This node must learn of the sender's revocations before it delivers anything (`../DESIGN.md`, "Revoking
+    // permissions"). The link retransmits the dropped frame.
     if (frame.revokedEpoch > cluster.epoch) return cluster.compare(sender, toEpoch(frame.revokedEpoch))
     if (peer === options.peer || cluster.entry.isRevoked(peer)) return
     this.#isTouched = true
@@ -269,7 +269,8 @@ export class LinkManager {
         'a node does not keep up with publications: closing the connection, and dropping those that wait',
         { peer, droppedBytes: link.queuedBytes }
       )
-      // Dropping the link loses messages, which is allowed only on a disconnect. So close the connection too.
+      // Replacing the link drops its queued messages, and Pub/Sub may lose messages only on a disconnect. So close the
+      // connection too.
       if (this.#isDirect(peer)) this.#node.effects.emit({ kind: 'hang-up', peer })
       this.#replace(partner)
     }

@@ -2,7 +2,10 @@ import { keyText, generationOfId } from '../../base/index.js'
 import { BATCH_ITEM_COUNT_MAX, BATCH_SIZE_BYTES_TARGET, itemSizeBytes } from '../../../protocols/pubsub/index.js'
 import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 
-/** How often links are checked, in ms. Waits are counted in checks, so that a pause of this node blames no peer. */
+/**
+ * How often links are checked, in ms. Timeouts are counted in checks, not in elapsed time, so that a pause of this
+ * process does not make peers seem unresponsive.
+ */
 export const CHECK_EVERY_MS = 100
 /**
  * A peer counts as stuck if it has confirmed nothing for this many periodic checks of its link (`CHECK_EVERY_MS`
@@ -85,7 +88,10 @@ export class ReliableLink {
     return this.queuedBytes > WINDOW_BYTES
   }
 
-  /** Whether the peer has confirmed a complete table, and so sends the publications that match it. */
+  /**
+   * Whether the peer has confirmed a complete copy of this node's subscription table, and so forwards the publications
+   * that match it.
+   */
   get isEstablished(): boolean {
     return this.confirmedVersion >= 0
   }
@@ -132,8 +138,8 @@ export class ReliableLink {
   }
 
   /**
-   * Queues a change of this node's subscription table. However fast changes come, the queue holds at most two tables'
-   * worth.
+   * Queues a change of this node's subscription table. If many changes are unconfirmed, those of the same topic are
+   * coalesced, so the queued changes never exceed twice the size of a table.
    * @param isNew whether the topic had no subscriber before
    */
   pushChange(change: TopicChange, isNew: boolean, version: number): void {

@@ -26,8 +26,9 @@ interface Attempt {
 }
 
 /**
- * Restores the damaged log of a replica that no master replaces (`DESIGN.md`, "Entries that only logs have"), and
- * responds to the members that do the same.
+ * Restores a replica's damaged Raft log from the other members' entries, and responds to their requests for entries.
+ * This is needed only if the group has no master, because a master would replace the damaged replica (`DESIGN.md`,
+ * "Entries that only logs have").
  */
 export class LogRepairer {
   /** No timer is needed: a node runs a turn at least once a second. */

@@ -48,7 +48,10 @@ function unlessUndecodable<Result>(decode: () => Result): Result | undefined {
   }
 }
 
-/** The head of an intact record or hole. Undefined for anything else, and for a hole that was made without a head. */
+/**
+ * The header (metadata) of an intact record, or of a hole (the placeholder of a lost value). Undefined for a damaged
+ * record, and for a hole whose original header was lost too.
+ */
 export function headOf(storageKey: Uint8Array, record: Uint8Array): RecordHeader | undefined {
   const head = unlessUndecodable(() => decodeRecordHeader(storageKey, record))
   return isHole(record) && head?.checksum === 0 && head.revision === 0 ? undefined : head
@@ -80,7 +83,8 @@ export const holeFor = (storageKey: Uint8Array, { hole, head }: Remains): Uint8A
 
 /**
  * Reads a record from the disk, whichever replica it belongs to.
- * @param headSuffices if true, a large value is not read, and counts as damaged
+ * @param headSuffices true if the caller needs only the record's header. A large value is then not read. Its checksum
+ * cannot be verified, so the result is `damaged`, with the header in `remains`
  */
 export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuffices = false): StoredCopy {
   const key = sides.dataKey(name.bucket, name.key)
@@ -116,8 +120,8 @@ export function copyInMemory({ writeBuffer, sides }: NodeContext, { bucket, key 
 }
 
 /**
- * Restores a damaged record from the first of `copies` that matches its checksum. The copies may be of any age, or
- * invalid. Undefined if none matches.
+ * Restores a damaged record from the first of `copies` (other members' versions) that matches the damaged record's
+ * checksum. The copies may be of any age, or invalid. Undefined if none matches.
  */
 export function restoreRecord(
   storageKey: Uint8Array,

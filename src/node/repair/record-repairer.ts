@@ -35,7 +35,8 @@ const OPEN_MAX = 4096
 const STEP_EVERY_MS = 20
 const STEP_BYTES = MIB
 /**
- * No attempt begins while this many bytes are requested, or buffered in responses. This is half of a stream's queue.
+ * No new repair attempt begins while this many bytes of records are requested from other members, or buffered in their
+ * responses. This is half of what a network stream can queue.
  */
 const AWAITED_BYTES_MAX = 8 * MIB
 /**
@@ -216,8 +217,8 @@ export class RecordRepairer implements RecordRepairs {
 
   #wait(job: Job, remains: Remains | undefined, done: Waiter['done']): void {
     job.waiters.push({ remains, done, untilMs: undefined })
-    // Retry at once if the replica has stopped since the last attempt, because it then evaluates the responses
-    // differently.
+    // Retry at once if the replica has stopped applying its log since the last repair attempt: the members' responses
+    // are evaluated differently for a stopped replica (`classifyResponse`).
     if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.dueMs = 0
     job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + RETRY_MS.min)
     this.#wake()
@@ -328,8 +329,8 @@ export class RecordRepairer implements RecordRepairs {
       job.damage = undefined
       return
     }
-    // Drop the cached size: the record may become a hole (placeholder) of size 0. Every replica must then subtract that
-    // size when it is overwritten.
+    // Drop the record's cached size, because the record may be replaced by a hole (a placeholder) of size 0. When the
+    // key is overwritten later, every replica must subtract 0 from its byte counts, not the old size.
     this.#node.writeBuffer.forgetSize(job.text)
     const { sliceVersion } = replica.machine
     const before = job.damage

@@ -218,7 +218,8 @@ export class QuorumLossRecovery {
     if (replica !== undefined) {
       replicas.queue(id)?.machine.continueWith(range.last, states)
       replica.recover(term, nowMs)
-      // If a snapshot was going to replace the replica's old state, that state is now kept.
+      // The replica may have been waiting for a snapshot. The recovery keeps its state instead, so delete the on-disk
+      // marker that says the state is to be replaced.
       commit.delete(installingKey(id))
       return
     }

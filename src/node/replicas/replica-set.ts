@@ -294,8 +294,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
     if (map.partitionIdMax < map.initialPartitionCount && initialRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
-    // If any local replica is damaged, assume that it has left records in these buckets: it may have had more buckets
-    // than its metadata shows.
+    // If any local replica is damaged, assume that the new replica's buckets contain leftover records of the damaged
+    // one, which may have had more buckets than its metadata shows.
     const remains = this.#replicas.some(({ isDamaged }) => isDamaged) && { hasRemains: true as const }
     this.#node.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range, ...remains }))
     return { ...boot, ...remains, group: { ...boot.group, installing: true } }

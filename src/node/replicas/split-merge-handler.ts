@@ -100,8 +100,8 @@ export class SplitMergeHandler implements Neighbours {
 
   maySplitOff(right: PartitionId): boolean {
     const { replicas, retired } = this.#parts
-    // Do not execute a split that has since been merged back: no replica could keep the right half, which may have the
-    // last good copy of a value.
+    // Do not execute a split if the split-off partition (`right`) has since been merged back. That partition no longer
+    // exists, so no replica would keep its keys, which may include the last good copy of a value.
     const isMergedBack = replicas.map !== undefined && isMergedAway(replicas.map, right)
     return !isMergedBack && retired.isClear(right) && this.#isUnused(right)
   }
@@ -266,7 +266,8 @@ export class SplitMergeHandler implements Neighbours {
   /**
    * Called before a replica is retired, because its group has removed it or its partition was merged away. If it has
    * missed splits or merges, its keys belong to other groups now, and are kept as outdated replicas of those groups
-   * (`keepSplitOff`). Such a replica may have too few buckets, like any that is older than a merge.
+   * (`keepSplitOff`). Such an outdated replica may cover only part of its partition's buckets, like any replica that
+   * predates a merge.
    * @returns 'rest' if the caller has to retire the replica with the buckets that it still has, 'done' if it is
    * retired, and 'wait' if it has to stay until another replica is deleted
    */

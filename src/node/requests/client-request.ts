@@ -112,8 +112,8 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** The stream on which the request was sent. */
   channel: RequestChannel = 'kv'
   /**
-   * The stream on which `target` first replied to an inquiry with "this request is not pending here". Undefined if there
-   * was no such reply.
+   * The stream on which `target` first replied to an inquiry with "this request is not pending here". Undefined if
+   * there was no such reply.
    */
   absentOn: RequestChannel | undefined
   sentAtMs = 0

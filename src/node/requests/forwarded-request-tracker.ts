@@ -12,8 +12,8 @@ import type { ClientRequest } from './client-request.js'
  */
 const INQUIRE_AFTER_MS = 400
 /**
- * The interval in ms at which this node queries peers whether its long-pending requests are still there. These inquiries
- * are repeated, because they and their replies can be dropped like any frame.
+ * The interval in ms at which this node queries peers whether its long-pending requests are still there. These
+ * inquiries are repeated, because they and their replies can be dropped like any frame.
  */
 const INQUIRE_EVERY_MS = 200
 /**
@@ -53,8 +53,8 @@ const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.value
 const RESEND_BYTES_PER_MS = 64
 /**
  * Back-pressure: a large write waits at this node while this many bytes of values are already in flight to its master.
- * Those of them that exceed the transport's window wait in its queue. A higher limit gives more
- * throughput if masters are slow to commit. With a lower limit, a write that times out is more likely to be still
+ * In-flight bytes beyond the transport's flow control window wait in the transport's send queue. A higher limit gives
+ * more throughput if masters are slow to commit. With a lower limit, a write that times out is more likely to be still
  * unsent, and thus known to have had no effect.
  */
 const BYTES_MAX = 2 * 1024 * 1024
@@ -66,8 +66,9 @@ const BYTES_MAX = 2 * 1024 * 1024
 const COPY_AFTER_REQUESTS = 64
 
 /**
- * Whether the response may carry values, so that the request is retried like a read. That includes programs, and
- * transactions with a `get`: a resent transaction gets its results from the session, which keeps no large values.
+ * Whether the response may carry large values, so that the request follows the retry rules for reads. Besides reads,
+ * that includes programs and transactions with a `get`. Resending such a transaction too early is harmful: a retry gets
+ * the results stored in the session, which keeps no large values.
  */
 const fetchesValues = ({ write, isWait }: ClientRequest): boolean =>
   write === undefined
@@ -85,7 +86,8 @@ export interface ReplicaLocations {
 }
 
 /**
- * The requests that this node has sent to other nodes and that have no response yet, by message id (`DESIGN.md`, "Retries").
+ * The requests that this node has sent to other nodes and that have no response yet, by message id (`DESIGN.md`,
+ * "Retries").
  */
 export class ForwardedRequestTracker {
   /** The forwarded requests by message id, in the order in which they were sent. */
@@ -240,9 +242,10 @@ export class ForwardedRequestTracker {
   }
 
   /**
-   * The size of a read's response is not known in advance. If the read were sent again while its value is arriving,
-   * that value would be ignored, and the next one would have to wait behind it. So a read waits as long as large values
-   * keep arriving from its receiver, and its own may be among them.
+   * Checks whether the response to a forwarded read may still be arriving. A response's size is not known in advance.
+   * If the read were resent while its value is arriving, that value would be ignored, and the second response would
+   * have to wait behind it. So a read waits as long as large values keep arriving from the peer and its own value may
+   * be among them.
    * @returns whether the read should keep waiting
    */
   #checkArrivals(request: ClientRequest): boolean {

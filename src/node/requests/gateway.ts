@@ -257,7 +257,9 @@ export class Gateway implements RequestOwner {
     )
   }
 
-  /** Ends a query with this failure, unless it has ended. */
+  /**
+   * Cancels a request that `query` returned, by failing it with `detail`. Does nothing if the request is already done.
+   */
   withdraw(request: ClientRequest, detail: KvErrorDetail): void {
     if (request.stage !== 'done') this.#finish(request, { kind: 'failed', detail })
   }
@@ -373,8 +375,9 @@ export class Gateway implements RequestOwner {
 
   /**
    * The start time (`Command.beganMs`) for a new write: the cluster time, or later if a master has rejected a write as
-   * too old to deduplicate. Any value is safe. But once a session with too high a start time is dropped, other nodes'
-   * writes look too old and need a retry. So the cluster time is used only when it is known, and not a guess.
+   * too old to deduplicate. Any value is safe. But when a partition drops a session, it treats writes that began before
+   * that session's newest write as too old. Too high a value would thus make other nodes' writes need a retry. So the
+   * cluster time is used only when it is known, and not a guess.
    */
   #beganMs(nowMs: number): number {
     const { time } = this.#node

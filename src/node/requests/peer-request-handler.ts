@@ -20,7 +20,10 @@ import type { PendingRead, RequestResult, PendingWrite } from '../replicas/propo
  */
 const REMOTE_REQUESTS_FACTOR = 4
 
-/** Resolves the numeric `SCAN` cursors that this node has issued to their keys. `ScanCursorTable` implements it. */
+/**
+ * Looks up the key that a numeric `SCAN` cursor stands for, if this node issued the cursor. `ScanCursorTable`
+ * implements this interface.
+ */
 interface CursorLookup {
   keyOf(query: PlaceQuery): Uint8Array | undefined
 }
@@ -75,9 +78,9 @@ export class PeerRequestHandler {
   }
 
   /**
-   * Replies to a peer's inquiry with those of its request ids that are not pending here. The responses to these requests
-   * may still be in flight on the `kv` or the `values` stream. So a non-empty reply is sent on both streams, and
-   * arrives after any such response.
+   * Replies to a peer's inquiry with those of its request ids that are not pending here. The responses to these
+   * requests may still be in flight on the `kv` or the `values` stream. So a non-empty reply is sent on both streams,
+   * and arrives after any such response.
    */
   inquiry(from: PeerId, ids: readonly number[]): void {
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const

@@ -51,7 +51,7 @@ export interface BucketScanResult {
   vote: string
 }
 
-/** The callbacks of a `BucketScan`. `Scrubber` implements this interface. */
+/** The callbacks of a `BucketScan`. `ScrubPassRunner` implements this interface. */
 export interface BucketScanOwner {
   /** Called with the size of the keys and values that the scan has just read. */
   read(sizeBytes: number): void

@@ -8,7 +8,10 @@ import { DAMAGED, DIFFERS, OWN_RECORDS } from './ledger.js'
 import type { ScrubLedger } from './ledger.js'
 
 const LOST = 'no replica has a good copy'
-/** A reason is cut to this many characters, so that the longest list fits into a frame. */
+/**
+ * A finding's `reason` is truncated to this many characters, so that the longest list of findings fits into one network
+ * frame.
+ */
 const REASON_LENGTH_MAX = 160
 
 /** The most recent findings of this process's scrubber, for `gokeydb scrub`. */

@@ -32,8 +32,8 @@ const COMPARISON_TIMEOUT_MS = 5000
 const ALONE_MS = 60_000
 
 /**
- * A replica's wait for a comparison of hashes that it requests from its master: in which term, since when, and when it
- * last queried.
+ * A replica's pending request that its master start a comparison of the replicas' hashes: the term, when the wait
+ * began, and when the request was last sent.
  */
 interface Wait {
   readonly term: number

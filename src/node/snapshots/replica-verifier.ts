@@ -32,8 +32,8 @@ export class ReplicaVerifier {
   readonly #scrubber: Pick<Scrubber, 'verify'>
   readonly #last = new WeakMap<Replica, Verification>()
   /**
-   * The members that have received a complete snapshot which began after the last `invalidate`, each with the snapshot's
-   * term.
+   * The members that have received a complete snapshot which began after the last `invalidate`, each with the
+   * snapshot's term.
    */
   readonly #sent = new WeakMap<Replica, Map<MemberId, Term>>()
 
@@ -99,7 +99,8 @@ export class ReplicaVerifier {
       else if (outcome === 'interrupted') this.#last.delete(replica)
       else {
         log.warn('a replica is not deleted yet, because that of its master is damaged', { partition })
-        // No repair of single records will fix this replica, so another replica has to lead.
+        // The verification has failed twice and no record repair is pending. So treat this replica as unreadable, to
+        // let another replica lead.
         if (isRepeated && repairs.openIn(range).length === 0) replica.readFailed('its verification has failed twice')
       }
     })

@@ -69,8 +69,8 @@ interface Install {
   header: SnapshotHeader | undefined
   replica: Replica | undefined
   /**
-   * The hash buckets of the draft, which is the new state while it is written beside the old one (`BucketDoubleBuffer`).
-   * Undefined if the old state was deleted first, or if the draft has not begun yet.
+   * The hash buckets of the draft, which is the new state while it is written beside the old one
+   * (`BucketDoubleBuffer`). Undefined if the old state was deleted first, or if the draft has not begun yet.
    */
   draft: BucketRange | undefined
   /** Free bytes when the snapshot began. */
@@ -398,7 +398,7 @@ export class SnapshotReceiver {
     }
     const { replica } = install
     if (replica?.failure !== undefined) {
-      // its buckets may belong to another partition by now
+      // The replica has ended, so stop deleting: its buckets may belong to another partition by now.
       this.#fail(install, `partition ${replica.partition} has ended on this node: ${replica.failure}`)
       return
     }

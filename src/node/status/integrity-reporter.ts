@@ -111,8 +111,8 @@ export class IntegrityReporter {
   #gather(scrub: Pick<ScrubHealth, 'damagedBuckets'>): { damaged: ReadonlySet<number>; lost: readonly RecordName[] } {
     const { disk, repairs, replicas } = this.#node
     const lost = repairs.lostIn(ALL_BUCKETS)
-    // Count only buckets that wait for a repair. The scrubber also marks those of lost values, for which no repair will
-    // come.
+    // Count only buckets that wait for a repair. The scrubber also flags buckets with lost values as damaged, but those
+    // values will never be repaired.
     const damaged = new Set(scrub.damagedBuckets)
     for (const { bucket } of lost) damaged.delete(bucket)
     for (const bucket of repairs.openIn(ALL_BUCKETS)) damaged.add(bucket)

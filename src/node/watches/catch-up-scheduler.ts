@@ -41,7 +41,10 @@ interface CatchUp {
    */
   currentAt: Position | undefined
   pull: ChangeHistoryPull | undefined
-  /** A bucket that has to catch up first: it lacks changes from before those that were last fetched. */
+  /**
+   * The bucket to fetch changes for next, if the last fetched changes could not be delivered because the watch still
+   * lacks earlier changes of this bucket.
+   */
   laggingBucket: Bucket | undefined
 }
 

@@ -43,7 +43,9 @@ export type PullResult =
   | { readonly kind: 'gone' }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
-/** The changes to pull: see `PullRequest`. */
+/**
+ * What a request for changes (a pull) fetches: the changes of `bucket` after the revision `after`. See `PullRequest`.
+ */
 export interface PullTarget {
   readonly bucket: Bucket
   readonly after: Revision

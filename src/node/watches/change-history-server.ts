@@ -22,7 +22,10 @@ const CHECK_EVERY_MS = PULL_WAIT_MS / 2
  * seconds without a heartbeat. With a longer election timeout than the default, the limit is three election timeouts.
  */
 export const MASTERLESS_MS = 3000
-/** The most pulls of one node that may wait: twice the number of partitions. Further ones are rejected. */
+/**
+ * How many requests for changes (pulls) from one node may wait here: twice the maximum number of partitions. Further
+ * ones are rejected.
+ */
 const WAITING_PER_PEER_MAX = 2048
 /**
  * Once the responses of a turn have this many changes or bytes, the remaining pulls wait for the next turn, so that

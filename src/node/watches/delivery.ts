@@ -17,9 +17,11 @@ export interface Audience {
 }
 
 /**
- * Delivers the changes that are new for an audience, and advances its position. The caller has to check that the
- * position is at least `span.after` in all buckets of the span.
- * @param shouldStop is called before each event. The position then stays before that event
+ * Delivers a span's changes to the watches of `audience`, except those that they have already received, and advances
+ * the audience's position. The caller has to check that the position is at least `span.after` in all buckets of the
+ * span.
+ * @param shouldStop is called before each event. If it returns true, delivery stops, and the position stays before that
+ * event
  */
 export function deliver(
   { range, upTo, changes }: ChangeSpan,
@@ -131,8 +133,9 @@ class SharedEventFactory {
   }
 
   /**
-   * Returns the parts of the event that all watches with the same buckets (`scope`) share. A resetting watch gets no
-   * position. That affects no other watch, because it is alone in its `Audience`.
+   * Returns the cached parts of the event, such as its encoded position, that all watches with the same buckets
+   * (`scope`) share. A watch that is being reset gets no position. Caching that is safe: such a watch has its events
+   * delivered separately (in its own `Audience`), so no other watch uses this cache.
    */
   #shared({ scope, stage }: Watch): Shared {
     let shared = this.#byScope.get(scope)

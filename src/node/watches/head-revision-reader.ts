@@ -27,8 +27,8 @@ interface Round {
 export class HeadRevisionReader {
   readonly #read: (bucket: Bucket, done: (response: HeadResponse) => void) => void
   /**
-   * The reads in progress, at most one round of them for each set of buckets. Watches that arrive meanwhile wait for
-   * the next round.
+   * For each set of buckets, the round in progress: the reads of its partitions' newest revisions. Watches that arrive
+   * meanwhile wait for the next round.
    */
   readonly #rounds = new Map<BucketSet, Round>()
   readonly #waiting = new Map<BucketSet, HeadCallback[]>()

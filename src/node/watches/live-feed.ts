@@ -42,7 +42,9 @@ export class LiveFeed {
   readonly #owner: LiveFeedOwner
   readonly #watchCounts = new Map<BucketSet, number>()
   readonly #scopeCounts = new Uint32Array(BUCKET_COUNT)
-  /** The lanes, whose bucket ranges are disjoint. */
+  /**
+   * The bucket ranges that are being followed, each with its own request for changes (a lane). The ranges are disjoint.
+   */
   readonly #lanes = new Set<Lane>()
   #isPlanned = true
 
@@ -88,8 +90,9 @@ export class LiveFeed {
   }
 
   /**
-   * Makes sure that every followed bucket is in a lane (a bucket range with its own pull). To be called in every turn.
-   * A lane without watches ends with its pull, unless a new watch comes first.
+   * Makes sure that every watched bucket is in a lane: a bucket range with its own request for changes (pull). To be
+   * called in every turn. A lane that has lost all its watches stays open until its pull completes, and continues if a
+   * new watch has arrived by then.
    */
   plan(map: ClusterMap): void {
     if (this.#isPlanned) return

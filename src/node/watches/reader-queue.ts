@@ -66,7 +66,7 @@ export class ReaderQueue {
   #bytes = 0
   /** Bytes that were added since `keepLatest` ran. */
   #newBytes = 0
-  /** The position from which the reader can continue, going by the events that it has got. */
+  /** The position from which the reader can resume its watch, according to the events that were delivered to it. */
   position: string | undefined
 
   constructor(reader: WatchReader, all: QueuedBytes) {

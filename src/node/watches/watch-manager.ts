@@ -168,8 +168,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
    * The start position of a watch without `since`: `head` (its buckets' newest revisions), or the live feed's position
    * where that is later, which saves catching up. The feed's position is used only if the watch has one bucket, or if a
    * live watch has the same buckets. Otherwise the feed may be ahead in only some buckets of a partition, and the watch
-   * would get one change but miss a later one of the same log. Revisions do not identify partitions, since two may have
-   * merged after `head` was read.
+   * would get one change but miss a later one of the same log. The buckets of one partition cannot be recognized by
+   * their equal revisions in `head`, since two partitions may have merged after `head` was read.
    */
   #beginning(scope: BucketSet, head: Position): Position {
     const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'

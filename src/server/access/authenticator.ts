@@ -153,7 +153,8 @@ export class Authenticator {
   }
 
   /**
-   * Records that a client was rejected. A client without an address has already disconnected, and may have been local.
+   * Logs that a client was rejected. Nothing is logged without an address: such a client has already disconnected, and
+   * may have been a local one that needs no token.
    */
   recordRejection(address: string | undefined): void {
     if (address !== undefined)

@@ -46,8 +46,8 @@ export function authorizeTransaction(
 }
 
 /**
- * Returns the error for the first key of these steps that the principal may not access. A script's keys are not known
- * in advance.
+ * Returns the error for the first key of these program steps that the principal may not access. Scripts are rejected,
+ * because their keys are not known in advance.
  */
 function authorizeSteps(
   principal: Principal,

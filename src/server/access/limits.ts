@@ -80,7 +80,7 @@ export class ClientLimiter {
   readonly shared = new RequestCoalescer(this.slice)
   /** Connections whose client has not been admitted, by `addressBlockOf`. */
   readonly anonymous = new FairQueue<string, ConnectionPermit>()
-  /** Stands for all clients that have not been admitted. */
+  /** The one usage record that is shared by all clients that have not been admitted. */
   readonly anonymousClient = new ClientUsage(ANONYMOUS.name)
   readonly #budgets = new Map<ShownResource, ResourceBudget>()
   readonly #clients = new Map<string, ClientUsage>()

@@ -1,4 +1,7 @@
-/** The two things that a client can present: the secret of a token, and a proof that it can read a member's key. */
+/**
+ * The two kinds of client credentials: the secret of a token, and a proof, which is a signature showing that the client
+ * can read a member's private key.
+ */
 import { createHash, randomBytes } from 'node:crypto'
 import { isPeerId, toPeerId } from '../../base/index.js'
 import type { PeerId, Signatures } from '../../base/index.js'

@@ -59,7 +59,7 @@ export class TimeSliceScheduler {
     return this.#spentMs >= (this.#isShedding ? SHED_MS : this.#sliceMs)
   }
 
-  /** Whether the requests that are read now have to be rejected. */
+  /** Whether load shedding is in progress, so that the requests that are read now have to be rejected. */
   get isShedding(): boolean {
     return this.#isShedding
   }

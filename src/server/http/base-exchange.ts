@@ -118,7 +118,9 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   /** The request's target, for the log. */
   protected abstract get url(): string
 
-  /** Sends the response after the responses to earlier requests. If `response` is undefined, there is nothing to send. */
+  /**
+   * Sends the response after the responses to earlier requests. If `response` is undefined, there is nothing to send.
+   */
   protected abstract send(response: HttpResponse | undefined): void
 
   /** Whether the exchange has a response or was abandoned. */
@@ -256,7 +258,10 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     })
   }
 
-  /** Writes the node's response. An exception in `write` is a bug, and is logged and reported as an internal error. */
+  /**
+   * Calls `write`, which sends the node's result (`given`) as the HTTP response in the format `form`. An exception in
+   * `write` is a bug, and is logged and reported as an internal error.
+   */
   writeResponse<Form, Given>(
     write: (reply: Responder, form: Form, given: Given) => void,
     form: Form,

@@ -26,7 +26,7 @@ const DISCARD_BYTES_MAX = 64 * 1024
  */
 const ANONYMOUS_SHARE = 1 / 8
 
-/** The bytes of a report, or why there is none. */
+/** The serialized body of a report, such as the member list, or the error that prevented it. */
 export type ReportBody = Uint8Array | KvErrorDetail
 
 /** A request that node:http has read, and its response. */
@@ -140,8 +140,8 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Runs a step and charges it to the clients' time slice, so that a route's later work, such as writing the response,
-   * counts too.
+   * Runs `step`, a piece of this request's work, and charges its duration to the time slice that clients may use of the
+   * event loop. So work that a route does later, such as writing the response, is charged too.
    */
   override run(step: () => void): void {
     this.shared.gate.limits.slice.run(() => {

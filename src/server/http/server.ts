@@ -99,7 +99,8 @@ export class HttpServer {
       requireHostHeader: false // the router responds to a missing header with a JSON error
     })
     this.#server = server
-    // No limit, because node:http would silently drop further headers; `maxHeaderSize` limits their total size.
+    // 0 removes the limit on the number of headers, beyond which node:http would silently drop them. `maxHeaderSize`
+    // still limits their total size.
     server.maxHeadersCount = 0
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       const connection = shared.connections.of(socketOf(request.socket))
@@ -154,10 +155,10 @@ export class HttpServer {
   }
 
   /**
-   * From now on, each connection is closed after the response to its last pending request. All requests are still
+   * Starts draining: each connection is closed after the response to its last pending request. All requests are still
    * served. Clients with persistent connections thus move to other nodes before this server stops, and do not send
-   * requests on closing connections. Watches end with their position, and requests that wait for a change of a key get
-   * their responses.
+   * requests on closing connections. Watches end and report the position to resume from, and long polls get their
+   * responses now.
    */
   drain(): void {
     clearTimeout(this.#drainTimer)

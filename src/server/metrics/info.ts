@@ -39,7 +39,7 @@ function fieldsOf(family: Family): Array<readonly [string, string | number]> {
       ])
     ])
   }
-  // In info metrics, the labels carry the information, not the value.
+  // These are Prometheus "info" metrics, whose data is in their labels. So the labels are shown instead of the value.
   if (name === 'build_info') return family.samples.map(([labels]) => [name, pairs(Object.entries(labels))])
   if (name === 'partition_role' && family.samples.length > 0)
     return [[name, pairs(family.samples.map(([{ partition = '', role = '' }]) => [partition, role]))]]

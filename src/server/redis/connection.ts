@@ -152,7 +152,7 @@ export class Connection implements ReplyListener {
     return this.#session.unblock !== undefined
   }
 
-  /** The bytes of the replies that its client has not taken yet. */
+  /** The bytes of this connection's replies that are held in memory because the client has not read them yet. */
   get replyBytes(): number {
     return this.#replies.budget.heldBytes
   }
@@ -213,8 +213,8 @@ export class Connection implements ReplyListener {
 
   /**
    * Whether the client has held resources for too long: by not finishing a command, not reading its replies, or not
-   * authenticating. A slow reader is not stalled. Nor is a client that defers reading while its commands are still
-   * accepted, which ends when its reply budget is exhausted.
+   * authenticating. A slow reader is not stalled. Nor is a client that reads nothing yet but keeps sending commands
+   * that are accepted. It cannot do so forever, because no more are accepted once its reply budget is exhausted.
    */
   isStalled(nowMs: number): boolean {
     const progress = `${this.#replies.nextOrder} ${this.#unsentBytes} ${restOfWriteBytes(this.#socket)}`

@@ -50,7 +50,10 @@ export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): s
     )
   )
 
-/** The message for a failure. Where clients match on Redis' wording, it begins with that. */
+/**
+ * The error message for a failure of the store. For errors that clients recognize by their text, it begins with Redis'
+ * wording.
+ */
 function describeFailure(detail: KvErrorDetail): string {
   if (detail.code === 'unauthorized') return `Authentication required: ${detail.reason}`
   if (detail.code === 'disk_full') return `command not allowed when storage is full: ${describeKvError(detail)}`

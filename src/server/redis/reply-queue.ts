@@ -155,7 +155,7 @@ export class ReplyQueue implements ReplyOrder {
     return this.#nextOrder
   }
 
-  /** The oldest of the chosen commands that has no reply. */
+  /** The oldest command that has no reply yet and satisfies `isChosen`. */
   firstPending(isChosen: (command: PendingCommand) => boolean): PendingCommand | undefined {
     return this.#commands.find((command) => command.reply === undefined && isChosen(command))
   }

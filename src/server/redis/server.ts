@@ -116,8 +116,8 @@ export class RedisServer implements OtherProtocol {
 
   /**
    * Opens a port for Redis clients alone.
-   * @param admit passes a new connection on, after its TLS handshake, unless the node has too many together with those
-   * of its HTTP clients
+   * @param admit hands a new connection to this server after its TLS handshake, or closes it if the node's HTTP and
+   * Redis connections together are at their limit
    * @returns the port's number
    * @throws {ListenError}
    */
@@ -144,9 +144,9 @@ export class RedisServer implements OtherProtocol {
   }
 
   /**
-   * Closes each connection between two transactions, if possible at the end of a pipeline, and after it has replied to
-   * all commands that were read. After `graceMs`, the commands that are left get `UNKNOWN`: many clients would send
-   * them again if the connection were just closed. A second call returns the same promise.
+   * Stops the server. Each connection is closed outside a transaction, if possible at the end of a pipeline, and once
+   * all commands read from it have their replies. After `graceMs`, the remaining commands get the error `UNKNOWN`,
+   * because many clients would resend them if the connection were just closed. A second call returns the same promise.
    */
   stop(graceMs: number): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
@@ -194,8 +194,9 @@ export class RedisServer implements OtherProtocol {
   }
 
   /**
-   * Closes the connections with the most unread reply bytes, to free memory. The reply to a write may hold a popped
-   * element, so it is never dropped unless its connection is closed too.
+   * Closes the connections with the most unread reply bytes, if the reply budget is far exceeded. Dropping only their
+   * replies is not an option: the reply to a write may hold a popped element, which the client would lose without
+   * noticing.
    */
   #closeLargest(): void {
     const { held, max } = this.#state.replies

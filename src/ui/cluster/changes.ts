@@ -70,8 +70,8 @@ function detectMemberEvent(before: Member | undefined, after: Member | undefined
   if (after === undefined) return 'removed'
   if (after.revoked) return before?.revoked === true ? undefined : 'revoked'
   if (after.health === 'unknown') return undefined
-  // Does not report a stopped member that turns suspect: gossip about its restart can arrive before its connection is
-  // up.
+  // A change from `dead` or `left` to `suspect` is not reported. It happens during a normal restart, when gossip about
+  // the restart arrives before the connection to the member is up.
   if (after.health === 'suspect' && (before?.health === 'dead' || before?.health === 'left')) return undefined
   if (after.health === 'alive' && (before === undefined || before.health === 'unknown')) return 'joined'
   if (after.health !== before?.health) return after.health
@@ -103,8 +103,8 @@ interface Pair {
 const sizeOf = ({ buckets }: Partition): number => buckets.last - buckets.first + 1
 const holdersOf = ({ master, slaves }: Partition): readonly string[] => (master === null ? slaves : [master, ...slaves])
 /**
- * Whether the masters of all these partitions have reported. Until then, a node without a replica of a new partition
- * knows only where its replicas should be.
+ * Whether the masters of all these partitions have reported their state. Until then, a node without a replica of a new
+ * partition knows only the planned placement of its replicas, not the actual one.
  */
 const isReported = (...partitions: Partition[]): boolean => partitions.every(({ term }) => term !== null)
 const without = (names: readonly string[], others: readonly string[]): string | undefined =>

@@ -115,7 +115,8 @@ function stateOf({ health, revoked, leaving, replicaTransfer, relayed }: Member)
 }
 
 /**
- * Renders a link to a member's web UI. The member announces the address itself, so only an HTTP or HTTPS URL is linked.
+ * Renders a link to a member's web UI. The address comes from that member and is not trusted, so only an HTTP or HTTPS
+ * URL is linked.
  */
 function addressOf({ http, self }: Member): JSX.Element {
   const [, host] = /^https?:\/\/(.+)$/.exec(http) ?? []

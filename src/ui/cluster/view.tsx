@@ -44,7 +44,10 @@ export function ClusterView(): JSX.Element | null {
   )
 }
 
-/** Preserves the keyboard focus when the plan's card or its button disappears. */
+/**
+ * A container for the view's cards. If the focused element disappears, such as the scaling plan's card or its button,
+ * the keyboard focus stays within the container.
+ */
 function Cards({ children }: { readonly children: ComponentChildren }): JSX.Element {
   return (
     <div ref={useKeptFocus()} class="stack">

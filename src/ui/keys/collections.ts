@@ -7,7 +7,10 @@ export type Command = ReadonlyArray<string | number>
 export type Reply = null | number | Bytes | readonly Reply[]
 
 export interface Element {
-  /** A hash's field, a list's index, a score or a stream's id. Empty in a set. */
+  /**
+   * What identifies or orders the element: its field in a hash, index in a list, score in a sorted set, or id in a
+   * stream. Empty for an element of a set.
+   */
   readonly name: Bytes
   readonly value: Bytes
   /** The field-value pairs of a stream entry, used instead of `value`. */
@@ -29,7 +32,7 @@ export interface Kind {
   readonly noun: string
   /** The column headings for `Element.name` and `Element.value` in the table of elements. */
   readonly columns: readonly [name: string | undefined, value: string]
-  /** The label of the name that a user gives to a new element. */
+  /** The label of the input for `Element.name` in the form that adds an element. */
   readonly nameLabel?: 'Field' | 'Score'
   readonly findLabel: string
   /** The command that counts the elements. */

@@ -1,4 +1,4 @@
-/** The two forms that write a value. Both write only if the key is still as the user has seen it. */
+/** The forms that create a key and edit its value. Both write only if the key is still as the user has seen it. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { asApiError, useAction } from '../api/index.js'

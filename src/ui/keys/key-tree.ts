@@ -23,7 +23,10 @@ export type Scan = (
   signal: AbortSignal
 ) => Promise<{ keys: readonly ListedKey[]; hasMore: boolean }>
 
-/** A key, or a folder, whose `key` is its prefix with the separator. */
+/**
+ * An entry of the key tree: a key or a folder. For a folder, `key` is the folder's prefix, including the trailing
+ * separator.
+ */
 export interface Entry extends ListedKey {
   readonly isFolder: boolean
   /** Whether the entry changed while it was shown. */

@@ -116,7 +116,10 @@ export function createDraft(value: Bytes, format: Format): Draft | undefined {
     : { format, text: text.replaceAll('\r\n', '\n'), lineBreak: '\r\n' }
 }
 
-/** The bytes of a draft, and why they must not be saved, if so. `value` is absent if the hex cannot be read. */
+/**
+ * Converts an editor's text (a draft) to the bytes of a value. `error` is set if the value must not be saved, and says
+ * why. `value` is absent if the text is invalid hex.
+ */
 export function readDraft({ format, text, lineBreak }: Draft): { readonly value?: Bytes; readonly error?: string } {
   if (format === 'hex') {
     const wrong = /[^\s0-9a-f]/iu.exec(text)

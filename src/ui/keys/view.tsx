@@ -70,7 +70,8 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
     void refresh()
     await open?.reread()
   }
-  // The current folder of the tree. It is only a default for the forms, so a change causes no render.
+  // Holds the prefix of the tree's current folder. It is a mutable object instead of component state, because it only
+  // supplies a default for the forms, and so needs no re-render when it changes.
   const folder = useMemo(() => ({ prefix }), [db, prefix, separators])
   const { treeRef, headingRef, focus } = useFocus(key, doing === 'new')
 

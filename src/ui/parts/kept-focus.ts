@@ -2,9 +2,9 @@ import type { RefObject } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 
 /**
- * If an element is removed while it has the focus, as the button of a revoked token is, the browser sends the keyboard
- * back to the top of the page. Inside the element that gets this ref, the focus goes to the heading of the card
- * instead.
+ * Returns a ref for a container of cards. If the focused element in it is removed, such as the button of a revoked
+ * token, the keyboard focus moves to the heading of that element's card. Otherwise the browser would reset the focus to
+ * the top of the page.
  */
 export function useKeptFocus(): RefObject<HTMLDivElement> {
   const ref = useRef<HTMLDivElement>(null)

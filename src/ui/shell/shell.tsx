@@ -10,7 +10,10 @@ import { SignIn } from './sign-in.js'
 import { ThemeSwitch } from './theme.js'
 import { type View, VIEWS } from './views.js'
 
-/** The frame around every view: navigation, signing in, and the stream of overviews. */
+/**
+ * The frame around every view. It shows the navigation and the sign-in form, and keeps the stream of cluster overviews
+ * open.
+ */
 export function Shell(): JSX.Element {
   const { view: name } = useLocation()
   const view = VIEWS.find((each) => each.name === name) ?? VIEWS[0]

@@ -50,7 +50,10 @@ export async function fill(client: Client, count: number): Promise<void> {
   await each(groups, 16, (group) => setItems(client, group))
 }
 
-/** An order-independent hash: the sum of the hashes of the lines. */
+/**
+ * An order-independent hash of a cluster's contents. Each key is added as one line of text, and the hashes of the lines
+ * are summed.
+ */
 class ContentHash {
   #count = 0
   #sum = 0n

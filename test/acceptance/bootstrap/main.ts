@@ -17,7 +17,10 @@ Real processes that start with the same --expect 3 and --join, and differ only i
 
 const BOOTSTRAPPED = 'this node has bootstrapped a cluster'
 
-/** Runs `use` with a function that starts node `index` of `count` on an empty directory, and then kills all. */
+/**
+ * Runs `use`, and then kills all nodes that it has started. `use` gets a function that starts node `index`, of `count`
+ * nodes, on an empty directory.
+ */
 async function withNodes<Result>(
   count: number,
   use: (start: (index: number) => NodeProcess) => Promise<Result>

@@ -109,7 +109,7 @@ export async function crash(
 }
 
 /**
- * Writes through all nodes, and calls `kill` at `end`, with writes in flight.
+ * Writes through all nodes until the promise `end` resolves, and then calls `kill` while writes are still in flight.
  * @returns the keys to check, and the number of acknowledged writes
  */
 async function writeUntil(

@@ -90,7 +90,10 @@ export class KeyWorkload {
     this.#expected.set(key, { value: undefined, expires: false })
   }
 
-  /** Performs one random write. Increments and expiry changes read the old record on every replica. */
+  /**
+   * Performs one random write, unless its key is in `spared`. The writes include increments and expiry changes, because
+   * those make every replica read the key's old record.
+   */
   async write(spared: readonly string[] = []): Promise<void> {
     const key = `key-${this.#random.below(KEY_COUNT)}`
     const value = this.#expected.get(key)?.value

@@ -6,7 +6,7 @@ import { DamageTestCluster } from './cluster.js'
 export interface Plan {
   readonly seed: number
   readonly rounds: number
-  /** Whether each round is printed. */
+  /** Whether to print a line for each test round (one injected corruption and the recovery from it). */
   readonly isVerbose: boolean
 }
 

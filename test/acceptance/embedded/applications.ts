@@ -16,7 +16,9 @@ import { fetchSamples, fetchMetricSum } from './metrics.js'
 
 const PARTITION_COUNT = 4
 const BLOCK_MS = 5000
-/** The size of the call log for about 500 increments. */
+/**
+ * How many bytes an application's log of calls grows by in about 500 increments. `progress` waits for this much growth.
+ */
 const ROUND_BYTES = 64 * 1024
 
 export class ApplicationProcess {

@@ -35,7 +35,7 @@ async function dryRun(line: string, code: number, expected: RegExp, password?: s
   expect.ok(!/p@ss|p%40ss/.test(text), text)
 }
 
-/** Reads a source, and calls `afterBatch` after each batch. */
+/** Reads all entries from an import source (a Redis or etcd server), and calls `afterBatch` after each batch. */
 async function read(
   address: string,
   afterBatch: (number: number) => Promise<unknown> = async () => {}
@@ -182,8 +182,8 @@ export async function readEtcd(program: string): Promise<string> {
     )
     expect.equal([revoked.entries.length, revoked.vanishedCount], [100, 1])
 
-    // These large values follow small values, so the importer's first range request that reaches them requests too
-    // large a page.
+    // The importer sizes its pages by the values that it has seen. These large values come after small ones, so the
+    // first range request that reaches them gets too large a response.
     for (let index = 0; index < 26; index++)
       await putAll(etcd, [[`/c/${index}`, 'v'.repeat(MIB + (index === 0 ? 1 : 0))]])
     await dryRun(`etcd://${host}`, 6, /"\/c\/0" of database 0: the value has 1048577 bytes[^]*read 125 keys/)

@@ -144,7 +144,7 @@ class ClosedLoopWorkload {
   }
 
   /**
-   * Runs the phase of gets through these nodes, and returns their rate.
+   * Sends gets for the written keys to the nodes at `urls`, and returns the rate of gets.
    * @throws if an acknowledged key is missing, or its value has another size
    */
   gets(urls: readonly string[]): Promise<Rate> {

@@ -19,8 +19,8 @@ const SCRAPED_SECONDS = 60
 const LOAD_PAUSE_MS = 50
 
 /**
- * Sets over HTTP and reads over the Redis protocol, through all nodes, until `isDone`.
- * @returns how many succeeded, which on a busy machine is not all
+ * Generates light load on all nodes until `isDone`: sets over HTTP, and gets over the Redis protocol.
+ * @returns how many of each succeeded. On a busy machine, some may fail
  */
 async function lightLoad(
   urls: readonly string[],
@@ -76,8 +76,8 @@ async function checkDashboard(prometheus: Prometheus): Promise<string> {
 }
 
 /**
- * Lists the unexpected alerts. Pending ones count too, since few would fire within a minute. Latency alerts may be
- * justified on a busy machine.
+ * Lists the unexpected alerts. Pending alerts count too, because few would reach the firing state within the test's
+ * minute. Pending latency alerts are ignored, because a busy machine may really be slow.
  */
 async function alertsOf(prometheus: Prometheus): Promise<string[]> {
   const { groups } = await prometheus.api<{

@@ -12,7 +12,7 @@ import type { InstallSandbox } from './install-sandbox.js'
 
 const tool = async (path: string): Promise<string> => join(await installPackages('package'), 'node_modules', path)
 
-/** The compiler that builds the checkout. The other compiler is TypeScript 6. */
+/** The path of TypeScript 7's `tsc`, which also builds this repository. Other checks here use TypeScript 6. */
 const TYPESCRIPT_7 = join(ROOT, 'node_modules/typescript/bin/tsc')
 
 async function checkContract(sandbox: InstallSandbox): Promise<void> {

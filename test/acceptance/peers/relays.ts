@@ -26,7 +26,7 @@ const ROUTER_RULES = `table ip home {
   chain own { type filter hook input priority 0; iifname "wire" ct state new,invalid drop; }
 }`
 
-/** A machine behind a masquerading router that has the address of `number`, and drops unsolicited packets. */
+/** Creates a machine behind a NAT router. The router is machine `number` of the LAN, and drops unsolicited packets. */
 async function createNatMachine(
   site: VirtualLan,
   number: number

@@ -123,7 +123,10 @@ function compiles(compiler: string, args: readonly string[], directory: string):
 
 let installed: boolean | undefined
 
-/** Installs the npm packages once, beside the program that uses them. */
+/**
+ * Whether the npm packages of the JavaScript clients are available. The first call installs them, beside the program
+ * that uses them.
+ */
 function hasPackages(directory: string): boolean {
   if (installed !== undefined) return installed
   const folder = join(directory, 'npm')

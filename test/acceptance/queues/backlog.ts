@@ -99,8 +99,8 @@ class MeasuredQueue {
 }
 
 /**
- * Processes the backlog in slices. Between slices, a second cluster without a backlog processes fresh jobs for
- * comparison.
+ * Measures a queue with a large backlog. Its jobs are processed in batches, and between them a second cluster without a
+ * backlog processes fresh jobs for comparison.
  */
 async function withBacklog(
   bullMq: BullMq,

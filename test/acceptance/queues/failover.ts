@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- queue-failover`: BullMQ's jobs while the queue's master is killed again and again, here and in
- * Redis with Sentinel. Both get the same clients. The last line is `N passed, N failed`.
+ * `npm run suite -- queue-failover`: runs BullMQ's jobs while the queue's master is killed again and again, both in
+ * GoKeyDB and in Redis with Sentinel. Both get the same clients. The last line is `N passed, N failed`.
  */
 import { option, parseOptions } from '../../support/options.js'
 import { expect } from '../../harness.js'

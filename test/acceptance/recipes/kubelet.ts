@@ -61,7 +61,7 @@ export class FakeKubelet {
     this.#control = control
   }
 
-  /** Runs the pods until `work` has ended. */
+  /** Starts and stops pods as a kubelet does, for as long as `work` runs. */
   async during<Result>(work: () => Promise<Result>): Promise<Result> {
     const ended = new AbortController()
     const working = work().finally(() => {

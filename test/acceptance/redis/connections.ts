@@ -93,7 +93,10 @@ export class RedisClientFactory {
   }
 }
 
-/** Closes all clients afterwards. @throws {Error} also if one of them had an error event or reconnected */
+/**
+ * Runs `use` with a factory for Redis clients, and closes all clients afterwards.
+ * @throws {Error} if `use` throws, or if a client had an error event or reconnected
+ */
 export async function withConnections<Result>(
   use: (connections: RedisClientFactory) => Promise<Result>
 ): Promise<Result> {

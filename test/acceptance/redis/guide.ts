@@ -48,7 +48,10 @@ async function runExample(code: string, target: Target, nodeIndex: number): Prom
 const expectedOutput = (code: string): string[] =>
   [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line = '']) => line)
 
-/** Runs an example three times as a web server, each with another node. */
+/**
+ * Runs a code example of the guide as three web servers, each connected to a different node, and calls `use` with their
+ * URLs.
+ */
 async function withServers(code: string, target: Target, use: (urls: string[]) => Promise<void>): Promise<void> {
   expect.match(code, LISTEN)
   const firstPort = await freePorts(target.addresses.length)

@@ -39,7 +39,7 @@ export const KEYV_CHECK = upstreamSuite(
   42
 )
 /**
- * Runs the two tests of connect-redis. Earlier versions count four, because they start and stop the server in tests
- * instead of hooks.
+ * Runs the two tests of connect-redis. Earlier versions of connect-redis have four, because they start and stop the
+ * server in tests instead of hooks.
  */
 export const SESSION_CHECK = upstreamSuite('the tests of connect-redis 11.0.0 pass', 'index_test.ts', 2)

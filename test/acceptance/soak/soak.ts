@@ -25,8 +25,8 @@ const LOSSES_MIN = 6
 /** After a machine is replaced, the cluster must have all replicas again within this time in ms. */
 const REPLICATED_MS = 120_000
 /**
- * The limit instead of `REPLICATED_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms` before
- * it replaces the replicas.
+ * The limit instead of `REPLICATED_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms`
+ * before it replaces the replicas.
  */
 const REPLACED_MS = 300_000 + REPLICATED_MS
 /**

@@ -16,8 +16,8 @@ export interface IdleSizes {
 
 const MEMORY_MIB_MAX = 100
 /**
- * The CPU use that counts as idle, in percent of one core. It cannot be 0, since each connection gets a progress mark
- * every eight seconds.
+ * The CPU use that counts as idle, in percent of one core. It cannot be 0, since each connection gets a progress event
+ * (`mark`) every eight seconds.
  */
 const CPU_PERCENT_MAX = 2
 /** Before each measurement, the nodes get this many ms to finish compiling and collecting garbage. */

@@ -197,8 +197,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await eventually('its process has ended', () => guest?.exit?.code === 0)
   })
 
-  // The test kills the node with a partition's only replica. No member is removed while a partition has no master,
-  // which leaves time to click "Stay".
+  // The test kills the node with a partition's only replica, on purpose. No member is removed while a partition has no
+  // master, so the leave stays pending, and there is time to click "Stay".
   test(
     'a member that is leaving can stay after all',
     async () => {

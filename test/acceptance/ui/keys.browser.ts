@@ -343,7 +343,8 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
 
   test('a flood of changes ends the watch, and the tree stays current and bounded', async () => {
     const tab = await openKeys('db=11')
-    // With the browser's clock frozen, all changes fall within one second on any machine, and the watch stays paused.
+    // Freezes the browser's clock. All changes then count as arriving within one second, which is a flood on any
+    // machine, and the page never resumes its watch.
     await tab.page.evaluate('{ const nowMs = performance.now(); performance.now = () => nowMs }')
     await eventually(
       'the page has noticed the flood',

@@ -18,7 +18,10 @@ async function rises(page: Page, field: string, by: number): Promise<void> {
 
 browserSuite('the fault lab', ({ before, after, test }, open) => {
   let cluster: LocalCluster
-  /** node1 is the preferred master, so the web UI is loaded from node2. */
+  /**
+   * The fault lab's URL at node2. The tests kill and freeze node1, the preferred master, so the web UI is not loaded
+   * from it.
+   */
   const labUrl = (): string => `${cluster.urls[1]}/#/lab`
   before(async () => {
     cluster = await startLocal(3, 4)

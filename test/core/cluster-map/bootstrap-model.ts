@@ -121,7 +121,10 @@ export function createRules(faults: Faults): Rules {
     }
   }
 
-  /** Executes all effects of a step: persisted data is durable, and messages are sent. */
+  /**
+   * Executes the effects (disk writes and messages) that the bootstrap state machine has requested in one step. In this
+   * model, writes are durable at once.
+   */
   function executeEffects(node: NodeWorld, { state, effects }: BootstrapStep): Reaction {
     const { position, wipes, gone } = node
     const sender = { peer: peerOf(position + 1, wipes), name: nodeName(position + 1) }
@@ -255,7 +258,7 @@ function withAll(messages: string, added: readonly Message[]): string {
   return all
 }
 
-/** Replaces equal values by the same object, numbered from 0. */
+/** Interns values: equal values are replaced by one shared object, whose `id` counts up from 0. */
 export class InternTable<Value extends { readonly id: number }> {
   readonly #values = new Map<string, Value>()
   readonly #byId: Value[] = []

@@ -30,8 +30,8 @@ const edit = (from: number, to: number): FileSettings => ({
 })
 
 /**
- * Returns the cluster map after the coordinator has recorded an edit of the configuration file as a request that has to
- * wait.
+ * Returns the cluster map after the coordinator has recorded an edit of the configuration file as a pending request,
+ * which cannot be applied yet.
  */
 const withWaiting = (map: ClusterMap, file: FileSettings): ClusterMap => ({
   ...map,

@@ -60,8 +60,8 @@ function makeLog(random: Prng): OriginCommands[][] {
 }
 
 /**
- * The rules of `src/core/kv/DESIGN.md`, "At most once", in the simplest form: nothing is forgotten except by these rules,
- * and nothing is optimised.
+ * The rules of `src/core/kv/DESIGN.md`, "At most once", in the simplest form: nothing is forgotten except by these
+ * rules, and nothing is optimised.
  */
 class ReferenceModel {
   readonly data = new Map<string, { value: string; revision: number }>()
@@ -118,7 +118,7 @@ const snapshot = (partition: TestPartition): string =>
       .sort()
   ].join('\n')
 
-/** Replaces the state by that of a new process, which has only the stored records. */
+/** Simulates a restart: rebuilds the partition's state from only what a node stores on disk. */
 function restart(partition: TestPartition, limits: SessionLimits): void {
   const { revision, slice } = partition.state
   const sessions = [...partition.state.sessions()].map((session) => decodeSession(session.peer, encodeSession(session)))

@@ -20,7 +20,7 @@ function entryOf(patches: ReadonlyArray<Patch | undefined>, revision: number): C
   return { origins: [from([{ sequence: revision, write: { op: 'effects', effects } }])] }
 }
 
-/** Applies patches of one record as `KvMachine` does. */
+/** Applies patches (partial updates) to one stored record, as `KvMachine` does. */
 class PatchTestReplica {
   readonly writeBuffer = new WriteBuffer(1 << 20)
   readonly state = stateOf()

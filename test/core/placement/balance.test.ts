@@ -38,8 +38,8 @@ suite('balance', ({ test }) => {
       for (let count = 2; count <= 16; count++) {
         const next = balance({ partitions: sets, members: numbers(count), replicaCount: 3 })
         checkPlacement(next, numbers(count), 3, `${partitions} partitions, ${count} members`)
-        // Up to three members, only the missing replicas may be added. After that, only the new member's share may
-        // move.
+        // While the cluster has at most three members, only the missing replicas may be added. With more members, only
+        // the new member's share of the replicas may move.
         const total = partitions * Math.min(3, count)
         const allowed = count <= 3 ? total - sets.reduce((sum, set) => sum + set.length, 0) : Math.floor(total / count)
         expect.ok(

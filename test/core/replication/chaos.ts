@@ -355,8 +355,8 @@ class ChaosRunner {
       )
     while (forgotten().length > 0 && cluster.nowMs < untilMs) {
       for (const node of forgotten()) this.#queryRemoval(node)
-      // The write raises the commit index. A node ignores a removal notice whose commit index is below the node's
-      // newest configuration entry.
+      // The write raises the leader's commit index. That is needed because a node ignores a removal notice whose commit
+      // index is below the node's newest configuration entry.
       if (cluster.leader !== undefined) cluster.write(cluster.leader)
       cluster.runFor(20)
     }

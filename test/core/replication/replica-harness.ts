@@ -36,7 +36,7 @@ export interface BootSpec {
   readonly commit?: number
   readonly applied?: number
   readonly start?: readonly [index: number, term: number]
-  /** Terms of the entries after `start`. */
+  /** The term of each entry in the replica's log. `start` is the entry before the first one. */
   readonly log?: readonly number[]
   readonly installing?: boolean
   readonly configuration?: LoggedConfiguration
@@ -78,7 +78,7 @@ export function bootOf({
 export interface AppendSpec {
   readonly term: number
   readonly prev?: readonly [index: number, term: number]
-  /** Terms of the entries after `prev`. */
+  /** The term of each entry that the append carries. `prev` is the entry before the first one. */
   readonly log?: readonly number[]
   readonly commit?: number
   readonly round?: number

@@ -7,8 +7,8 @@ import { nextTurn, pause } from '../../waiting.js'
 import { put, range } from './conformance.js'
 
 /**
- * A target that fails only batch number `failing` and accepts later batches again, as LevelDB does after a torn log
- * record.
+ * A fake database that fails only batch number `failing` and accepts later batches again, as LevelDB does after a torn
+ * log record.
  */
 class FlakyTarget implements WriteTarget {
   readonly written: string[] = []

@@ -197,7 +197,8 @@ suite('transport robustness', ({ test, afterEach }) => {
     await until('it is connected', () => node.transport.isConnected(hostile.peer))
     const before = heldMb()
     const frame = Buffer.alloc(100_000)
-    // Counts only the first stream; on a slow machine, that stream might be reset before the loop ends.
+    // The frames sent on the first stream only. On a slow machine, that stream might be reset before the loop ends, and
+    // frames on its replacement must not count.
     let framesSent = 0
     for (let i = 0; i < 80; i++) {
       // Sends 400 MB in total: 80 times 50 frames of 100 kB.

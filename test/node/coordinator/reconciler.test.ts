@@ -254,8 +254,8 @@ suite('the report that is sent when a learner is added', ({ test }) => {
 })
 
 suite('a new master', ({ test }) => {
-  // A follower counts as caught up if it has all entries that were committed at the last heartbeat. A new master has
-  // sent no heartbeat yet, so any follower that responds would count, and that check alone is not enough.
+  // Guards against a weak "caught up" check. A follower counts as caught up if it has all entries that were committed
+  // at the last heartbeat. A new master has sent no heartbeat yet, so any follower that responds would pass.
   test('keeps an old replica until the new one has the log up to the last configuration change', () => {
     const steps: string[] = []
     const reconciler = reconcilerWith(

@@ -32,7 +32,10 @@ function file(
 const LEFT = ['n1', 'n2', 'n3']
 const RIGHT = ['n4', 'n5', 'n6']
 
-/** Three nodes on which a file places two partitions, and three that are not started yet. */
+/**
+ * Bootstraps three nodes from a configuration file that places two partitions on them. Three more nodes are added, but
+ * not started.
+ */
 async function bootstrapCluster(seed: string, tuning: Partial<NodeTuning> = {}): Promise<World> {
   const world = new World({ seed, tuning })
   for (const name of [...LEFT, ...RIGHT]) world.add(name, { kind: 'joiner' })

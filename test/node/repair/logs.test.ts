@@ -1,6 +1,6 @@
 /**
- * Tests damage to log entries that no stored state contains (`src/node/repair/DESIGN.md`, "Entries that only logs
- * have").
+ * Tests damage to log entries whose effects no replica has written to its database yet (`src/node/repair/DESIGN.md`,
+ * "Entries that only logs have").
  */
 import { Prng, toPartitionId } from '../../../src/base/index.js'
 import { hardStateKey, logRange } from '../../../src/core/disk-format/index.js'

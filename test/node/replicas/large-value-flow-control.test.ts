@@ -147,8 +147,8 @@ suite('a quiescent partition beside a large value', ({ test }) => {
     const master = world.node('a')
     master.write({ op: 'set', key: Buffer.from(keyIn(world, 1)), value: VALUE }, { timeoutMs: 5000 }, () => {})
     await world.run(30)
-    // This read makes the master send heartbeats, which again offer the followers to stay quiescent (idle). They queue
-    // behind the large value.
+    // This read makes the master send heartbeats, which again invite the followers to be quiescent (idle, without
+    // heartbeats). The heartbeats are queued on the link behind the large value.
     await world.get('a', key, { timeoutMs: 30 })
     master.disk.failReads(new DiskError('read_failed', 'a simulated read error'))
     await world.get('a', key, { consistency: 'local', timeoutMs: 5 })

@@ -36,8 +36,8 @@ async function startCluster(): Promise<World> {
 }
 
 /**
- * Waits until node c has a state (its applied data), then makes one disk read fail, so that c discards that state and
- * needs a snapshot.
+ * Waits until node c's replica is a working slave, then makes one disk read fail, so that c discards the replica's data
+ * and needs a snapshot.
  */
 async function failRead(world: World): Promise<void> {
   const { disk } = world.node('c')

@@ -56,7 +56,8 @@ suite('requests that wait as long as a Redis command', ({ test }) => {
     const clients = [slave, outsider].map((name) => new LongTimeoutClient(world, name))
     const lastIndex = (): number => world.node(master).driver?.partitions()[0]?.appliedIndex ?? 0
     const before = lastIndex()
-    // The master applies the increments, but no response and no commit index reaches their nodes.
+    // Cuts the clients' nodes off from the master, so that it applies the increments, but neither a response nor the
+    // commit index reaches those nodes.
     for (const name of [slave, outsider]) world.network.cut(world.node(master).address, world.node(name).address)
     for (const [at, client] of clients.entries()) client.increment(`sent ${at}`)
     await world.run(100)

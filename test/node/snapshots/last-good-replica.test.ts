@@ -185,8 +185,9 @@ suite('the last good copy of a value', ({ test }) => {
       await nodes.replace(nodes.withRole(role)[0] ?? '')
       await nodes.restart(...nodes.world.running().map(({ name }) => name))
       await expectAllKeys(nodes.world, 'n4', KEY_COUNT)
-      // The new replica has to be verified only if the master was the one that moved: its successor is then not the
-      // node that sent the snapshot.
+      // Before the old replica is deleted, the master must verify its own replica, unless it has just read it to send
+      // the snapshot. So a verification is expected only if the master was moved, because the next master has sent no
+      // snapshot.
       expect.is(nodes.logged.includes(VERIFIES), role === 'master')
     })
 
@@ -327,7 +328,8 @@ suite('damage in a state that is transferred', ({ test }) => {
     await nodes.restart(survivor)
     await world.run(3000)
     world.crash(slave, 'nothing')
-    // The master is lost before the survivor can fetch the value from it.
+    // This transaction depends on a value that is damaged on the survivor. The master is then lost before the survivor
+    // can fetch an intact copy from it.
     const checks = [{ kind: 'value', key: keyOf(0), value: Buffer.from('value 0') }] as const
     const changed = await transact(world, master, [{ op: 'delete', key: keyOf(0) }], { checks })
     expect.is(changed.kind, 'committed')

@@ -267,7 +267,7 @@ export class RequestMutator {
     return this.#prng.chance(1, 8) ? this.#mutate(old) : escaped(this.#mutate(old))
   }
 
-  /** Replaces one of the matches. */
+  /** Replaces one random match of `pattern` in `text` with the result of `change`. */
   #replace(text: string, pattern: RegExp, change: (old: string) => string): string {
     const matches = [...text.matchAll(pattern)]
     if (matches.length === 0) return text

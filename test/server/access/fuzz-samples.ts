@@ -18,7 +18,10 @@ const FORM = 'Content-Type: application/x-www-form-urlencoded'
 const JSON_TYPE = 'Content-Type: application/json'
 const MULTIPART = 'Content-Type: multipart/form-data; boundary="B"; charset=utf-8'
 
-/** Adds the headers that every request needs, unless the sample has its own. */
+/**
+ * Builds a valid HTTP request for the fuzzer to mutate. `status` is the expected response status. `Host` and
+ * `Authorization` are added unless `headers` has them.
+ */
 export function http(
   status: number,
   request: string,

@@ -1,7 +1,7 @@
 /**
- * Bad input is never an internal error. Each round starts a cluster, checks that every sample is valid, and sends
- * mutants of it to one node. `FUZZ_SEED` is the seed of the first round, a number, and `FUZZ_ROUNDS` says how many
- * there are. Each has the next seed.
+ * Fuzzes the HTTP and Redis front ends, to check that bad input never causes an internal error. Each round starts a
+ * cluster, checks that every sample request is valid, and sends mutated copies of it to one node. `FUZZ_ROUNDS` is the
+ * number of rounds. `FUZZ_SEED`, a number, is the seed of the first round, and each later round uses the next number.
  */
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'

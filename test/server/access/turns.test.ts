@@ -28,7 +28,10 @@ const PIPELINE_COUNT = 128
  */
 const MS_PER_READING = 0.5
 const PER_TURN_MAX = 24
-/** The most turns that the other client's write may take: one to arrive, and two to be served. */
+/**
+ * The most event loop turns that the well-behaved client's write may take during a flood: one to arrive, and two to be
+ * served.
+ */
 const WRITE_TURNS_MAX = 3
 
 const KEYS = times(128, (at) => `k${at}`)
@@ -149,7 +152,8 @@ const REDIS_FLOODS: ReadonlyArray<ReadonlyArray<readonly string[]>> = [
 ]
 
 /**
- * Counts what the greedy client makes the node do. The other client's write is a call of `write` for the key `mine`.
+ * Counts the node API calls that the greedy (flooding) client causes. The write of the well-behaved client, which sets
+ * the key `mine`, is counted separately as `mine`.
  */
 class CountingNode extends InterceptingNode {
   readonly calls = new Map<string, number>()

@@ -173,8 +173,8 @@ suite('connections', ({ test }) => {
       const connected = new SharedArrayBuffer(4)
       const clients = new Worker(CONNECTING, { eval: true, workerData: { port, count: COUNT, connected } })
       const count = new Int32Array(connected)
-      // This blocks the event loop, so the server accepts no connection: all must fit into the listen backlog. A client
-      // that does not fit retries only after a second, and finds the backlog still full.
+      // This blocks the event loop, so the server accepts no connection, and all must fit into the listen backlog. A
+      // client that did not fit would never connect: it retries after a second, and would find the backlog still full.
       for (let at = 0; at < COUNT; at = Atomics.load(count, 0))
         if (Atomics.wait(count, 0, at, 30_000) === 'timed-out') break
       expect.is(Atomics.load(count, 0), COUNT)

@@ -18,7 +18,7 @@ export interface StoreCall {
   readonly kind: 'transact' | 'run' | 'scan' | 'clear' | 'count'
   /** The transaction of a `transact` call. The node's plain `get` and `write` are shown as transactions too. */
   readonly transaction: Transaction | undefined
-  /** The program of a `run` call. */
+  /** The Redis commands (a program) that the call executes. Set only for a call of `run`. */
   readonly program: ProgramRequest | undefined
   readonly isWrite: boolean
   readonly requester: Requester | undefined
@@ -97,7 +97,7 @@ export class InterceptingNode implements RedisNode {
     })
   }
 
-  /** Lets the held calls through, and all later ones. */
+  /** Stops intercepting: passes the held calls on to the store, and all later ones too. */
   release(): void {
     this.onCall = pass
     for (const call of this.held.splice(0)) call.pass()

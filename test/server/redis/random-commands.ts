@@ -300,8 +300,8 @@ export class RandomCommandGenerator {
   }
 
   /**
-   * Generates an expiry argument. Times are past, or days apart, so that no reply depends on the ms in which a command
-   * runs. Only absolute times may be equal.
+   * Generates an expiry argument. Expiry times are in the past, or days apart from each other, so that no reply depends
+   * on the exact ms in which a command runs. Only absolute timestamps may be generated twice.
    */
   #time(unit: (typeof TIME_OPTIONS)[number]): Word {
     if (this.#oneIn(10))
@@ -362,7 +362,10 @@ export class RandomCommandGenerator {
 const TIME_TOLERANCE = 30_000
 const TIME = /(?<=^|[:[ ])(\d{5,13})(?=$|[\r,\]])/
 
-/** Whether two replies, as bytes or as they are shown, are the same but for the time that has passed. */
+/**
+ * Whether two replies (raw RESP or `RespClient`'s short text) are equal, except that times in them may differ by up to
+ * `TIME_TOLERANCE`.
+ */
 export function isSameReply(a: string, b: string): boolean {
   if (a === b) return true
   const [ours, theirs] = [a.split(TIME), b.split(TIME)]

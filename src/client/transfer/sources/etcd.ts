@@ -92,8 +92,8 @@ export async function* read(server: Server, options: SourceOptions): Batches {
 }
 
 /**
- * Queries etcd for when the leases of the keys in `kvs` expire, and adds these times to `expiries` by lease id. A lease that
- * no longer exists gets undefined.
+ * Queries etcd for when the leases of the keys in `kvs` expire, and adds these times to `expiries` by lease id. A lease
+ * that no longer exists gets undefined.
  */
 async function learnExpiries(
   gateway: EtcdGatewayClient,

@@ -70,8 +70,8 @@ async function copyDatabase(path: string, scratch: string): Promise<string> {
 }
 
 /**
- * Takes the lock of the source, by opening an empty database whose lock file is a link to it. Undefined if this user
- * cannot lock it, as on a disk that is read-only.
+ * Locks the source's LevelDB without opening it: opens an empty database in `empty`, whose `LOCK` file is a symlink to
+ * the source's. Returns undefined if this user cannot lock the source, as on a read-only disk.
  */
 async function lockSource(path: string, empty: string): Promise<ClassicLevel | undefined> {
   await mkdir(empty)

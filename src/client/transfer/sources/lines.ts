@@ -119,8 +119,9 @@ class NdjsonParser {
   }
 
   /**
-   * Adds one line of a collection, and rejects parts that are out of order. A collection may restart at its first part,
-   * as in an export during which a node has failed.
+   * Adds one line of a collection that may span several lines (parts), and rejects a line that is out of order. The
+   * first part may appear again, and the collection then starts over. An export contains such a repetition if a node
+   * failed while it was written.
    */
   #takeElements(given: CollectionLine, line: number, batch: ImportBatch): void {
     const open = this.#open !== undefined && isSameKey(this.#open.last, given) ? this.#open : undefined

@@ -6,7 +6,10 @@ import type { SourceOptions } from './source.js'
 
 /** One pipeline requests values until they have this many bytes. */
 export const PIPELINE_BYTES_TARGET = 4 * 1024 * 1024
-/** Special replies of `PTTL` and `PEXPIRETIME`. */
+/**
+ * The replies of `PTTL` and `PEXPIRETIME` for a key without an expiry (`NO_EXPIRY`), and for a key that does not exist
+ * (`MISSING`).
+ */
 const NO_EXPIRY = -1
 export const MISSING = -2
 

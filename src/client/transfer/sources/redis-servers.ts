@@ -35,7 +35,8 @@ export async function logIn(server: Server, options: SourceOptions): Promise<Red
   const connection = new RedisConnection(server, options)
   const { user, password } = server
   if (user === '' && password === '') return connection
-  // As in redis-cli, a single word before the @ is the password.
+  // Leave out an empty user or password. If the URL has only one word before the `@`, that word is thus sent as the
+  // password, as redis-cli does.
   const words = [user, password].filter((word) => word !== '').map((word) => Buffer.from(word).toString('latin1'))
   try {
     const reply = await connection.request('AUTH', ...words)
@@ -69,8 +70,8 @@ const fetchInfo = async (connection: RedisConnection): Promise<string> =>
   textOf(expectSuccess(await connection.request('INFO'), 'INFO'))
 
 /**
- * Fetches the masters of a Redis Cluster that own hash slots. In `CLUSTER NODES`, a node shows only its own migrating
- * slots, in brackets.
+ * Lists the masters of a Redis Cluster that own hash slots, using `CLUSTER NODES`. `slots` includes migrating slots (in
+ * brackets) only for the server that was queried (`isQueried`), because a server reports only its own migrations.
  */
 async function fetchMasters(
   connection: RedisConnection,
@@ -119,8 +120,8 @@ export async function discoverShards(first: Server, options: SourceOptions): Pro
   if (masters === undefined) {
     if (/^master_link_status:down/m.test(info))
       throw new Error('this replica is not connected to its master, and may lack keys; name the master')
-    // Requires an explicit database if the server's list is incomplete: another GoKeyDB lists only the connection's
-    // database, and some proxies list none.
+    // The user must name a database if the server's `INFO` does not list all its databases: a GoKeyDB server lists only
+    // the connection's database, and some proxies list none.
     if (first.database === undefined && (!/^# Keyspace/m.test(info) || /^gokeydb_version:/m.test(info)))
       throw new Error('this server does not list its databases; name one, as in redis://HOST/0')
     return [parseShard(first, undefined, info)]

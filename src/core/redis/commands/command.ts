@@ -40,11 +40,15 @@ export interface Host {
   readonly scripts: ScriptEngine | undefined
   readonly counts?: ProgramCounters
   readonly journal?: Journal
-  /** How many subscribers in the cluster a message has. @param index its index among the messages of its step */
+  /**
+   * The number of subscribers in the whole cluster for a Pub/Sub message that a script publishes.
+   * @param index the message's position among those published by its step (one command or `MULTI`)
+   */
   countReceivers?(message: ProgramMessage, index: number): number
   /**
-   * Receives any unexpected exception of a step, so that only that step fails. It must rethrow exceptions of the source
-   * and the clock. If absent, all exceptions propagate.
+   * Receives any unexpected exception (a bug) of a step, that is, of one command or `MULTI`, so that only that step
+   * fails. It must rethrow the exceptions that come from reading a record (`Source`) or the time (`ProgramClock`). If
+   * this method is absent, all exceptions propagate.
    */
   onDefect?(error: unknown): void
 }

@@ -75,8 +75,8 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
 }
 
 /**
- * Declares a `TTL`-style command. It replies -2 without a key, and -1 without an expiry. The time is clamped to at
- * least 1 ms, even if the clock has passed the expiry.
+ * Declares a `TTL`-style command. It replies -2 if the key does not exist, and -1 if the key has no expiry. Otherwise
+ * the time is at least 1 ms, even if the clock has just passed the expiry.
  */
 function ttlCommand(name: string, summary: string, unitMs: number, since: (keys: Keyspace) => number): Command {
   return readCommand(`${name} key`, 2, summary, (key, _args, { keys }) => {

@@ -91,8 +91,8 @@ export function randomArguments(args: Args, option?: string): { readonly count: 
 }
 
 /**
- * Samples ranks below `size`: `count` distinct ones, or all in order if there are no more. A negative count samples
- * exactly that many, with replacement.
+ * Picks random element positions (ranks) from 0 to `size` - 1. Returns `count` distinct ones, or all of them in order
+ * if `count` is at least `size`. For a negative `count`, returns exactly `-count` positions, which may repeat.
  */
 export function randomRanks(size: number, count: number, { host, keys }: Context): number[] {
   if (size === 0) return []

@@ -19,12 +19,16 @@ const COMMAND_BYTES_MAX = 16_384
 
 type Page = readonly [cursor: ByteString, keys: Words]
 
-/** Whether a command lists keys. In a database above 0, such a command is also allowed in a transaction. */
+/**
+ * Whether a command lists keys. Although the sending node has to execute such a command, it is allowed inside a
+ * transaction if the database is not 0.
+ */
 export const isListing = (name: string | undefined): boolean => name === 'keys' || name === 'scan'
 
 /**
- * Returns the reply to a command that is delegated to the origin (the node that sent the program). In a database above
- * 0, a reply about keys is updated for writes made since.
+ * Returns the reply to a command such as `KEYS`, which is delegated to the origin (the node that sent the program). The
+ * origin attaches its reply to the step. In a database other than 0, a reply that lists or counts keys is corrected for
+ * the writes made since the origin computed it.
  * @throws {StepInterruption} if the step has no usable reply. The origin then executes the command, and sends the step
  * again
  */

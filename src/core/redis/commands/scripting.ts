@@ -152,7 +152,10 @@ const evaluate =
 const REST = 'numkeys [key ...] [arg ...]'
 const KEYS = { keys: keysOf }
 
-/** `EVAL` and its variants. Within a program, all four name their script by its SHA-1 (`Program.scripts`). */
+/**
+ * `EVAL` and its variants. By the time that they run here, the first argument of all four is the script's SHA-1, even
+ * for `EVAL`. Any script text is passed separately (`Program.scripts`).
+ */
 export const SCRIPT_COMMANDS: readonly Command[] = [
   writeCommand(`EVAL script ${REST}`, -3, 'Runs a Lua script', evaluate(false), KEYS),
   writeCommand(`EVALSHA sha1 ${REST}`, -3, 'Runs a Lua script that was sent before', evaluate(false), KEYS),

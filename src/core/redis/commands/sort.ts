@@ -36,9 +36,10 @@ function parseOptions(args: Args, mayStore: boolean): Options {
 }
 
 /**
- * The keys that `SORT` may access. A `BY` or `GET` pattern is represented by two made-up keys that share only the text
- * before its `*`. So the client needs permission for that prefix, and in database 0 the prefix must contain the hash
- * tag.
+ * The keys that `SORT` may access, for the checks of permissions and hash tags. The keys that a `BY` or `GET` pattern
+ * matches are not known yet, so two made-up keys stand in for them, which have only the pattern's prefix (the text
+ * before `*`) in common. Both pass the checks only if the client has permission for that prefix and, in database 0, the
+ * prefix contains the hash tag.
  */
 function keysOf(args: Args, mayStore: boolean): Args {
   const { by = '', gets, destination } = parseOptions(args, mayStore)
@@ -82,7 +83,10 @@ function numberOf(text: ByteString | undefined): number {
   return number
 }
 
-/** Sorts elements by ascending weight. A missing weight counts as 0, or comes before all texts. */
+/**
+ * Sorts elements by ascending weight: the value that the `BY` pattern looks up for each. A missing weight counts as 0
+ * or, with `ALPHA`, sorts before all strings.
+ */
 function inOrder(elements: Args, by: ByteString, isAlpha: boolean, context: Context): ByteString[] {
   context.keys.work.spend(2 * COST.item * elements.length * Math.log2(elements.length + 1))
   const weightOf = lookup(by, context)
@@ -98,7 +102,8 @@ function inOrder(elements: Args, by: ByteString, isAlpha: boolean, context: Cont
 function sort(key: ByteString, options: Options, context: Context): Reply {
   const { by, isAlpha, isDescending, count, gets, destination } = options
   const [size, elementAt] = sourceAt(key, context)
-  // A `BY` pattern without a star requests the stored order. A set has none, so it is sorted by its members instead.
+  // A `BY` pattern without `*` means "do not sort", so the elements stay in their stored order. A set has no such
+  // order, so its members are sorted as strings instead.
   const isWeighted = by?.includes('*') ?? true
   const sorted =
     isWeighted || context.keys.find(key)?.type === 'set'

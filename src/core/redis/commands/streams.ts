@@ -13,8 +13,9 @@ import { firstIdAt, haveSameTime, parseStreamId, idText, nextId } from './stream
 import { existingStream, STREAM_READ_COMMANDS, streamAt } from './stream-reads.js'
 
 /**
- * Approximate trimming (`~`) removes entries in batches of this many, so that most calls write nothing at the stream's
- * beginning. Batches count from the first entry ever added, as the nodes of Redis' streams do.
+ * Approximate trimming (`~`) removes entries in batches of this many, so that most calls need not rewrite the stream's
+ * oldest leaf. Batch boundaries are counted from the first entry ever added, like the boundaries of the radix tree
+ * nodes in a Redis stream.
  */
 const TRIM_BATCH_COUNT = 100
 /** The most entries that approximate trimming (`~`) removes if no `LIMIT` is given, as in Redis. */

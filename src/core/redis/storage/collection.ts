@@ -24,7 +24,10 @@ export class Collection implements TreeOwner {
   readonly type: CollectionType
   /** The collection's trees. The first has one item per element. */
   readonly trees: readonly CountedBTree[]
-  /** The collection's flag bits (`Root.flags`). A change is only stored with the next change of a tree. */
+  /**
+   * The collection's flag bits (`Root.flags`). Setting them does not mark the collection as changed, so they are stored
+   * only if one of its trees changes too.
+   */
   flags: number
   readonly work: WorkMeter
   readonly #onChange: (collection: Collection, hasShrunk: boolean) => void

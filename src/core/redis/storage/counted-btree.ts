@@ -32,7 +32,7 @@ export const byKey = (left: Pick<Item, 'key'>, right: Pick<Item, 'key'>): number
 /** Receives notifications of a tree's changes. `Collection` implements it. */
 export interface TreeOwner {
   onChanged(hasShrunk: boolean): void
-  /** Called when the tree allocates a record outside its root. */
+  /** Called when the tree allocates a separate record, for a node other than the root or for a large value. */
   onRecordAllocated(): void
 }
 

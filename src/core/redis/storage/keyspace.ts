@@ -109,8 +109,8 @@ export class Keyspace {
   }
 
   /**
-   * Like `find`, but throws if no replica has the value's bytes. For callers that need its type or size, which may be
-   * lost too.
+   * Like `find`, but throws if the key's value is lost (no replica has its bytes). Use it if the value's type or size
+   * is needed, because those may be lost too.
    */
   inspect(key: ByteString): Entry | undefined {
     const entry = this.find(key)
@@ -118,7 +118,10 @@ export class Keyspace {
     return entry
   }
 
-  /** Like `inspect`, with a type check. @throws {CommandError} for another type */
+  /**
+   * Looks up a key like `inspect`, and checks that its value has this type.
+   * @throws {CommandError} if it has another type
+   */
   findAs(key: ByteString, type: ValueType): Entry | undefined {
     const entry = this.inspect(key)
     if (entry === undefined || entry.type === type) return entry
@@ -347,7 +350,10 @@ export class Keyspace {
     return { writtenBytes, grownBytes, hasRemoved: this.#hasRemoved, hasAdded: this.#hasAdded }
   }
 
-  /** The bytes that the program's earlier steps wrote to records which this step has written again. */
+  /**
+   * The bytes that the program's earlier steps wrote to records which the current step has overwritten. The caller
+   * subtracts them from its total, so that a record that several steps write counts only once.
+   */
   get rewrittenBytes(): number {
     const { versions } = this.#trees
     const { effect } = PROGRAM_PART_OVERHEAD_BYTES
@@ -441,7 +447,7 @@ export class Keyspace {
   }
 
   /**
-   * Ends a batch, and returns the merged changes of its calls.
+   * Ends a batch (several clients' Redis calls that run as one program), and returns the merged changes of its calls.
    * @param revision the partition's newest revision
    */
   takeMergedChanges(merger: ChangeMerger, revision: number): Changes {

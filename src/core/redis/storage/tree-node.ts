@@ -53,7 +53,10 @@ export class TreeNode {
   #offsets: number[] | undefined
   #counts: number[] | undefined
   #size: number | undefined
-  /** The edit that produced this leaf. The first leaf in a chain of edits gets an empty placeholder. */
+  /**
+   * The `withItems` edit that produced this leaf, linked to the earlier edits. A leaf that was not produced by an edit
+   * gets an empty one when it is first edited, so that `diffItems` can recognize it as the start of the chain.
+   */
   #edit: LeafEdit | undefined
 
   constructor(text: ByteString, height: number) {
@@ -196,8 +199,8 @@ export class TreeNode {
       keptEnd = Math.min(keptEnd, edit.keptEnd)
     }
     if (edit === undefined) return undefined
-    // After a single edit, use its inserted bytes. Slicing the node's text would copy all of it, because it is a
-    // concatenation.
+    // If there was only one edit, use the bytes that it inserted. `#base` is a concatenated string, which V8 would have
+    // to flatten (copy in full) to slice it.
     const changed = edit === last.previous ? last.inserted : this.#base.slice(keptStart, this.sizeBytes - keptEnd)
     return { keptStart, keptEnd, bytes: bytesOf(changed) }
   }
@@ -247,7 +250,10 @@ function parseOffsets(text: ByteString): number[] {
   return offsets.slice(0, count)
 }
 
-/** Compares the key of the item that begins at `start`, without allocating it. */
+/**
+ * Whether the key of the item at offset `start` of `text` sorts before `key`. Compares in place, without allocating a
+ * string.
+ */
 function isKeyBelow(text: ByteString, start: number, key: ByteString): boolean {
   const length = text.charCodeAt(start)
   for (let at = 0, end = Math.min(length, key.length); at < end; at++) {

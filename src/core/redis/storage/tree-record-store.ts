@@ -138,8 +138,8 @@ export class TreeRecordStore {
   }
 
   /**
-   * Returns the content of a stored record without reading it yet. A record that is removed needs such a content,
-   * because the removal may be undone.
+   * Returns a lazy `RecordContent` for a stored record, which reads the record only on first use. This lets a record be
+   * removed without a disk read, although its old content must stay available in case the removal is undone.
    */
   #unread(id: ByteString, length: number): RecordContent {
     return new RecordContent(length, undefined, () => {

@@ -29,8 +29,8 @@ const ROUND_BYTES_MAX = 1024 * 1024
 /** How far a bucket's expiry index was read. */
 interface ExpiryCursor {
   /**
-   * Everything before this record key is removed, or its removal is in the log. Reading on from here skips the
-   * database's tombstones.
+   * The index key at which the next read starts. All earlier index records are removed, or their removal is in the log.
+   * Starting here avoids reading their tombstones.
    */
   from: Uint8Array
   /** No record of the expiry index at or after the key `from` expires before this time. */

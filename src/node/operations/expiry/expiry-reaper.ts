@@ -58,8 +58,8 @@ interface Job {
    */
   readonly prompt: Set<keyof typeof PROMPT_COUNTS>
   /**
-   * The baseline for detecting a growing backlog of records to remove: the backlog's size and the time when it last had
-   * not grown, or when the job became active.
+   * The baseline for detecting a growing backlog of records to remove: the backlog's size, and the time of that
+   * measurement. It is taken when the job becomes active, and renewed whenever the backlog has not grown.
    */
   progress: Progress
 }

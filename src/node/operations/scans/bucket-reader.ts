@@ -67,9 +67,9 @@ export class BucketReader {
    */
   readonly #usesCache: boolean
   /**
-   * Whether this is the first page of a multi-bucket scan that was not requested recently. No further page may follow,
-   * so reads are only cached if they reach the end of the key range: such reads can be costly, because they skip
-   * deleted keys.
+   * Whether this is the first page of a multi-bucket scan that was not requested recently. The client might never
+   * request a second page, so most reads are not cached. Reads that reach the end of the key range are cached anyway:
+   * they can be costly to repeat, because they skip deleted keys.
    */
   readonly #isFirstTime: boolean
   readonly #values: CacheScope['values']
@@ -124,8 +124,8 @@ export class BucketReader {
   }
 
   /**
-   * Plans the read of one bucket: which keys come from the cache, and which from the disk. Must be called on the same
-   * state that the disk read will see.
+   * Plans the read of one bucket: which keys come from the cache, and which from the disk. No write may be applied
+   * between this call and the start of the disk read.
    * @param readCount how many bucket reads are sent to the disk together, including this one
    */
   plan(request: RunRead<Bucket>, readCount: number): PlannedRead {
@@ -149,8 +149,8 @@ export class BucketReader {
       givesDamage: true
     }
     if (!this.#usesCache) return { request, disk, known }
-    // Carry the keys that this query has already read into the new range: the page may end early, leaving them for the
-    // next.
+    // The new cached range also gets the cached keys that this query has already read. The page may end before those
+    // keys, and the scan's next page then needs them again.
     const { passed, keys = [] } = before?.divide(this.#span) ?? {}
     const full = before === undefined ? span : withStart(span, startOf(before.span, reverse), reverse)
     const cachedRange = this.#cache.begin(subject, spanAfter(full, passed, reverse), this.#aheadBytes)
@@ -230,9 +230,9 @@ export class BucketReader {
   }
 
   /**
-   * The limits of a disk read. For a query's first read of a bucket, they depend on how far the scan has come and on
-   * the cache's memory. The amount in `request` is not used as it is, because `PageMerge` overestimates it to avoid
-   * further reads.
+   * The key span, key count and byte limit of a disk read. A query's first read of a bucket may read ahead, depending
+   * on how far the scan has come and on the cache's memory. The limits in `request` are not used unchanged, because
+   * `PageMerge` sets them too high in order to avoid further reads.
    */
   #limitsOf(
     request: RunRead<Bucket>,
@@ -249,8 +249,8 @@ export class BucketReader {
     const span = spanAfter(this.#query.span, request.after, request.reverse)
     if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
     const share = this.#share ?? request
-    // Read at least a quarter of the bucket's share of the page's byte limit. An average page takes that much from one
-    // bucket.
+    // The disk read's byte limit is at least a quarter of `share.bytesMax`, this bucket's share of the page's byte
+    // limit. An average page takes that much from one bucket.
     return {
       span,
       countMax: Math.max(Math.min(countMax, share.countMax), aheadCount),

@@ -91,7 +91,7 @@ export class CachedRange {
   readonly subject: CacheScope
   /** The span that is cached. It only shrinks, and only at its end. */
   span: KeySpan
-  /** The number of keys requested from the disk. */
+  /** How many keys were requested by the disk read that filled this range. */
   readCount = 0
   /** The average memory, in bytes, of the keys that were read from the disk into this range. */
   meanKeyBytes = HEAD_BYTES

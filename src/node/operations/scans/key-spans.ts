@@ -78,13 +78,13 @@ export function compareEdges(one: Edge, other: Edge, reverse: boolean): number {
 export const containsSpan = (outer: KeySpan, inner: KeySpan): boolean =>
   compareKeys(outer.from, inner.from) <= 0 && compareEdges(inner.to, outer.to, false) <= 0
 
-/** The keys of a span that a scan meets after `key`, or all of them if there is no such key. */
+/** The part of a span that comes after `key` in scan order, or the whole span if `key` is undefined. */
 export function spanAfter(span: KeySpan, key: Uint8Array | undefined, reverse: boolean): KeySpan {
   if (key === undefined) return span
   return reverse ? below(span, key) : above(span, successorOf(key))
 }
 
-/** The keys of a span that a scan meets before `key`, or all of them if there is no such key. */
+/** The part of a span that comes before `key` in scan order, or the whole span if `key` is undefined. */
 export const spanBefore = (span: KeySpan, key: Uint8Array | undefined, reverse: boolean): KeySpan =>
   spanAfter(span, key, !reverse)
 

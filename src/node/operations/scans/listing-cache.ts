@@ -123,8 +123,9 @@ export class ListingCache implements WriteBufferObserver {
   }
 
   /**
-   * Creates a cached range, on the same state that its disk read will see. The caller has to `fill` or `drop` it.
-   * @param roomBytes by how much writes may make it grow
+   * Creates a cached range for a disk read to fill. No write may be applied between this call and the start of that
+   * read. The caller has to `fill` or `drop` the range.
+   * @param roomBytes by how many bytes later writes may grow the range
    */
   begin(subject: CacheScope, span: KeySpan, roomBytes: number): CachedRange {
     // Copy the bounds: they may be views that keep a large frame in memory.

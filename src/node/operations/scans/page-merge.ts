@@ -80,16 +80,16 @@ export class PageMerge<Source> {
     const open = this.#open
     const span = spanBefore(this.#limits.span, this.#horizon, reverse)
     const mean = countMax / open.length
-    // Hashed keys follow a Poisson distribution, so two standard deviations more than the mean are enough for some 98 %
-    // of the runs.
+    // Keys are spread by hash, so the number that one source adds to the page follows a Poisson distribution.
+    // Requesting the mean plus two standard deviations is enough for some 98 % of the sources.
     const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
     const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
     return open.map((run, at) => {
       // Request at least 1 key. The number of keys that the page still needs can only be lower if a peer has sent keys
       // out of order.
       const remainingCount = Math.max(1, countMax - this.#countUpTo(run.after))
-      // The source that is furthest behind may be queried for the whole rest of the page, because all keys may be in one
-      // source, for example if they share a hash {tag}.
+      // The source that is furthest behind may be queried for the whole rest of the page, because all keys may be in
+      // one source, for example if they share a hash {tag}.
       const isLagging = at === 0 && run.after !== this.#limits.after
       return {
         run,

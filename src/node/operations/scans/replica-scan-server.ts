@@ -66,7 +66,7 @@ export class ReplicaScanServer {
    * concurrency limit.
    */
   readonly #largePages: Array<() => void> = []
-  /** `readBytes`: the keys and values that scans have read from the disk. */
+  /** `readBytes` is the total size of the keys and values that scans have read from the disk. */
   readonly totals = { readBytes: 0 }
 
   constructor(node: ClusterContext, listings: ListingCache) {

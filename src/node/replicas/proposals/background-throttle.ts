@@ -1,6 +1,9 @@
 /** The clients' rate of requests is averaged over about this many ms. */
 const AVERAGE_MS = 500
-/** The client request rate, per second, that counts as full load. An unbatched write takes about 4 ms. */
+/**
+ * The client request rate, per second, that counts as full load. An unbatched write takes about 4 ms, so this many in a
+ * row fill a second.
+ */
 const FULL_PER_SECOND = 250
 /** Below this many requests a second, the node is idle. The average falls to it some 2.5 s after a single request. */
 const IDLE_PER_SECOND = 0.01

@@ -69,8 +69,8 @@ interface Offer {
    */
   readonly isSent: boolean
   /**
-   * Set if the element is offered again because the command came too late for the first offer. Tells whether the log
-   * entry with the new offer is still uncommitted; the offer does not expire until then.
+   * Set if the element is offered again because the command came too late for the first offer. Returns whether the log
+   * entry with the new offer is still uncommitted. The offer does not expire before that entry is committed.
    */
   readonly isUncommitted?: () => boolean
   untilMs: number
@@ -127,8 +127,8 @@ function orderCandidates(supplies: readonly KeySupply[]): Waiter[] {
 }
 
 /**
- * The blocked commands that wait at one partition's master (`src/node/replicas/DESIGN.md`, "Blocking commands"). None of this is
- * replicated, and none of it decides a result: it only says when a command is tried.
+ * The blocked commands that wait at one partition's master (`src/node/replicas/DESIGN.md`, "Blocking commands"). None
+ * of this is replicated, and none of it decides a result: it only says when a command is tried.
  */
 export class BlockedCommandTable {
   /** A lower bound on the time at which the next wait or offer expires. */
@@ -251,8 +251,8 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Whether `takeClaims` has work to do (or `offer`, if `mayOffer` is set) in a bucket that is not among the `held`
-   * ones.
+   * Whether there are offers for `takeClaims` to close or, if `mayOffer` is set, wait queues for `offer` to check.
+   * @param held buckets to ignore, because they still wait for a blocked command's claim (`heldBuckets`)
    */
   isDue(held: ReadonlySet<Bucket>, mayOffer: boolean): boolean {
     for (const { bucket } of this.#offers.values()) if (!held.has(bucket)) return true

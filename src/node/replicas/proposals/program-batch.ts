@@ -22,7 +22,7 @@ import type { BlockedCommandTable } from './blocked-command-table.js'
 const BATCH_MAX = { count: 1024, bytes: 512 * 1024 } as const
 /**
  * An upper bound on the bytes that a program adds to its log entry besides its changes and output. The worst case is a
- * program with another origin than the one before it.
+ * program that came from a different node (origin) than the previous program, so that the entry has to name that node.
  */
 const PROGRAM_OVERHEAD_BYTES = 256
 
@@ -135,10 +135,10 @@ export class ProgramBatch {
 
   /**
    * Runs one program (a sequence of Redis commands) on top of the earlier ones in this batch.
-   * @param mustShrink whether the log takes only programs that remove something, and add nothing
-   * @returns what the program has changed, or undefined if it needs free space, or does not shrink the state;
-   * `deferred` if it has to run in a later program batch, after the blocked commands that this one wakes
-   * @throws {UnknownTimeError | DiskError | DecodeError} and has then changed nothing
+   * @param mustShrink if true, only a program that removes something and adds nothing may run
+   * @returns the program's changes; undefined if it is rejected for lack of free space or because of `mustShrink`;
+   * `deferred` if it has to run in a later batch, after the blocked commands that this batch wakes
+   * @throws {UnknownTimeError | DiskError | DecodeError} in which case the program has changed nothing
    */
   run(work: PendingWrite, program: Program, mustShrink: boolean): Changes | 'deferred' | undefined {
     const keys = this.keyspaceOf(program.bucket, program.database)

@@ -14,8 +14,8 @@ import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from
 import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
 
 /**
- * The most bytes of replies to programs (Redis commands) that a partition keeps for one origin node, to respond to retries.
- * Beyond that, the master runs none of that node's programs.
+ * The most bytes of replies to programs (Redis commands) that a partition keeps for one origin node, to respond to
+ * retries. Beyond that, the master runs none of that node's programs.
  */
 const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
 /**
@@ -51,7 +51,9 @@ export interface ProgramLimits extends WriteLimits {
   readonly services: QueueServices
 }
 
-/** The programs and blocked commands that wait at one partition's master (`src/node/replicas/DESIGN.md`, "Programs"). */
+/**
+ * The programs and blocked commands that wait at one partition's master (`src/node/replicas/DESIGN.md`, "Programs").
+ */
 export class ProgramQueue {
   readonly #queue: ProposingQueue
   readonly #limits: ProgramLimits
@@ -160,7 +162,9 @@ export class ProgramQueue {
   checkMastership(nowMs: number): void {
     const { replica, machine } = this.#queue
     const { term } = replica.group
-    // Reset the minimum size here too: plain writes may fill the disks again before the next program batch runs.
+    // `#leastSizeBytes` is the baseline that limits growth while the disks' reserve of free space is used up. Reset it
+    // here once there is a reserve again: plain writes may fill the disks again before the next program batch could do
+    // so.
     if (this.#leastSizeBytes < Infinity && replica.group.hasReserve) this.#leastSizeBytes = Infinity
     if (!replica.isMaster || (term === this.#mastership.term && machine.sliceVersion === this.#mastership.sliceVersion))
       return

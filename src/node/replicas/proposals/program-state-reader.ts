@@ -43,7 +43,8 @@ export class ProgramStateReader implements Source {
 
   treeRecord(id: ByteString): TreeRecord | undefined {
     const text = treeRecordText(this.#bucket, this.database, id)
-    // Read a dirty record by copying its text: handing out a view would force the next patch to copy the record.
+    // If the record has a write that is not on the disk yet, return a copy of its value. A view would share the value's
+    // memory, so the next partial update (patch) could not change it in place.
     const write = this.#machine.unflushedWrite(text)
     const sizeBytes = write?.valueBytes
     if (sizeBytes !== undefined) return { sizeBytes, isLost: false, read: () => write!.copyText()! }

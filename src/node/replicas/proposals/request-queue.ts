@@ -404,8 +404,9 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Delays a linearizable read that found a key that has expired by the clock, but not by the log. If this node does
-   * not know the time, any key with an expiry may have expired long ago.
+   * Delays a linearizable read until the master has logged the current time, if a key that it found has expired by the
+   * clock, but not by the log's latest timestamp. If this node does not know the time, that applies to any key whose
+   * expiry is after that timestamp.
    * @returns whether the read is delayed
    */
   waitsForTime(work: PendingRead, expiresAtMs: number | undefined): boolean {
@@ -421,10 +422,10 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Delays a page of a linearizable scan until the master has logged its time, if the page may contain long-expired
-   * keys, as after a period without a master. Returns whether the page is delayed.
-   * @param firstExpiryMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was
-   * read
+   * Delays a page of a linearizable scan until the master has logged the current time, if the page may contain
+   * long-expired keys, as after a period without a master. Returns whether the page is delayed.
+   * @param firstExpiryMs the earliest expiry in the page, or Infinity. It may be before the log's latest timestamp,
+   * which can advance while the page is read from the disk
    */
   pageWaitsForTime(work: PendingRead, firstExpiryMs: number): boolean {
     if (firstExpiryMs === Infinity || work.isTimeLogged === true) return false

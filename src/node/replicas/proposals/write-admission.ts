@@ -24,8 +24,8 @@ import { hasIdempotencyKey, needsFreeSpace, needsTime, repeatableOf } from '../s
 
 /**
  * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values.
- * A short transaction can name 256 values of 1 MiB. Each replica reads them all without a pause, and the results hold
- * those that are returned.
+ * The reason: even a short transaction can name 256 values of 1 MiB. Each replica reads them all synchronously when it
+ * applies the entry, and the values that are returned stay in memory as results.
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
 /**
@@ -235,9 +235,9 @@ export class WriteAdmission {
 
   /**
    * Reads the stored values that a transaction touches, to learn their size and whether any may have expired. Stops at
-   * the size at which later writes must wait anyway. This also caches small and missing values for when the entry is
-   * applied. Unapplied writes are not seen, so until a new master has applied its predecessors' entries, any key counts
-   * as possibly expired. Plain writes never need a timestamp.
+   * `UNAPPLIED_READ_BYTES_MAX`, since later writes then have to wait anyway. This also caches small and missing values
+   * for when the entry is applied. Unapplied writes are not seen, so until a new master has applied its predecessors'
+   * entries, any key counts as possibly expired. Plain writes need no such check, because they never need a timestamp.
    */
   #touchedBy({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
     const { machine, replica } = this.#queue
@@ -357,8 +357,8 @@ export class WriteAdmission {
   /**
    * Checks that the records a write needs are readable before it is proposed: an entry that needs lost bytes would stop
    * every replica. Plain writes and bulk writes (blocks) need only their keys' record headers, which even lost records
-   * have. So their keys are checked only if a repair may be in progress, or if the only voter's disk may fail. A
-   * block's idempotency record is always read.
+   * have. So their keys are checked only while a repair may be in progress, or if this replica is the group's only
+   * voter. A block's idempotency record is always read.
    */
   #checkReadable({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
     try {

@@ -84,8 +84,8 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Whether programs (Redis commands) are waiting for the whole log to be applied. New writes then wait too, or that
-   * might never happen.
+   * Whether programs (Redis commands) are waiting for the whole log to be applied. New writes then wait too, because
+   * otherwise the log might never be fully applied.
    */
   get isDraining(): boolean {
     const { programs } = this

@@ -6,8 +6,8 @@ import type { Machine } from '../state-machine/machine.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 
 /**
- * A node's slaves pause for the disk each time that applying entries has written this many bytes beyond the size of the
- * entries themselves.
+ * Write amplification limit: once applying entries has written this many bytes more than the entries contain, the
+ * node's slaves pause until the disk has caught up.
  */
 const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
 /**

@@ -439,8 +439,8 @@ export class Replica {
   }
 
   /**
-   * Stops a replica with damaged records, so that it cannot vote with an incomplete log. It is opened again if its log
-   * is repaired. Once its group removes it, an empty replica can start.
+   * Stops a replica with damaged records, so that it cannot vote with an incomplete log. The replica is reopened if its
+   * log is repaired. Otherwise a new, empty replica can start here once the Raft group has removed this one.
    */
   stopDamaged(reason: string, remains: DamagedBoot | undefined): void {
     this.#parts.log.error('a replica has lost its log, and starts again empty once its group has removed it', {
@@ -834,7 +834,8 @@ export class Replica {
     this.store()
     this.#heldIndex = toLogIndex(index - 1)
     this.#touch().discardState(this.#nowMs)
-    // Rerun `ReplicaSet.start`, so that requests stop going to the other partition's stale replica on this node.
+    // Rerun `ReplicaSet.start`, so that requests stop going to this node's stale replica of the other partition in this
+    // split or merge.
     this.#parts.replicas.startAgain()
   }
 

@@ -9,8 +9,8 @@ import type { Machine } from '../state-machine/machine.js'
  */
 const DIRTY_COUNT_MAX = 8192
 /**
- * The size limit of a node's dirty records, in disk batches. A small disk has smaller batches, to match its smaller
- * reserve of free space.
+ * The size limit of a node's dirty records, as a multiple of the disk's batch size (`Disk.batchBytesMax`). A small disk
+ * has smaller batches, to match its smaller reserve of free space.
  */
 const DIRTY_BATCHES_MAX = 4
 /** Caps the elapsed time, in ms, from which a step's byte budget for encoding is computed. */

@@ -94,8 +94,8 @@ export interface ResultListener {
 }
 
 /**
- * The other partitions on this node, which have to change when this one is split or merged. `SplitMergeHandler` implements
- * it.
+ * The other partitions on this node, which have to change when this one is split or merged. `SplitMergeHandler`
+ * implements it.
  */
 export interface Neighbours {
   /**
@@ -169,7 +169,9 @@ export class KvMachine implements Machine {
     return this.#parts.filters.lacks(bucket, text) ? undefined : this.#load(bucket, key, text, peekStored)
   }
 
-  /** For each bucket, the earliest expiry that was written since the map was last emptied. `ExpiryReaper` empties it. */
+  /**
+   * For each bucket, the earliest expiry that was written since the map was last emptied. `ExpiryReaper` empties it.
+   */
   readonly newExpiries = new Map<Bucket, number>()
 
   /**
@@ -254,7 +256,10 @@ export class KvMachine implements Machine {
     return [...new Set([...[...this.#state.sessions()].map(({ peer }) => peer), ...this.#forgottenSessions])]
   }
 
-  /** The highest `Session.newestMs` that is at most `upToMs`, or 0 if there is none. */
+  /**
+   * Takes the start time of each session's newest command (`Session.newestMs`), and returns the latest one that is at
+   * most `upToMs`, or 0 if there is none.
+   */
   newestSessionMs(upToMs = Infinity): number {
     let foundMs = 0
     for (const { newestMs } of this.#state.sessions()) if (newestMs <= upToMs) foundMs = Math.max(foundMs, newestMs)

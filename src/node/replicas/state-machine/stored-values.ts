@@ -42,8 +42,9 @@ export function readStored({ disk, sides }: Source, bucket: Bucket, key: Uint8Ar
 }
 
 /**
- * Like `readStored`, but a large value or a hole is an `UnloadedValue`, which must not be kept. Most writes need only
- * the size and revision of what they replace.
+ * Like `readStored`, but returns a large or lost value (a hole) as an `UnloadedValue`, without its bytes. Most writes
+ * need only the size and revision of what they replace. The caller must not keep an `UnloadedValue`: it reads the
+ * record on demand, and so is invalid once the record is overwritten.
  */
 export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
   const { disk, sides } = source

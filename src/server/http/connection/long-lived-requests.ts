@@ -19,8 +19,8 @@ interface LongLivedRequest {
 }
 
 /**
- * Tracks long-lived requests: watches, subscriptions, scans as streams, and waits for a key or the map. They end if
- * their token becomes invalid.
+ * Tracks long-lived requests: watches, subscriptions, streamed scans, and long polls of a key or of the partition map.
+ * They end if their token becomes invalid.
  */
 export class LongLivedRequestTracker {
   readonly #budget: ResourceBudget

@@ -33,7 +33,7 @@ export interface OrderedRequest {
  */
 const CONCURRENT_MAX = 128
 
-/** Stands for the keys of a request that has more than one. */
+/** A sentinel that is used as `OrderedRequest.key` for a request that has more than one key. */
 export const MANY_KEYS = new Uint8Array(0)
 
 /** The pending requests of one connection, in the order in which they arrived. */

@@ -123,7 +123,10 @@ export class FieldReader<Given extends Fields> {
 
 const unwrap = (schema: Schema): Schema => ('wrapped' in schema ? (schema.wrapped as Schema) : schema)
 
-/** The first action of this type in a schema's pipe, which may begin with another pipe. */
+/**
+ * Finds the first validation action of this type in a valibot schema's `pipe`. Also searches a pipe that is nested as
+ * its first element.
+ */
 function actionOf(schema: object, type: string): { readonly requirement?: number } | undefined {
   if (!('pipe' in schema)) return undefined
   const [first, ...actions] = schema.pipe as [Schema, ...Array<{ type: string; requirement?: number }>]

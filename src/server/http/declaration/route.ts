@@ -31,7 +31,10 @@ interface Declaration<Given extends Fields> {
   readonly need: RequiredPermission
   readonly summary: string
   readonly description?: string
-  /** The query parameters, and the path parameter in braces. If there are none, the query is ignored. */
+  /**
+   * The schemas of the query parameters, and of the path parameter, such as `{key}`. If there are none, the query is
+   * ignored.
+   */
   readonly fields?: Given
   /** Request headers, only for the OpenAPI document. The handler reads them itself. */
   readonly headers?: Fields

@@ -29,7 +29,7 @@ export function isTextByte(byte: number): boolean {
   return classes[byte] !== 0
 }
 
-/** Bytes that are accepted here in header names. */
+/** Whether this parser accepts the byte in a header name: a letter, a digit, `_` or `-`. */
 export function isNameByte(byte: number): boolean {
   return classes[byte] === (NAME | TEXT)
 }

@@ -68,7 +68,8 @@ export class FastPathConnection {
   #sinceMs = 0
   #corked = false
   /**
-   * The connection is closed after the responses in progress, because the client has requested that or may not keep it.
+   * Whether to close the connection after the responses in progress, because the client has requested that, or is not
+   * allowed to keep the connection open.
    */
   #isCloseRequested = false
   /** The client has closed its sending side, and may still read. */
@@ -295,8 +296,8 @@ export class FastPathConnection {
   }
 
   #pause(unread: Buffer): void {
-    // Unread input is pushed back into a TLS socket. With an empty buffer, the socket would report the end of its input
-    // even while paused, and node:http could then no longer take over the connection.
+    // On a TLS socket, unprocessed input is pushed back into the socket's read buffer. If that buffer were empty, the
+    // socket could emit `end` even while paused, and node:http could then no longer take over the connection.
     const givesBack = this.#incoming.usesStream && !this.#isHalfClosed
     this.#unread = givesBack ? NOTHING : unread
     this.#paused = true

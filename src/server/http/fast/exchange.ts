@@ -54,8 +54,8 @@ export class FastPathExchange extends BaseExchange {
   }
 
   /**
-   * Calls `use` at once. The body has arrived in one or two reads or as a `LargeRequestBuffer`, so it is smaller than any
-   * route's limit.
+   * Calls `use` at once. The body has arrived in one or two reads or as a `LargeRequestBuffer`, so it is smaller than
+   * any route's limit.
    */
   override withBody(_sizeBytesMax: number, use: (body: Buffer) => void): void {
     if (this.reserveBodyBytes(this.#body.length)) use(this.#body)

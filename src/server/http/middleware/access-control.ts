@@ -6,8 +6,8 @@ import type { CompletedRequest, ArrivingRequest, Middleware } from './hooks.js'
 
 /**
  * The permission that a client needs before a route is run. Which keys it may read and write is checked later, by the
- * API that the route is given. An audited write route requires only `read` here. Otherwise a read-only client would be
- * rejected before the route has named the action for the audit log.
+ * API that the route is given. A write route that is audited requires only `read` here, so that a read-only client's
+ * attempt reaches the route, which describes it for the audit log before it is rejected.
  */
 export type RequiredPermission = 'nothing' | 'read' | 'write' | 'admin'
 

@@ -26,7 +26,7 @@ export interface ArrivingRequest extends RequestInfo {
   principal: Principal
   /** The node's API, restricted to the permissions of `principal`. */
   api: NodeApi
-  /** The client whose limits the request counts against, from `countAgainstLimits` on. */
+  /** The usage record of the client whose limits the request counts against. It is set by `countAgainstLimits`. */
   readonly client: ClientUsage
   /**
    * Charges the connection to the admitted client's connection limit and, if `hasRate`, the request to its rate limit.

@@ -60,7 +60,7 @@ export function mustBe(expected: string, given: unknown): string {
   return `must be ${expected}, found ${text.includes('"') ? `'${text}'` : `"${text}"`}`
 }
 
-/** Rejects a field, and names its value. */
+/** Builds the error for an invalid field. The message says what was expected, and quotes the given value. */
 export const badValue = (field: string, expected: string, given: unknown): RequestError =>
   badRequest(field, mustBe(expected, given))
 

@@ -131,8 +131,9 @@ function weight(parameters: readonly string[]): number {
 }
 
 /**
- * Whether `Accept` begins with HTML, as it does when a browser opens an address. The default of Java's
- * `HttpURLConnection` also begins so, and is told apart by its `image/gif`, because health checks are made with it.
+ * Whether `Accept` begins with HTML, as it does when a browser opens an address. The default `Accept` of Java's
+ * `HttpURLConnection` also begins with HTML, but must not count, because health checks use that client. It is
+ * recognized by the `image/gif` that follows.
  */
 export const wantsHtml = (request: { header: (name: 'accept') => string | undefined }): boolean =>
   /^text\/html\b(?!, image\/gif)/i.test(request.header('accept') ?? '')

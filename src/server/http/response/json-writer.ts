@@ -26,10 +26,10 @@ const VIEWED_BYTES_MIN = 1024
 const LITERAL_BYTES_MAX = 16
 
 /**
- * Sets the high bit of each byte in a 32-bit word that needs a JSON escape or is not ASCII. The first term finds
- * control characters and quotes, because flipping bit 1 moves the quote below 0x21 and the space above it. The second
- * finds backslashes. Every byte that is not ASCII keeps its high bit in one of them. A borrow only follows a byte that
- * was found.
+ * Tests the four bytes of a 32-bit word at once, and sets the high bit of each that needs a JSON escape or is not
+ * ASCII. The first term finds control characters and quotes, because flipping bit 1 moves the quote below 0x21 and the
+ * space above it. The second finds backslashes. Every byte that is not ASCII keeps its high bit in one of the terms. A
+ * borrow in a subtraction may also mark the next byte, but only if the word has a real match anyway.
  */
 const specialsOf = (word: number): number => ((word ^ 0x02020202) - 0x21212121) | ((word ^ 0x5c5c5c5c) - 0x01010101)
 
@@ -126,7 +126,7 @@ export class JsonWriter {
     return this
   }
 
-  /** Appends any text as it is. */
+  /** Appends text as UTF-8, without quoting or escaping it. */
   text(text: string): this {
     const written = this.#reserve(Buffer.byteLength(text)).write(text, this.#size)
     this.#size += written

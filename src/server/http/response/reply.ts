@@ -8,7 +8,7 @@ import { quote } from '../request/request-error.js'
  */
 export type Header = string | number
 
-/** The header lines of HTTP/1.1. */
+/** Formats a flat list of header names and values as HTTP/1.1 header lines. */
 export function headerLines(headers: readonly Header[]): string {
   let text = ''
   for (let at = 0; at < headers.length; at += 2) text += `${headers[at]}: ${headers[at + 1]}\r\n`

@@ -115,8 +115,8 @@ export class ResponseStream {
   }
 
   /**
-   * Writes keep-alive text. Skipped while earlier bytes wait: they would pile up, and hide that the client reads
-   * nothing.
+   * Writes keep-alive text, unless earlier output is still unsent. Keep-alives would otherwise pile up in the buffer,
+   * and hide that the client reads nothing.
    */
   writeIfIdle(latin1: string): void {
     if (this.#text === '' && this.#exchange.response.writableLength === 0) this.writeText(latin1)

@@ -24,7 +24,7 @@ const POLL_MS_PER_PARTITION = 0.1
  */
 const EVALUATE_EVERY_MS = 1000
 const EVALUATE_MS_PER_PARTITION = 3
-/** The interval between two surveys of the members, in ms. */
+/** The base interval, in ms, at which all members are polled for their status (a survey). */
 const SURVEY_EVERY_MS = 2000
 const SURVEY_MS_PER_MEMBER = 200
 const SURVEY_MS_PER_PARTITION = 10
@@ -68,7 +68,8 @@ export class OverviewFeed {
   }
 
   /**
-   * The reader is first called within one poll, and never before this method returns.
+   * Subscribes `reader` to the cluster overview. It is first called within one polling interval, and never before this
+   * method returns.
    * @returns a function that ends the subscription
    */
   subscribe(reader: OverviewReader): () => void {

@@ -154,8 +154,8 @@ export const statusRoutes = [
 ]
 
 /**
- * Handles `GET /status`. In a large cluster, the node may first have to query the coordinator for the failure tolerance,
- * so the response can take a moment.
+ * Handles `GET /status`. In a large cluster, the node may first have to query the coordinator for the failure
+ * tolerance, so the response can take a moment.
  */
 function status(exchange: Exchange): void {
   const {

@@ -81,7 +81,7 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
   })
 }
 
-/** The options in the query of a request that has transactions in its body. */
+/** Parses `timeout` and `consistency` from the query of a request that has transactions in its body. */
 export function batchOptions(
   exchange: BaseExchange,
   query: Buffer

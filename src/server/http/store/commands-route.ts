@@ -121,8 +121,8 @@ function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, atte
 }
 
 /**
- * Finds out which check failed by rerunning the checks as a transaction, because a program does not report that. If all
- * hold by now, the commands are retried.
+ * Finds out which of the request's checks (preconditions) failed, because the store does not report that for Redis
+ * commands. It reruns the checks alone, as a transaction. If they all pass by now, the commands are retried.
  */
 function explainConflict(exchange: BaseExchange, commands: Commands, timeoutMs: number): void {
   const { checks } = commands.step

@@ -100,8 +100,8 @@ export class LongPollRead {
   }
 
   /**
-   * Reads the key. Only the first read may be local: a later one might miss the change that triggered it, and nothing
-   * would trigger another.
+   * Reads the key. Only the first read may be a local one, which can be stale. Later reads are triggered by changes,
+   * and must be linearizable: a stale read could miss the change, and nothing would trigger another read.
    */
   #read(options: ReadOptions = { ...this.#wait.options, consistency: 'linearizable' }): void {
     if (this.#exchange.settled) return

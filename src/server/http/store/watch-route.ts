@@ -101,7 +101,7 @@ const watchResponses = {
   200: { description: 'Events, until one side ends the watch.', items: { 'text/event-stream': eventDataSchema } }
 }
 
-/** Changes as server-sent events (WHATWG HTML, section 9.2). */
+/** The watch routes, which stream changes of keys as server-sent events (WHATWG HTML, section 9.2). */
 export const watchRoutes: Route[] = [
   route({
     id: 'watch',
@@ -185,7 +185,7 @@ class WatchEventStream implements WatchReader, StreamOwner {
   /** The event stream, created at the first event. Until then, a failure is sent as an ordinary error response. */
   #stream: ResponseStream | undefined
   #watch: WatchHandle | undefined
-  /** The position from which the client can continue. */
+  /** The watch position from which the client can resume if this stream ends. */
   #position: string | undefined
   /**
    * The timer that sends keep-alive comments while the initial state is being sent (between the `reset` and `current`

@@ -12,13 +12,13 @@ export const truncateArg = (arg: Buffer | undefined): string => arg?.toString('l
 /** Decodes an argument that is a keyword, such as a command name or an option, in lower case. */
 export const word = (arg: Buffer | undefined): string => truncateArg(arg).toLowerCase()
 
-/** The value of an option, which must be there. */
+/** Returns an argument that must be present, such as an option's value. Throws a syntax error if it is missing. */
 export function required(arg: Buffer | undefined): Buffer {
   if (arg === undefined) throw new CommandError(SYNTAX)
   return arg
 }
 
-/** A signed 64-bit integer. */
+/** Parses an argument as a signed 64-bit integer. Throws a `CommandError` if it is missing or invalid. */
 export function integer(arg: Buffer | undefined): bigint {
   const found = parseInteger(required(arg))
   if (found === undefined) throw new CommandError(NOT_AN_INTEGER)

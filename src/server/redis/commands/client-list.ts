@@ -38,9 +38,9 @@ export const fieldsOf = ({ id, address, name, details, user }: NamedClient): str
   `id=${id} addr=${address} name=${name} ${details} user=${user.startsWith('(') ? 'default' : user}`
 
 /**
- * Filters a `CLIENT LIST` entry for `principal`. Administrators and the same user see all of it. Others see it, without
- * address and user, only if they may read a key named like the connection. The reason is that libraries begin their
- * connection names with their key prefix.
+ * Filters a `CLIENT LIST` entry for `principal`. Administrators and the connection's own user see all of it. Others see
+ * it, without address and user, only if they may read the key that equals the connection's name. Libraries begin their
+ * connection names with their key prefix, so an application still sees the connections that work on its keys.
  */
 function redactFor(principal: Principal, client: NamedClient): NamedClient | undefined {
   if (principal.isAdmin || client.user === principal.name) return client

@@ -8,8 +8,8 @@ import { word } from './arguments.js'
 import type { Args, ExclusiveContext } from './command.js'
 
 /**
- * `INFO` leaves out the number of keys if counting takes longer than this many ms. Clients wait for it before their
- * first command.
+ * `INFO` leaves out the number of keys if counting them takes longer than this many ms. It must reply quickly, because
+ * clients wait for its reply before they send their first command.
  */
 const COUNT_MS_MAX = 250
 

@@ -115,8 +115,8 @@ const SUBSCRIBING = (['channel', 'pattern', 'shard'] as const).flatMap(subscribe
 const WHILE_SUBSCRIBED = new Set([...SUBSCRIBING.map(({ name }) => name), 'ping', 'quit', 'reset'])
 
 /**
- * Returns the error for a command that is not allowed in subscribed mode. In RESP2, a subscriber could not tell its
- * reply from a message.
+ * Returns the error for a command that is not allowed in subscribed mode, otherwise undefined. The restriction exists
+ * because in RESP2 a subscriber could not tell a command's reply from a pub/sub message.
  */
 export const validateSubscriberCommand = (name: string): string | undefined =>
   WHILE_SUBSCRIBED.has(name)

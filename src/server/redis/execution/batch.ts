@@ -59,7 +59,9 @@ export type Outcome =
 
 export interface Attempt {
   readonly outcome: Outcome
-  /** The bytes of the replies, if there are any. */
+  /**
+   * The size in bytes of the replies that this attempt to execute a batch has returned. Undefined if it returned none.
+   */
   readonly fetchedBytes: number | undefined
 }
 

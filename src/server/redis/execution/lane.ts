@@ -140,8 +140,8 @@ export class CommandLane {
     if (jobs.length === 1) return 1
     const first = jobs[0] as Job
     const isFirstWrite = isWrite(first)
-    // Mixes reads and writes only if the batch starts with a write. A mixed batch stops before a large read. That read
-    // then starts the next batch, which must be read-only to keep its reply out of the Raft log.
+    // Mixes reads and writes only if the batch starts with a write. Execution of a mixed batch stops before a large
+    // read. That read then starts the next batch, which must be read-only to keep its reply out of the Raft log.
     const mixes = isFirstWrite && Math.min(jobs.length, this.#countMax) >= MIXED_COUNT_MIN
     let [count, bytes] = [0, 0]
     for (const job of jobs) {

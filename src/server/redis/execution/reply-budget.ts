@@ -54,8 +54,8 @@ export class ReplyBudget {
   #isClosed = false
 
   /**
-   * @param waitMsMax how long the read whose reply is next waits for other clients to free memory, in ms. After that,
-   * it gets memory if any is left under the hard limit, and otherwise fails
+   * @param waitMsMax how long, in ms, the read whose reply must be sent next waits for other clients to free memory.
+   * After that, the read gets memory if any is left under the hard limit, and otherwise fails
    */
   constructor(shared: ResourceBudget, permit: ConnectionPermit, waitMsMax: number, replies: ReplyOrder) {
     this.#permit = permit

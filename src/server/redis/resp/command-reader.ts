@@ -29,9 +29,12 @@ const SMALL_CHUNK_BYTES_MAX = 16 * 1024
 /** The maximum length of a Redis command's name. */
 const NAME_BYTES_MAX = 28
 
-/** What the reader found. After `broken`, it must not be used any more. */
+/**
+ * One result of parsing: a command, a skipped command, or a protocol error (`broken`). After a protocol error, the
+ * `CommandReader` must not be used any more.
+ */
 export type Input =
-  /** `sizeBytes` is about the memory that the command takes. */
+  /** A complete command. `sizeBytes` is an estimate of the memory that it takes. */
   | { readonly kind: 'command'; readonly args: readonly Buffer[]; readonly sizeBytes: number }
   /**
    * A well-formed command that was skipped without being buffered. `name` is its first word in Latin-1, or empty if
@@ -40,7 +43,7 @@ export type Input =
   | { readonly kind: 'skipped'; readonly reason: SkipReason; readonly name: string }
   | { readonly kind: 'broken'; readonly reason: string }
 
-/** The keys of consecutive `GET`s, and about the memory that they take. */
+/** Consecutive pipelined `GET`s that were parsed together: their keys, and an estimate of the memory that they take. */
 export interface GetRun {
   readonly keys: readonly Buffer[]
   readonly sizeBytes: number

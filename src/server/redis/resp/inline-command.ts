@@ -28,7 +28,7 @@ const unescaped = (_all: string, escape: string): string =>
   escape.length === 3 ? String.fromCharCode(Number.parseInt(escape.slice(1), 16)) : (ESCAPES[escape] ?? escape)
 
 /**
- * Whether a line is the request line or a header that a browser sends. A web page can have such lines sent to any port,
- * followed by a body of its choice.
+ * Whether a line is an HTTP request line or `Host` header. Such input must not be run as Redis commands, because a web
+ * page can make a browser send a request to any port, with commands in its body.
  */
 export const isHttpLine = (line: string): boolean => / HTTP\/\d\.\d\r?$|^(?:POST |Host:)/i.test(line)

@@ -30,7 +30,10 @@ export class ReplyWriter {
     else this.#list(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
   }
 
-  /** Returns what was added since the last call, in order. */
+  /**
+   * Removes and returns the encoded replies that were added since the last call, as parts to write to the socket in
+   * order.
+   */
   take(): ReadonlyArray<string | Uint8Array> {
     const parts = this.#parts
     if (this.#text !== '') parts.push(this.#text)

@@ -1,10 +1,10 @@
 /**
  * Sends the same random commands to three nodes and to Redis 7.0, in RESP2 and RESP3, and compares the replies. It
- * needs `redis-server`. Usage: `npm run suite -- against-redis [COMMANDS [FIRST_ROUND]]`. A round's number is its seed.
- * The exit code is 1 if a reply differs.
+ * needs `redis-server`. Usage: `npm run suite -- against-redis [COMMANDS [FIRST_ROUND]]`. Commands are generated in
+ * rounds, and a round's number is its seed. The exit code is 1 if a reply differs.
  *
- * What `docs/reference/redis.md` lists as different is not sent. Times may differ by as much as has passed between the
- * two servers.
+ * Commands that `docs/reference/redis.md` lists as different are not sent. Times in replies, such as TTLs, may differ
+ * slightly, because the two servers run a command at different moments.
  */
 import type { Words } from '../../../../protocols/kv/index.js'
 import { isSameReply, RandomCommandGenerator, formatCommand } from '../../../server/redis/random-commands.js'

@@ -164,7 +164,7 @@ export class CollectionCommandGenerator {
     return String(this.#chance.between(-4, this.#elements === 'many' ? 400 : 8) / 2)
   }
 
-  /** A position in a collection, or a little beyond it. */
+  /** A random index into a collection, which may lie a little beyond its end. */
   #near(isNegative: boolean): number {
     const distance = this.#chance.below(this.#elements === 'many' && this.#oneIn(2) ? 1500 : 8)
     return isNegative ? -1 - distance : distance

@@ -135,7 +135,10 @@ export const EXACT = [
   'SORT list|set|zset BY nosort DESC? LIMIT,count,position? STORE list'
 ]
 
-/** Blocking commands. They are rarely sent outside a transaction, where they may have to wait. */
+/**
+ * Blocking commands. They are mostly sent inside a transaction, because outside one they may really block, which takes
+ * time.
+ */
 export const BLOCKING = [
   'BLPOP|BRPOP list+ timeout',
   'BRPOPLPUSH list list timeout',
