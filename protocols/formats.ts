@@ -35,7 +35,7 @@ export const FORMATS = {
   HttpAddress: { messageName: 'HTTP address', max: HTTP_SIZE_BYTES_MAX, test: isHttpText },
   Reason: { max: REASON_SIZE_BYTES_MAX, cut: true },
   Signature: { messageName: 'signature', min: SIGNATURE_SIZE_BYTES, max: SIGNATURE_SIZE_BYTES },
-  // Formats that span several fields.
+  // Validation rules that involve several fields of one structure.
   BucketRange: { test: ({ first, last }: BucketRange) => first <= last },
   Lineage: { test: ({ length, marks }: Lineage) => marks.length === Math.min(length, LINEAGE_MARK_COUNT_MAX) }
 } as const

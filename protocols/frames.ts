@@ -40,7 +40,10 @@ const ENVELOPE_SIZE_BYTES = 12
  * buffers, where a copy is cheap.
  */
 const REFERENCED_SIZE_BYTES_MIN = 2048
-/** The estimated size of a message without its large value, which the frame references instead of copying. */
+/**
+ * The estimated encoded size of a message, excluding its large value. The frame refers to such a value instead of
+ * copying it, so its buffer needs no room for the value.
+ */
 const AROUND_REFERENCE_SIZE_BYTES = 128
 
 function writeMessage<Message>(codec: FrameCodec<Message>, writer: Writer, message: Message): void {

@@ -1,9 +1,9 @@
 /** Limits that several protocols share. Limits of a single protocol are in its folder. */
 
 /**
- * Maximum number of messages in one frame. A frame contains the messages that a node sends to a peer in one turn: at
- * most a few for each of up to 1024 partitions. Without the limit, a peer could send millions of empty messages in one
- * frame.
+ * Maximum number of messages in one frame. A frame contains the messages that a node sends to a peer in one iteration
+ * of its main loop: at most a few for each of up to 1024 partitions. Without the limit, a peer could send millions of
+ * empty messages in one frame.
  */
 export const FRAME_MESSAGE_COUNT_MAX = 4096
 
@@ -20,7 +20,7 @@ export const MULTIADDR_COUNT_MAX = 16
  * to 253 bytes) would not fit.
  */
 export const MULTIADDR_SIZE_BYTES_MAX = 256
-/** Bytes of a member's `http://HOST:PORT`. */
+/** The maximum length in bytes of a member's HTTP address, `http://HOST:PORT`. */
 export const HTTP_SIZE_BYTES_MAX = 256
 /** Bytes of a human-readable text, such as the reason for a rejection. A longer text is cut when it is encoded. */
 export const REASON_SIZE_BYTES_MAX = 1024

@@ -60,7 +60,10 @@ export function encode<Value>(codec: MessageCodec<Value>, value: Value, sizeGues
   return writer.finish()
 }
 
-/** @throws {DecodeError} also if only a newer version understands the message */
+/**
+ * Decodes a standalone message, such as a record on disk.
+ * @throws {DecodeError} if the message is malformed, or is of a kind that only a newer version understands
+ */
 export function decode<Value>(codec: MessageCodec<Value>, encoded: Uint8Array): Value {
   const value = codec.readFields(new Reader(encoded))
   if (value === undefined) throw new DecodeError(`${codec.messageName} of an unknown kind`)

@@ -26,8 +26,8 @@ export interface Suite {
 }
 
 /**
- * The minimum time limit of a case or hook, in ms. The runner sets it for files of the tier `long`, which may run at a
- * low priority.
+ * The lower bound for the timeout of a test case or hook, in ms. The test runner sets it for files in the `long` test
+ * tier, which may run at a low CPU priority.
  */
 const LIMIT_MS_MIN = Number(process.env['TEST_CASE_LIMIT_MS'] ?? 0)
 const CASE_LIMIT_MS = 120_000

@@ -23,7 +23,7 @@ const FILES_MIN = 10
  */
 const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
-/** The most test files that share one process. Larger batches would leave a core idle at the end. */
+/** The most test files that are run in one process. With more, a core would be idle at the end of the run. */
 const BATCH_FILES_MAX = 50
 /** The marker that `batch.ts` prints after each file. */
 const END_OF_FILE = '\n-- end of file --\n'
@@ -57,7 +57,7 @@ async function main(filters: readonly string[]): Promise<number> {
     console.log('0 passed, 1 failed')
     return 1
   }
-  // Nodes start faster from the bundle, but building it pays off only for many files.
+  // Nodes start faster from the bundled build, but building it pays off only if many test files are run.
   if (files.length >= FILES_MIN && existsSync('build.js'))
     spawnSync(process.execPath, ['build.js'], { stdio: 'inherit' })
   for (const file of files.filter((each) => !existsSync(compiledOf(each))))

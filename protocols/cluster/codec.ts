@@ -26,7 +26,10 @@ export const encodeClusterFrame = (messages: readonly ClusterMessage[]): Buffer 
 /** Encodes the messages in as many frames as they need. */
 export const encodeClusterFrames = (messages: readonly ClusterMessage[]): Buffer[] => encodeFrames(codec, messages)
 
-/** @throws {DecodeError} */
+/**
+ * Decodes the messages in a frame of the `cluster` channel.
+ * @throws {DecodeError}
+ */
 export const decodeClusterFrame = (payload: Uint8Array): ClusterMessage[] => decodeFrame(codec, payload)
 
 /** Encodes the map as a record for the disk. */
@@ -44,7 +47,11 @@ export const decodeMapCommand = (payload: Uint8Array): MapCommand => decode(mapC
 export const encodeMapEntry = ({ command, requests = [] }: MapEntry): Buffer =>
   Buffer.concat([encodeMapCommand(command), encode(mapEntryRequestsCodec, { requests })])
 
-/** @throws {DecodeError} like `decodeMapCommand` */
+/**
+ * Decodes a log entry of the Raft group that replicates the cluster map: a command, and any requests to change
+ * settings.
+ * @throws {DecodeError} like `decodeMapCommand`
+ */
 export function decodeMapEntry(payload: Uint8Array): MapEntry {
   const { requests } = decode(mapEntryRequestsCodec, payload)
   return { command: decodeMapCommand(payload), requests: requests.length === 0 ? undefined : requests }

@@ -85,7 +85,10 @@ export const PLAN_STAGE_COUNT_MAX = 8
  * recognised as a repeat only while the map remembers that request.
  */
 export const SETTING_REQUEST_COUNT_MAX = 32
-/** Bytes of a setting's value as text. About eight groups of three nodes fit; a longer text is shortened. */
+/**
+ * The maximum size in bytes of a cluster setting's value as text. A replica placement with about eight groups of three
+ * nodes fits; a longer text is truncated.
+ */
 export const SETTING_VALUE_SIZE_BYTES_MAX = 256
 /**
  * Entries in each of these lists: `leaving` and `missing` (node names) of a `SettingRequest`, and `before` (a setting's
@@ -93,7 +96,7 @@ export const SETTING_VALUE_SIZE_BYTES_MAX = 256
  */
 export const SETTING_NAME_COUNT_MAX = 16
 
-/** Tokens of clients in the map. With the limits below, they take at most 336 KiB. */
+/** The maximum number of client access tokens in the cluster map. With the limits below, they take at most 336 KiB. */
 export const TOKEN_COUNT_MAX = 256
 export const TOKEN_NAME_LENGTH_MAX = 64
 /** The length of a token's hash: a SHA-256 in hexadecimal digits. */
@@ -106,8 +109,8 @@ export const TOKEN_PATTERNS_SIZE_BYTES_MAX = KIB
 export const TOKEN_DATABASE_COUNT_MAX = 16
 
 /**
- * Invites in the map, used or not: enough to grow to the largest cluster at once. With the revoked nodes, they take
- * about 50 KiB.
+ * Maximum number of invites in the cluster map, used or not: enough to grow to the largest cluster at once. Together
+ * with the list of revoked nodes, they take about 50 KiB.
  */
 export const INVITE_COUNT_MAX = MAP_MEMBER_COUNT_MAX
 /**
@@ -135,15 +138,16 @@ export const VERSION_SIZE_BYTES_MAX = 64
  */
 export const MAP_CHANGE_COUNT_MAX = 1024
 /**
- * Total bytes of the changes that a node keeps, so that all of them fit into one frame. Most changes take 30 bytes. A
- * change that places replicas on groups of 512 nodes takes 75 KiB.
+ * The most bytes of recent changes to the cluster map that a node keeps, so that all of them fit into one frame. Most
+ * changes take 30 bytes. A change that places replicas on groups of 512 nodes takes 75 KiB.
  */
 export const MAP_CHANGES_SIZE_BYTES_MAX = 256 * KIB
 
 /**
- * Bytes of a frame: well above the size of the largest messages. A plan with 4096 steps takes 362 KiB. A map with 512
- * members and 1024 partitions takes 281 KiB if it also contains a plan that changes the placement from 1024 groups to
- * 1024 others, and 695 KiB with all requests and tokens.
+ * The maximum size of a frame of cluster messages: well above the size of the largest messages. A scaling plan with
+ * 4096 steps takes 362 KiB. A cluster map with 512 members and 1024 partitions takes 281 KiB if it also contains a plan
+ * that changes the placement from 1024 replica groups to 1024 others, and 695 KiB with the most setting requests and
+ * access tokens.
  */
 export const CLUSTER_FRAME_SIZE_BYTES_MAX = 1024 * KIB
 /**

@@ -49,10 +49,10 @@ export function validatePlacement({ replicaCount, names, groups }: ConfiguredPla
 }
 
 /**
- * Returns why a placement is invalid, or undefined if it is valid. Either the cluster itself places `replicaCount`
- * replicas of each partition, or `replicaCount` is `PLACED_BY_FILE` and `groups` lists the nodes that hold the
- * replicas. No group may list a node twice.
- * @param subject the subject of the returned sentence
+ * Returns why a replica placement is invalid, or undefined if it is valid. Either the cluster itself places
+ * `replicaCount` replicas of each partition, or `replicaCount` is `PLACED_BY_FILE` and `groups` lists the nodes that
+ * hold the replicas. No group may list a node twice.
+ * @param subject names what is being validated; the error message begins with it
  */
 export function validateGroups(
   replicaCount: number,

@@ -135,8 +135,8 @@ function validatePlan({ epoch, plan, memberIdMax }: ClusterMap): string | undefi
 }
 
 /**
- * Checks the layout that a plan starts from or leads to. Every id in its replica groups must belong to a current or
- * former member.
+ * Checks the partition count and replica placement that a scaling plan starts from or leads to. Every id in its replica
+ * groups must belong to a current or former member.
  */
 function validateShape(
   { partitionCount, replicaCount, groups }: ClusterShape,

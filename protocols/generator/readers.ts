@@ -36,7 +36,7 @@ import { codecName, lines, lowerFirst } from './text.js'
 const RESERVED = new Set(['delete', 'field', 'isKnown', 'item', 'list', 'message', 'reader', 'seen'])
 const variableOf = ({ name }: Field): string => (RESERVED.has(name) ? `${name}Field` : name)
 
-/** The set of these fields' numbers, as `markSeen` builds it. */
+/** A bit mask in which the bit of each field's number is set, as a binary literal for the generated code. */
 const maskOf = (fields: readonly Field[]): string =>
   `0b${fields.reduce((mask, { id }) => mask + 2 ** id, 0).toString(2)}`
 const occursOnce = (field: Field): boolean => !field.repeated || isPacked(field)

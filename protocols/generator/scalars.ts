@@ -1,4 +1,7 @@
-/** A field format whose values are read, and possibly written, by hand-written functions. */
+/**
+ * A `.proto` field format whose values are read, and possibly written, by hand-written functions instead of generated
+ * code.
+ */
 export interface Scalar {
   readonly type: string
   /** Source code of an expression that reads and validates the value. */
@@ -10,7 +13,10 @@ export interface Scalar {
   readonly write?: string
 }
 
-/** The scalars, by the name that a field gives in its option `as`. */
+/**
+ * The custom field types that the generator supports. A field in a `.proto` file selects one by name with the option
+ * `as`.
+ */
 export const SCALARS: Readonly<Record<string, Scalar>> = {
   PeerId: { type: 'PeerId', read: 'readPeerId(reader)' },
   Utf8Key: { type: 'Uint8Array', read: 'readKey(reader)', write: 'writeKey' },

@@ -21,7 +21,10 @@ import {
 import type { Group } from './schema.js'
 import { block, codecName, lines } from './text.js'
 
-/** Statements that write a nested message. A size estimate saves `Writer.end` from moving a long message. */
+/**
+ * Generates the statements that write a nested protobuf message. They pass a size estimate if the type has one, so that
+ * `Writer.end` need not move a long message to make room for its length prefix.
+ */
 export function writeNested(number: number, type: Type, value: string): string {
   const size = option(type, 'size')
   return `const begun${number} = writer.begin(${number}${size ? `, ${size}(${value})` : ''})

@@ -14,25 +14,28 @@ import { SavedKeyCursor } from './saved-keys.js'
  * Maximum keys in a block. A replica applies a block without yielding, so this bounds how long clients wait behind one.
  */
 export const BLOCK_KEY_COUNT_MAX = 1024
-/** Maximum bytes of a block's encoded keys. A block with a single key may be larger. */
+/**
+ * The maximum bytes of the encoded keys and values in one block (bulk write). A block with a single key may be larger.
+ */
 export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
 /**
- * How far the deadline of a block (bulk write) may be ahead of the partition's logged time: half the lifetime of its
- * idempotency record.
+ * How far the deadline of a block (bulk write) may be ahead of the time recorded in the partition's Raft log. This is
+ * half the lifetime of the record that lets the partition recognize a retry of the block.
  */
 export const BLOCK_DEADLINE_MS_MAX = 5 * 60_000
 /** Limits of one `POST /v1/blocks` request: the bytes of its body, and the number of blocks (bulk writes) in it. */
 export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
 export const BLOCKS_COUNT_MAX = 1024
-/** Bytes of a block's header in the body of `POST /v1/blocks`. */
+/** Bytes of the header of each block (bulk write) in the body of `POST /v1/blocks`. */
 export const BLOCK_HEADER_BYTES = 19
 
 const MODES = ['keep', 'replace'] as const
 
 interface BlockContent {
   /**
-   * The block's sequence number within its idempotency slot, where the last block is remembered so that a retry is not
-   * applied twice. Starts at 1, and increases with each new block. Each bucket has its own slots.
+   * The sequence number of this block (bulk write) within its idempotency slot. A slot is a reusable deduplication
+   * record in one bucket: it remembers its last block, so that a retry is not applied twice. Starts at 1, and increases
+   * with each new block.
    */
   readonly sequence: number
   /**
@@ -52,7 +55,10 @@ interface BlockContent {
   readonly keys: Uint8Array
 }
 
-/** A block in the body of a request. Its idempotency slot is a number from 0 to 65,535 within the request's session. */
+/**
+ * A block (bulk write) in the body of an HTTP request. `slot`, from 0 to 65,535, combines with the request's session to
+ * form the idempotency key that deduplicates retries.
+ */
 export interface SentBlock extends BlockContent {
   readonly slot: number
 }
@@ -74,7 +80,7 @@ export interface BlockCounts {
    * of the same name is deleted.
    */
   readonly expired: number
-  /** The number of deletions whose key existed. */
+  /** The number of deletions in the bulk write that removed an existing key. */
   readonly deleted: number
 }
 
@@ -83,11 +89,14 @@ export interface BlockCounts {
  * rejection.
  */
 export interface BlockRejection {
-  /** The 0-based index of the key that caused the block's rejection. */
+  /** The 0-based index, within the block (bulk write), of the key that caused the rejection. */
   readonly keyIndex: number
   /** Why the key was rejected, as part of a sentence, such as `a score is not a number`. */
   readonly reason: string
-  /** Whether the block exceeds a limit, so that its keys or elements may succeed in smaller blocks. */
+  /**
+   * Whether the bulk write (block) was rejected for exceeding a size limit. Its keys or elements may then succeed in
+   * smaller blocks.
+   */
   readonly isTooLarge: boolean
 }
 
@@ -104,8 +113,8 @@ export type BlockResult =
   | { readonly kind: 'untimely'; readonly timeMs: number }
 
 /**
- * Builds a block (bulk write) of deletions that a node issues itself. The block needs no idempotency slot or deadline:
- * only that node retries it, so the node's session deduplicates it.
+ * Builds a block (bulk write) of deletions that a node issues itself. The block needs no idempotency key (`slot`) or
+ * deadline: only that node retries it, so the usual deduplication of each node's writes covers it.
  */
 export const plainBlock = (keys: Uint8Array): Block => ({
   slot: new Uint8Array(0),
@@ -117,7 +126,7 @@ export const plainBlock = (keys: Uint8Array): Block => ({
 
 export const hasSlot = ({ slot }: Block): boolean => slot.length > 0
 
-/** The bucket of a block's first key. */
+/** The bucket of a block (a bulk write of keys that all lie in one bucket), read from its first key. */
 export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
 
 /** The database that a block (bulk write) of collections targets. Undefined for a block of strings and deletions. */
@@ -172,7 +181,7 @@ export function decodeSentBlocks(body: Buffer): SentBlock[] {
 }
 
 /**
- * Checks the limits of a block, and the order of its keys.
+ * Checks that a block (bulk write) is within the protocol's limits, and that its keys are in order.
  * @param visit is called at each key
  * @throws {DecodeError}
  */

@@ -218,7 +218,10 @@ export const decodeKvFrame = (payload: Uint8Array): KvMessage[] => decodeFrame(c
 /** Encodes a partition split or merge step as a `slice` log entry's payload. Asserts that the command is valid. */
 export const encodeSliceCommand = (command: SliceCommand): Buffer => encode(sliceCommandCodec, command)
 
-/** @throws {DecodeError} also if the kind is unknown, because a replica must understand its whole log */
+/**
+ * Decodes the log entry payload of a partition split or merge step.
+ * @throws {DecodeError} also if the command's kind is unknown, because a replica must understand its whole log
+ */
 export const decodeSliceCommand = (payload: Uint8Array): SliceCommand => decode(sliceCommandCodec, payload)
 
 export const writeWatchedRanges = (writer: Writer, watched: readonly WatchedRange[]): void =>
@@ -253,5 +256,8 @@ export const encodeTransaction = (transaction: Transaction): Buffer =>
 export const encodeStoreResult = (result: StoreResult): Buffer =>
   encode(storeResultCodec, result, resultSizeGuess(result))
 
-/** Values in the result are views of `bytes`. @throws {DecodeError} */
+/**
+ * Decodes the result of a store command. Values in the result are views of `bytes`, not copies.
+ * @throws {DecodeError}
+ */
 export const decodeStoreResult = (bytes: Uint8Array): StoreResult => readStoreResult(new Reader(bytes))

@@ -31,9 +31,9 @@ export type CommandResult =
   | PlainSetResult
   | PlainDeleteResult
   /**
-   * The outcome of the command is no longer known. There are two possible causes:
-   * - Its sequence number is below `floor`, the lowest for which the origin still expects a response.
-   * - The origin has restarted, and has sent another write since.
+   * The outcome of the write is no longer known. There are two possible causes:
+   * - Its sequence number is below `floor`, the lowest for which the sending node still expects a response.
+   * - The sending node has restarted, and has sent another write since.
    */
   | ExpiredResult
 

@@ -53,7 +53,7 @@ export type OperationResult =
 export interface OperationFields {
   /** Set if the operation takes a value: 0 to 1 MiB of any bytes. */
   readonly value?: 'required'
-  /** Set if the operation takes an amount to add: a signed 64-bit integer. */
+  /** Set if the operation has the parameter `by`: an amount to add, as a signed 64-bit integer. */
   readonly by?: 'required'
   /** Set if the operation takes an expiry. With `keep` in place of an `Expiry`, the key retains its current expiry. */
   readonly expiry?: 'required' | 'optional' | 'optional-or-keep'
@@ -78,7 +78,8 @@ export interface KeyEditor {
   /** Changes only the key's expiry. This rewrites the stored value, so call `mayRewrite` first. */
   setExpiry(found: StoredValue, expiresAtMs: number | undefined): void
   /**
-   * Charges the existing value to the transaction's limit of rewritten bytes. Returns false if the limit is reached.
+   * A transaction may write only a limited number of bytes of existing values again, for example to change their
+   * expiry. Counts `found` against that limit, and returns false if the limit is reached.
    */
   mayRewrite(found: StoredValue): boolean
 }
@@ -89,8 +90,8 @@ export interface OperationDefinition<Fields extends OperationFields = OperationF
   /** The operation's description for the OpenAPI document. It uses the names of the HTTP API. */
   readonly description: string
   /**
-   * The fields that the operation takes besides its key. If it is given an `Expiry`, its log entry must carry the time
-   * (`hasExpiry`).
+   * The operation's parameters other than its key. If a request sets a parameter of the type `Expiry`, its log entry
+   * must carry the current time (`hasExpiry`).
    */
   readonly fields: Fields
   /** Whether the operation may change its key. It then goes through the log, and needs write permission. */
@@ -249,7 +250,10 @@ export function allowsExpiry({ expiry: allowed }: OperationFields, expiry: AnyOp
   return expiry === 'keep' ? allowed === 'optional-or-keep' : allowed !== undefined
 }
 
-/** Builds an operation. The caller has checked that it has exactly the fields of its definition. */
+/**
+ * Builds an operation without validating it. The caller has checked that the given fields are exactly those that the
+ * operation `op` takes.
+ */
 export function createOperation(
   op: OperationName,
   key: Uint8Array,

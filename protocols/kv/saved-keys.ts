@@ -31,7 +31,7 @@ const PART_SIZE_BYTES_MAX = TREE_RECORD_SIZE_BYTES_MAX + 1024
  */
 export interface Part {
   readonly type: CollectionType
-  /** The part's index in its collection, from 0. */
+  /** A large collection is saved in several parts. This is the index of this part, from 0. */
   readonly number: number
   readonly isLast: boolean
 }
@@ -129,7 +129,10 @@ export class SavedKeyCursor {
     return viewOf(this.#memory, this.#offset + this.valueAt, this.end - this.valueAt)
   }
 
-  /** Moves the cursor to the key at the offset `start`. `count` has no meaning afterwards. */
+  /**
+   * Moves the cursor to the key at the byte offset `start`. The cursor's `count` property is no longer valid
+   * afterwards.
+   */
   seek(start: number): void {
     this.end = start
     this.next()

@@ -49,9 +49,15 @@ export type TransactionResult =
 
 export interface ProgramResult {
   readonly kind: 'program'
-  /** The revision of all keys that the program changed, or the partition's newest if it changed none. */
+  /**
+   * The revision (change number) of the keys that the program's Redis commands have changed. If they changed none, it
+   * is the partition's current revision.
+   */
   readonly revision: Revision
-  /** An encoded `ProgramOutput`. Undefined if the program was retried, and its output is no longer kept. */
+  /**
+   * The replies to a program (a batch of Redis commands), as an encoded `ProgramOutput`. Undefined if the program was
+   * retried, and its output is no longer kept.
+   */
   readonly output: Uint8Array | undefined
   /**
    * Whether blocked Redis commands (such as `BLPOP`) in the program's bucket are about to resume. They run before any
@@ -60,7 +66,7 @@ export interface ProgramResult {
   readonly hasOffers: boolean
 }
 
-/** The result of a command other than a plain set or delete. */
+/** The result of applying a command from the Raft log, other than a plain set or delete. */
 export type StoreResult =
   | TransactionResult
   | BlockResult

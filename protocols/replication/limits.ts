@@ -54,5 +54,8 @@ export const CONFIGURATION_LEARNER_COUNT_MAX = 7
  */
 export const NODE_HEARTBEAT_WOKEN_COUNT_MAX = PARTITION_COUNT_MAX + 1
 
-/** Consecutive log entries in one record on disk: enough for sixteen full appends that were received together. */
+/**
+ * The maximum number of consecutive log entries in one record on disk: enough for sixteen full appends that were
+ * received together.
+ */
 export const LOG_RUN_ENTRY_COUNT_MAX = 16 * APPEND_ENTRY_COUNT_MAX

@@ -225,8 +225,8 @@ export class Writer {
   }
 
   /**
-   * Like `finish`, but the values that were not copied are parts of the result. They must not be changed while it is in
-   * use.
+   * Returns the encoded bytes, like `finish`. But large values that the writer only refers to are not copied: they
+   * become separate parts of the result, and must not be changed while it is in use.
    * @param length an earlier value of `length`, taken between two top-level fields, to leave out all later fields
    */
   finishParts(length = this.length): Bytes {

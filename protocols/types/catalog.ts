@@ -15,7 +15,9 @@ export interface DatabaseCounts {
    */
   readonly keyCount: number
   readonly sizeBytes: number
-  /** The number of keys that were cleared but are still on disk. `clearedBytes` is their size. */
+  /**
+   * The number of keys that are still on disk although their database has been cleared. `clearedBytes` is their size.
+   */
   readonly clearedCount: number
   readonly clearedBytes: number
 }
@@ -45,9 +47,9 @@ export interface TreeCounts {
 }
 
 /**
- * A partition's logged time, and its counters of databases, buckets and trees. The lists are sorted by bucket, and omit
- * entries that are all 0. Plain keys (generation 0 of database 0) have no entry: their count is the partition's total
- * minus all other entries.
+ * A partition's metadata: the latest timestamp in its log, and its counters per database, per bucket and for
+ * collections' B+trees. The lists are sorted by bucket, and omit entries that are all 0. Database 0 has no entry until
+ * it is first cleared (generation 0): its key count is the partition's total minus all other entries.
  */
 export interface Catalog {
   /** The partition's logged time (the clock that its master writes into the log), as Unix time in ms. */
@@ -57,14 +59,21 @@ export interface Catalog {
   /** The counters of the records in which collections are stored as trees. Absent if there are no such records. */
   readonly trees?: readonly TreeCounts[]
   /**
-   * Deduplication sessions last used up to this time were dropped: the highest `CommandEntry.forgetMs` so far, if any.
+   * The sessions that deduplicate retried writes were dropped if they were last used at or before this time. It is the
+   * highest `CommandEntry.forgetMs` so far, if any.
    */
   readonly forgottenMs?: number
 }
 
-/** An out-of-range bucket number that marks the position of `forgottenMs` in an encoded catalog. */
+/**
+ * In an encoded catalog (a partition's key and byte counters), this out-of-range bucket number marks that the field
+ * `forgottenMs` follows.
+ */
 const END_OF_BUCKETS = BUCKET_COUNT
-/** An out-of-range bucket number that marks the start of the `TreeCounts` in an encoded catalog. */
+/**
+ * In an encoded catalog (a partition's key and byte counters), this out-of-range bucket number marks the start of the
+ * `TreeCounts`.
+ */
 const TREE_COUNTS = BUCKET_COUNT + 1
 
 /**
@@ -141,7 +150,10 @@ export function readCatalog(reader: Reader): Catalog {
   return catalog
 }
 
-/** @throws {DecodeError} if the catalog counts something outside these buckets */
+/**
+ * Checks that a catalog (a partition's counts per bucket) mentions only the buckets `first` to `last`.
+ * @throws {DecodeError} if it mentions another bucket
+ */
 export function checkCatalog({ databases, buckets, trees = [] }: Catalog, { first, last }: BucketRange): void {
   for (const { bucket } of [...databases, ...buckets, ...trees]) {
     if (bucket < first || bucket > last)

@@ -62,7 +62,10 @@ export interface BucketRange {
 
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0
 
-/** Checks a counter. This runs on hot paths, so it avoids `assert`, whose message would be built on every call. */
+/**
+ * Checks that `value` is a non-negative safe integer, and casts it to the type `Id`. This runs on hot paths, so it
+ * avoids `assert`, whose message would be built on every call.
+ */
 function count<Id>(name: string, value: number): Id {
   if (!isCount(value)) throw new AssertionError(`${name} must be a safe non-negative integer, got ${value}`)
   return value as Id

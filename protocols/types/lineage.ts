@@ -4,7 +4,10 @@
  * node's disk from a copy.
  */
 export const LINEAGE_MARK_COUNT_MAX = 32
-/** The exclusive upper bound of a mark, the 6-byte random number that a node adds to its disk at startup. */
+/**
+ * The exclusive upper bound of a lineage mark: a 6-byte random number that a node writes to its disk at startup, so
+ * that peers can tell the disk from copies of it.
+ */
 export const LINEAGE_MARK_MAX = 2 ** 48
 
 /**
@@ -18,10 +21,14 @@ export const LINEAGE_MARK_MAX = 2 ** 48
  * mark at its next start and be accepted.
  */
 export interface Lineage {
-  /** The total number of marks (random numbers, added at node starts), including those no longer stored. */
+  /**
+   * How many random numbers (marks) the node has added to its disk at startup, in order to tell the disk from its
+   * copies. Includes those no longer stored.
+   */
   readonly length: number
   /**
-   * The newest marks (random numbers, added at node starts), oldest first. At most `LINEAGE_MARK_COUNT_MAX` are kept.
+   * The newest of the random numbers (marks) that the node adds to its disk at startup, in order to tell the disk from
+   * its copies. Oldest first. At most `LINEAGE_MARK_COUNT_MAX` are kept.
    */
   readonly marks: readonly number[]
 }
@@ -48,12 +55,13 @@ export function newestMark({ length, marks }: Lineage): LineageMark | undefined 
 }
 
 /**
- * Compares the disk with this lineage to a disk that a peer accepted earlier, whose newest mark was `seen`.
+ * A lineage is the list of random numbers (marks) that a node has added to its disk, one at each start. Compares the
+ * disk with this lineage to a disk that a peer accepted earlier, whose newest mark was `seen`.
  * - `descends`: this disk is the accepted disk, perhaps in a later state.
  * - `behind`: this disk is an earlier state of the accepted disk, or a copy of an earlier state.
  * - `forked`: one of the two disks is a copy of the other, and both were used after the copy was made.
  * - `unknown`: the lineage no longer contains the mark at the position of `seen`, because too many marks were added
- *   later.
+ * later.
  */
 export function compareLineage(
   { length, marks }: Lineage,

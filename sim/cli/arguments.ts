@@ -27,7 +27,7 @@ export interface SimArguments {
   readonly jobs: number
   /** Whether to rerun the scenarios of earlier failures, which are saved in sim/seeds. */
   readonly kept: boolean
-  /** Run this many seeds derived from the commit, and as many derived from the date. */
+  /** If set, runs this many seeds derived from the current Git commit, and as many derived from today's date. */
   readonly fresh: number | undefined
   /** The profiles (features of random scenarios) that are enabled for every seed. */
   readonly profiles: readonly ProfileName[]
@@ -35,7 +35,7 @@ export interface SimArguments {
   readonly only: boolean
   /** The store workload selected by `--store KIND`. */
   readonly workload: Workload | undefined
-  /** Write new failures to sim/seeds. */
+  /** Whether newly found failures are saved in sim/seeds. */
   readonly keep: boolean
   readonly progress: boolean | undefined
   readonly operationsPerSecond: number | undefined

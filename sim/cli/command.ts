@@ -138,7 +138,9 @@ async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number
   return firstFailure === undefined ? OK : FAILED
 }
 
-/** The hash of a single run, or a hash of the hashes of all runs. */
+/**
+ * One fingerprint for all simulation runs: the trace hash of the only run, or else a hash of all runs' trace hashes.
+ */
 function combineHashes(jobs: readonly Job[], results: ReadonlyMap<Job, JobResult>): string {
   const hashes = jobs.flatMap((job) => results.get(job)?.traceHash ?? [])
   if (hashes.length === 1) return hashes[0]!

@@ -8,7 +8,7 @@ import type { Scenario, Workload } from '../scenario/index.js'
 import { loadScenario } from './files.js'
 import { TraceSink } from './trace-sink.js'
 
-/** Default duration of the faults, virtual µs. */
+/** The default length of the period in which a run injects faults, in µs of virtual time. */
 const TIME_US_DEFAULT = 10_000_000
 
 /** The options of one run. */
@@ -33,7 +33,10 @@ export interface JobResult {
   readonly traceHash: string
   readonly virtualUs: number
   readonly operations: number
-  /** Counters by name: the run's profiles, and the events of its clients, faults and logs. */
+  /**
+   * Statistics of the run, by name: which scenario features (profiles) it had, and how often each kind of client, fault
+   * and log event occurred.
+   */
   readonly totals: Readonly<Record<string, number>>
   /** The scenario's options as JSON, with the list of steps replaced by its length. */
   readonly options: string
@@ -50,8 +53,8 @@ export function buildScenario({ seed, file, profiles, timeUs, ...options }: Job)
 }
 
 /**
- * This job's contribution to the "seeds by profile" totals: 1 for each profile of a random scenario. `segments` counts
- * whenever the production log is used, even if another profile enabled it.
+ * This job's contribution to the "seeds by profile" totals: 1 for each feature (profile) of a random scenario. The
+ * profile `segments` counts whenever the nodes use the real segment log, even if another profile enabled that.
  */
 function countProfiles({ file, profiles }: Job, { segments }: Scenario): JobResult['totals'] {
   if (file !== undefined) return {}

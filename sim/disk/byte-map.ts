@@ -76,7 +76,10 @@ export class ByteMap implements ByteImage {
     return new ByteMap(this.#table)
   }
 
-  /** Call once when this map is no longer used: maps that share its table then need not copy it. */
+  /**
+   * Call once when this map is no longer used. Its copy-on-write clones then need not copy the shared entries on its
+   * account.
+   */
   release(): void {
     this.#table.owners--
   }

@@ -269,8 +269,9 @@ export class CheckedLog implements OpenDisk {
   }
 
   /**
-   * Reports a violation if a read's entries differ from the model's. A damaged entry has no value to compare, so it is
-   * passed to the host, which decides whether damage is expected.
+   * Reports a violation if the entries that a disk read has `found` differ from those that the reference model expects.
+   * A damaged entry has no value to compare. It is reported to `#host.onError` instead, which decides whether the
+   * simulation expects damage.
    */
   #compare(what: string, range: KeyRange, found: readonly RangeEntry[], expected: readonly DiskEntry[]): void {
     const known = found.map((entry, at) => {

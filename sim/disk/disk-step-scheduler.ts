@@ -12,15 +12,18 @@ export type StepKind = 'flush' | 'notify' | 'read'
  */
 export type DeferStep = (step: () => void, kind: StepKind, factor: number) => void
 
-/** Runs the steps of a disk one at a time, at the times that the simulation determines. */
+/**
+ * Runs a simulated disk's asynchronous steps, such as flushes and callbacks, one at a time and at the times that the
+ * simulation determines.
+ */
 export class DiskStepScheduler {
   readonly #defer: DeferStep
   readonly #run: () => void
   #isScheduled = false
   #isDeferring = false
   /**
-   * The callback that is scheduled for every step. `reset` replaces it, and an old callback that is still scheduled
-   * then does nothing.
+   * The callback that is scheduled for each of the simulated disk's actions. `reset` replaces it, and an old callback
+   * that is still scheduled then does nothing.
    */
   #step: () => void
 

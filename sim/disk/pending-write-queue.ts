@@ -23,8 +23,8 @@ interface Clear {
 }
 
 /**
- * Writes a batch or one chunk of a clear to the medium (the simulated disk). `cleared` lists a chunk's keys. Returns
- * the error, if any.
+ * Writes a batch, or one chunk of a range deletion (clear), to the simulated storage medium. For such a chunk,
+ * `cleared` lists its keys. Returns the error, if any.
  */
 export type WriteToMedium = (
   operations: readonly DiskOperation[],

@@ -28,7 +28,7 @@ const RANGES: Readonly<Record<RecordClass, readonly KeyRange[]>> = {
   ]
 }
 
-/** The non-empty records of a class, in byte order of their keys. */
+/** The non-empty records of one class (Raft log, data or metadata) in a disk image, in byte order of their keys. */
 export function recordsOf(image: ByteImage, recordClass: RecordClass): DiskEntry[] {
   return RANGES[recordClass].flatMap((range) => image.entries(range)).filter(({ value }) => value.length > 0)
 }

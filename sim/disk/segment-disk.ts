@@ -72,8 +72,8 @@ export class SegmentDisk extends VirtualDisk {
   /** True while `#scan` runs. Reads then call back synchronously, without taking virtual time. */
   #isScanning = false
   /**
-   * Whether `#model` includes a batch that may exist only in the page cache. It is durable once the next process
-   * rewrites it.
+   * Whether `#model` (the expected disk contents) includes a write batch that may exist only in the OS page cache. That
+   * batch becomes durable when the node restarts and writes it again.
    */
   #hasCachedBatch = false
 
@@ -237,8 +237,8 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * Clears a range. First restores records that fault injection removed from the database. Otherwise their deletion
-   * would not be reported, and the reference model would keep them.
+   * Deletes a key range. First restores the records in it that fault injection has removed. Otherwise the clear would
+   * not report them as deleted, and they would remain in `#model`, the expected content of the disk.
    */
   override clear(range: KeyRange, done: DiskDone): void {
     for (const id of this.#alteredIn(range)) {
@@ -248,7 +248,10 @@ export class SegmentDisk extends VirtualDisk {
     super.clear(range, done)
   }
 
-  /** Returns an image with all values inline, so that a start after `restore` needs no segment files. */
+  /**
+   * Returns a copy of the disk's contents with all values stored in the database itself, so that a node started after
+   * `restore` needs no segment files.
+   */
   override image(): DiskImage {
     return this.#model?.fork() ?? super.image()
   }
@@ -315,8 +318,8 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * Fails the next append and the next write of the database. Whether that append survives is up to the crash that
-   * follows.
+   * Makes the next append to a segment file fail, and also the next write to the database. The crash that follows
+   * decides whether the appended data survive.
    */
   override failNextWrite(error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
     super.failNextWrite(error, options)
@@ -344,7 +347,10 @@ export class SegmentDisk extends VirtualDisk {
       )
   }
 
-  /** Schedules one step of a file operation. An append has two steps, which together take as long as a flush. */
+  /**
+   * Schedules one step of a simulated file operation. An append has two steps, which together take as long as one
+   * simulated disk flush.
+   */
   #deferFiles(step: () => void, isRead: boolean): void {
     const unlessStalled = (): void => {
       if (isRead || this.#stalled === undefined) step()

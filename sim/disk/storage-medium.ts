@@ -28,8 +28,8 @@ export class StorageMedium {
   readonly #hooks: MediumHooks
   #visible = new ByteMap()
   /**
-   * The data that remain after a power failure. Undefined if the disk has not lied since the last power failure, in
-   * which case all visible data remain.
+   * The data that would remain after a power failure, if the disk has reported writes as durable without storing them.
+   * Undefined if it has not done so since the last power failure, in which case all visible data would remain.
    */
   #durable: ByteMap | undefined
   #lies = false
@@ -69,7 +69,7 @@ export class StorageMedium {
     return failure.error
   }
 
-  /** Writes like `write`, but never fails. */
+  /** Like `write`, but ignores injected faults, and so never fails. */
   writeWithoutFault(operations: readonly DiskOperation[], cleared: readonly Uint8Array[] | undefined): void {
     this.#apply(operations)
     if (cleared === undefined) this.#hooks.onDurable?.(operations)
@@ -124,8 +124,9 @@ export class StorageMedium {
   }
 
   /**
-   * Damages a record without calling the hooks. If the record is not durable yet, the damage is not durable either.
-   * @param value the visible value of `key` before the damage
+   * Damages the record at `key` by applying `operations` directly, without notifying the disk's hooks. If the record is
+   * not durable yet, the damage is not durable either.
+   * @param value the value that a read of `key` returned before the damage
    */
   damage(key: Uint8Array, value: Uint8Array, operations: readonly DiskOperation[]): void {
     this.#visible.apply(operations)

@@ -196,7 +196,10 @@ export class VirtualDisk implements Disk {
     return !this.#isStalled && !this.#pending.hasDueCallback && this.#pending.writeNext(this.#writeToMedium)
   }
 
-  /** Flushes until a callback is due, and calls it. Returns false if no callback is due and nothing can be flushed. */
+  /**
+   * Flushes pending writes until one has a completion callback due, and calls it. Returns false if no callback is due
+   * and nothing can be flushed.
+   */
   completeNext(): boolean {
     while (!this.#pending.callBack()) {
       if (!this.flushNext()) return false

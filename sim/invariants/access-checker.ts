@@ -5,13 +5,13 @@ import type { MapView, NodeModel } from './node-model.js'
 import type { ViolationReporter } from './reporter.js'
 
 /**
- * The invariants of invites, revoked nodes and tokens. They assume that a closed cluster is not opened again, which no
- * scenario can do.
+ * Checks the invariants of invites, revoked nodes and tokens. It assumes that a cluster that has become invite-only
+ * stays so, which holds in every scenario.
  */
 export class AccessChecker {
   /**
-   * The newest map that was durable on any node. Nodes skip epochs, so several changes may lie between two of these
-   * maps.
+   * The newest cluster map that was durable on any node. Nodes may skip map versions (epochs), so one value of this
+   * field can differ from the previous one by several changes.
    */
   newest: MapView | undefined
   readonly #reporter: ViolationReporter

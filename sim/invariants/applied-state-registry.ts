@@ -32,7 +32,10 @@ export class AppliedStateRegistry {
     return this.#byApplied.size
   }
 
-  /** Records a replica's state. @returns how it differs from the first state recorded at this index, or undefined */
+  /**
+   * Records the digest of a replica's state at the log index `applied`. All replicas must have the same state there.
+   * @returns how the state differs from the first one recorded at this index, or undefined if it does not
+   */
   record(applied: number, state: ReplicaStateDigest): string | undefined {
     const first = this.#byApplied.get(applied)
     if (first === undefined) {

@@ -15,11 +15,14 @@ import type { ReplicaModel } from './replica-model.js'
  * side holds the current data. The other can receive a snapshot.
  */
 export class BucketDigestTable {
-  /** Maps the hash of each record's key to the hash that the record adds to its bucket's sum. */
+  /**
+   * For each disk record, maps the hash of its key to the hash of the whole record. A bucket's digest is the sum of its
+   * records' hashes.
+   */
   readonly #records = new Map<number, number>()
   /**
-   * The sum of record hashes for each of a bucket's two key ranges on disk: first the front ranges of all buckets, then
-   * the back ranges. `#counts` has the same order.
+   * The sums of record hashes, by bucket. Each bucket has two key ranges on disk, called front and back, with one sum
+   * each. The array has the front ranges of all buckets first, then the back ranges. `#counts` has the same order.
    */
   readonly #sums = new Array<number>(2 * BUCKET_COUNT).fill(0)
   readonly #counts = new Array<number>(2 * BUCKET_COUNT).fill(0)

@@ -120,9 +120,9 @@ export class ClusterChecker implements ClusterHistory {
   }
 
   /**
-   * A replica marks its state as incomplete, because a snapshot will overwrite it. If the state has keys, this is a
-   * violation: the snapshot should have been written beside the old state. The only exception is a disk that has no
-   * free space for both.
+   * Called when a replica marks its stored state as incomplete in order to overwrite it with a snapshot. Reports a
+   * violation if that state has keys: the replica should have kept it until the whole snapshot was on disk. The only
+   * exception is a disk that has no free space for both.
    */
   checkInstall({ node, partition, installing, stateRecord, keyCount }: ReplicaModel): void {
     if (!installing && stateRecord !== undefined && keyCount > 0 && !this.shortOfSpace.has(node))
@@ -229,8 +229,8 @@ export class ClusterChecker implements ClusterHistory {
 
   /**
    * Whether the replica's partition no longer exists. Called for a replica that is missing from the disk after a
-   * restart. If the partition is gone, the node deleted the replica but crashed before the disk confirmed the deletion,
-   * so these checks were never told of the deletion.
+   * restart. If the partition is gone, that is no violation: the node deleted the replica, but crashed before the disk
+   * confirmed the deletion, so this checker never saw it.
    */
   isOver(found: NodeModel, { partition, range }: ReplicaModel): boolean {
     if (partition === SYSTEM_PARTITION) return false

@@ -39,7 +39,7 @@ export class DurableLog {
 
   /**
    * If the log ends at `index`, the term of its last entry. Undefined if it ends elsewhere, or if entries were replaced
-   * since the last `settle`.
+   * and `settle` has not yet recomputed the log's terms.
    */
   lastTermAt(index: number): number | undefined {
     return !this.#isStale && this.runs.last === index ? this.runs.lastTerm : undefined
@@ -79,7 +79,7 @@ export class DurableLog {
   }
 
   /**
-   * Rebuilds `runs` from the records, if needed.
+   * Rebuilds `runs`, the run-length encoded terms of the log's entries, from the disk records if those have changed.
    * @returns the previous log if entries were replaced or removed; undefined if it was only extended or compacted
    */
   settle(): RunLengthTermLog | undefined {

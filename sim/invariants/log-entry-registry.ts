@@ -49,7 +49,7 @@ export class LogEntryRegistry {
     return undefined
   }
 
-  /** Whether `prune` should be called. */
+  /** Whether enough log entries have been added since the last `prune` to call it again. */
   get isPruneDue(): boolean {
     return this.#highest - this.#prunedAt >= PRUNE_EVERY
   }

@@ -16,7 +16,7 @@ export const INVARIANTS = {
   'log-matching': 'entries with the same index and term are equal everywhere',
   /** An entry that a node reports as committed is on the disks of a majority of the voters. */
   'commit-durability': 'a committed entry is durable on a majority',
-  /** A master counts replicas only for entries of its own term (Raft paper, figure 8). */
+  /** A master commits an entry by counting its replicas only if the entry is of its own term (Raft paper, figure 8). */
   'commit-own-term': 'a master counts replicas only for entries of its own term',
   /** The first committed entry at an index is the only one, on every node (state machine safety). */
   'committed-prefix': 'one committed entry per index, ever',
@@ -67,7 +67,7 @@ export const INVARIANTS = {
    * as uninvited.
    */
   'invited-only': 'a closed cluster admits no peer without an invite',
-  /** Applies to a node as soon as the revocation is in its durable map. */
+  /** A node has to obey this invariant as soon as the cluster map on its disk contains the revocation. */
   'revoked-shut-out': 'a revoked peer is sent nothing but handshakes and rejections',
   'token-stays-revoked': 'a revoked token never returns',
   /** At the end all replicas of a partition are equal byte by byte. */
@@ -91,8 +91,8 @@ export const RUN_GUARANTEES = {
    */
   'vague-age': 'in a healed cluster every node reports a maximum age for its local reads',
   /**
-   * A plan (a change to the number of partitions) is completed or reverted, and every node has the replicas that the
-   * cluster map assigns to it.
+   * After the simulator has ended all faults, every plan (a change to the number of partitions) is completed or
+   * reverted, and every node has the replicas that the cluster map assigns to it.
    */
   plan: 'a healed cluster completes or reverts its plans',
   /**
@@ -107,8 +107,8 @@ export const RUN_GUARANTEES = {
    */
   'zone-steps': 'no placement and no step of a move spreads a group worse than it has to',
   /**
-   * At the end of a run, a zone that the cluster claims it can lose is killed. All keys must stay readable and
-   * writable.
+   * At the end of a run, the simulator kills all nodes of a zone whose loss the cluster claims to tolerate. All keys
+   * must stay readable and writable.
    */
   'zone-claim': 'a node says that a zone may fail exactly if that is true',
   /** Every admin command gets a timely and correct response, and its effect persists. */
@@ -120,8 +120,8 @@ export const RUN_GUARANTEES = {
    */
   'newest-request': 'the cluster follows the newest file edit or command for each setting',
   /**
-   * Each node must correctly report how many node failures the cluster tolerates, who each partition's master is, and
-   * that no plan is running.
+   * After the simulator has ended all faults, each node must correctly report how many node failures the cluster
+   * tolerates, who each partition's master is, and that no plan (resharding) is running.
    */
   status: 'the status that a node reports for a healed cluster is correct',
   /**
@@ -135,7 +135,7 @@ export const RUN_GUARANTEES = {
    * revocation must not be applied later either.
    */
   revocation: 'no default read or write succeeds that began after its token was revoked',
-  /** Requests get responses, and all keys can be read and written again. */
+  /** After the simulator has ended all faults, requests get responses, and all keys can be read and written again. */
   liveness: 'a healed cluster makes progress',
   membership: 'in a healed cluster all running nodes consider each other alive',
   /**
@@ -144,8 +144,9 @@ export const RUN_GUARANTEES = {
    */
   'one-self': 'a copy of a node is never ready',
   /**
-   * This check and the next run only if all nodes start with `--expect N` (`Scenario.alike`). With faults, 2N empty
-   * nodes could form two clusters, so such a scenario has fewer than 2N starts on an empty disk, or no faults.
+   * This check and the next run only if all nodes start with `--expect N` (`Scenario.alike`). With faults, 2N nodes
+   * that start on empty disks could form two clusters. So such a scenario either has fewer than 2N such starts, or no
+   * faults.
    */
   'one-cluster': 'nodes that start alike bootstrap one cluster',
   'bootstrap-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
@@ -156,11 +157,13 @@ export const RUN_GUARANTEES = {
   /** No request is still in progress, and a node keeps per-peer state only for the peers that it knows. */
   'counted-out': 'an idle node keeps no data of finished requests',
   /**
-   * Applies only to runs on the production `SegmentLog` (profile `segments`). Checked at every read and every crash, by
-   * `sim/disk/segment-disk.ts`.
+   * This invariant applies only to runs that use the production `SegmentLog` as their disk (profile `segments`).
+   * `sim/disk/segment-disk.ts` checks it at every read and every crash.
    */
   'disk-contract': 'the real log gives back what it has acknowledged, and fails only after a fault',
-  /** This check and the next two run only in scenarios with a `damage` step. */
+  /**
+   * This check, `damage-healed` and `needless-resync` run only in scenarios that corrupt stored data (a `damage` step).
+   */
   'nothing-lost': 'no client is told that a value is lost while a good copy was left',
   /**
    * If no replica has an intact value, or no majority agrees on one, a client's set or delete must clear the damage.

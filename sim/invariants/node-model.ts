@@ -12,7 +12,7 @@ export interface MapView {
    * split.
    */
   readonly initialPartitionCount: number
-  /** Sorted by their ranges of buckets (hash slots). */
+  /** The partitions of the cluster map, sorted by their ranges of buckets (hash slots). */
   readonly partitions: ReadonlyArray<Pick<MapPartition, 'id' | 'range' | 'merge'>>
   /**
    * The running plan (a change to another number of partitions), or else the most recent one. Undefined if there has
@@ -74,7 +74,10 @@ export class NodeModel {
     return replica
   }
 
-  /** Takes over a replica from an earlier model of the same disk. */
+  /**
+   * Adds a replica's model to this node's model. The replica comes from an earlier model of the same node, such as that
+   * of its previous process.
+   */
   adopt(replica: ReplicaModel): void {
     this.drop(replica.partition)
     this.replicas.set(replica.partition, replica)

@@ -27,7 +27,10 @@ export interface MasterTerm {
  */
 const BIRTH = { index: 1, term: 1, firstTerm: 2 }
 
-/** The history of one partition in the whole cluster. */
+/**
+ * What all nodes together have reported about one partition during a run, such as its log entries, applied states and
+ * Raft configurations. Invariants are checked against it.
+ */
 export class PartitionHistory {
   readonly partition: number
   readonly entries = new LogEntryRegistry()
@@ -68,8 +71,8 @@ export class PartitionHistory {
   #mastersVoters: readonly number[] | undefined
 
   /**
-   * @param isFromSplit whether a split created the partition. Its first entry then stands for its initial state, and
-   * the node that proposed the split is the master of term 2.
+   * @param isFromSplit whether a split created the partition. If so, its log begins with an entry that represents the
+   * state inherited in the split, and the node that proposed the split is the master of term 2.
    */
   constructor(partition: number, reporter: ViolationReporter, names: MemberNameTable, isFromSplit: boolean) {
     this.#names = names
@@ -159,8 +162,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Drops the node's pending `#doubtfulCommit` (an entry committed without a known durable majority) when its process
-   * ends. It is not reported, because a Raft configuration that was only in memory may have justified the commit.
+   * Called when a node's process ends. If the node was suspected of committing an entry that was not durable on a
+   * majority (`#doubtfulCommit`), drops the suspicion without reporting it: a Raft configuration that was only in the
+   * node's memory may have justified the commit.
    */
   forgetDoubt(node: string): void {
     if (this.#doubtfulCommit?.node === node) this.#doubtfulCommit = undefined
@@ -310,8 +314,8 @@ export class PartitionHistory {
   }
 
   /**
-   * Checks that an entry is durable on a majority, either of the voters in force at the entry or of the voters that the
-   * master now counts.
+   * Checks that a log entry is durable on a majority of voters, either in the Raft configuration at that entry or in
+   * the master's current configuration.
    */
   #checkMajority(
     node: string,

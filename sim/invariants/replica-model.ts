@@ -70,8 +70,8 @@ export class ReplicaModel {
   checkedCommit = 0
   /** The candidates to which this replica has sent a vote, by term. */
   votes = new Map<number, string>()
-  // The newest values seen in the node's disk writes, messages and reports. `NodeEventDetector` uses them to avoid
-  // announcing an event twice:
+  // The following fields hold the newest term, vote and log indexes seen in the node's disk writes, messages and status
+  // reports. `NodeEventDetector` uses them to avoid announcing an event twice.
   submittedTerm = 0
   submittedVote = 0
   knownCommit = 0
@@ -161,7 +161,8 @@ export class ReplicaModel {
   }
 
   /**
-   * After a restart, copies the values that cannot be read from the disk.
+   * After a node's restart, carries over the facts about this replica that are not on its disk, such as the votes that
+   * it has granted.
    * @param before this replica's model from before the restart
    */
   follow(before: ReplicaModel): void {

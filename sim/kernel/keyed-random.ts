@@ -56,8 +56,8 @@ const UNIT = 65_536
 /** -ln(1 - i / 256) in units of 2^-16, up to i = 255: the quantiles of the exponential distribution. */
 const EXPONENTIAL: Int32Array = quantiles()
 /**
- * ln 256, the table's last entry. The exponential distribution is memoryless, so a sample beyond the table is ln 256
- * plus a new sample.
+ * ln 256, the last entry of the quantile table `EXPONENTIAL`. The exponential distribution is memoryless, so a sample
+ * beyond the table is ln 256 plus a new sample.
  */
 const BEYOND = EXPONENTIAL[STEPS - 1]!
 

@@ -8,23 +8,24 @@ import type { RegisterOperation } from './register.js'
 export interface Block {
   readonly kind: 'value' | 'delete' | 'missing'
   /**
-   * The latest time at which one of this block's operations was called. Any block with an operation that returned
-   * before this time must be linearized before this block.
+   * A block is a group of operations that are adjacent in every linearization. This is the latest time at which one of
+   * them was called. Any block with an operation that returned before this time must be linearized before this block.
    */
   readonly lastCall: number
   /**
-   * The earliest time at which one of this block's operations returned. Any block with an operation called after this
-   * time must be linearized after this block. The time is Infinity for a delete with an unknown outcome; a
-   * linearization is allowed to omit such a delete.
+   * The earliest time at which one of this block's operations (such as a set, and the gets that saw its value)
+   * returned. Any block with an operation called after this time must be linearized after this block. The time is
+   * Infinity for a delete with an unknown outcome; a linearization is allowed to omit such a delete.
    */
   readonly firstReturn: number
   /**
-   * The indexes of the block's operations in the history: the `set` first, then the gets in the order of their calls.
+   * The indexes in the history of this block's operations (such as a `set`, and the gets that returned its value): the
+   * `set` first, then the gets in the order of their calls.
    */
   readonly positions: readonly number[]
   /**
-   * Whether the block's operations can be linearized at all. False if its gets returned a value that was never set, or
-   * returned the value before it was set.
+   * Whether this block (a set together with the gets that returned its value) can be linearized at all. False if its
+   * gets returned a value that was never set, or returned the value before it was set.
    */
   readonly isPossible: boolean
   isPlaced: boolean

@@ -19,7 +19,10 @@ const ROUND_GROWTH = 4
 export interface KeysResult {
   /** `illegal` if the history of any key is illegal; otherwise `unknown` if the search for any key reached a limit. */
   readonly verdict: Verdict
-  /** The first key whose history has the verdict in `verdict`; undefined if all histories are linearizable. */
+  /**
+   * The first key whose history caused the overall `verdict` (`illegal` or `unknown`). Undefined if all histories are
+   * linearizable.
+   */
   readonly key: string | undefined
   /**
    * The result for each key, in the order of the histories. The search stops at the first illegal history; keys still
@@ -28,7 +31,7 @@ export interface KeysResult {
   readonly perKey: ReadonlyMap<string, CheckResult>
 }
 
-/** Whether one key's history is linearizable. Positions in the result are those of `history`. */
+/** Checks whether one key's history is linearizable. The result refers to operations by their indexes in `history`. */
 export function checkRegisterHistory(
   history: readonly RegisterOperation[],
   limits: CheckLimits = DEFAULT_CHECK_LIMITS
@@ -61,8 +64,9 @@ export function checkByKey(
 }
 
 /**
- * Like `checkByKey`, but for any `model`, not just registers. Each history belongs to one independent part of the
- * system under test, such as one key. Searches in rounds until one history is found to be illegal.
+ * Checks several histories for linearizability, like `checkByKey`, but against any `model`, not just registers. Each
+ * history belongs to one independent part of the system under test, such as one key. The search alternates between the
+ * histories, and stops as soon as one is found to be illegal.
  */
 export function checkParts<State extends string | number | undefined, Operation extends Interval>(
   model: Model<State, Operation>,

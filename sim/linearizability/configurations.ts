@@ -20,7 +20,10 @@ export class VisitedConfigurationSet {
   readonly #rowWords: number
   readonly #memoryBytesMax: number
   #rows: Uint32Array
-  /** The hash table, with linear probing. Each slot has a row number + 1, or 0 if the slot is free. */
+  /**
+   * The hash table, with linear probing. Each slot holds 1 + the number of an entry in `#rows`, or 0 if the slot is
+   * free.
+   */
   #slots: Int32Array
   #count = 0
   #hash = 0

@@ -35,9 +35,9 @@ export type Verdict = 'ok' | 'illegal' | 'unknown'
 export interface CheckResult {
   readonly verdict: Verdict
   /**
-   * Positions in the history. If the verdict is `ok`, they form a linearization of all operations that returned, and of
-   * the operations with unknown outcome that must have taken effect. Otherwise they form the longest prefix of a
-   * linearization that was found.
+   * Operations, given as indexes into the history. If the verdict is `ok`, they form a linearization of all operations
+   * that returned, and of the operations with unknown outcome that must have taken effect. Otherwise they form the
+   * longest prefix of a linearization that was found.
    */
   readonly order: readonly number[]
   /**
@@ -62,5 +62,8 @@ export interface CheckLimits {
   readonly memoryBytesMax: number
 }
 
-/** `stepsMax` is fifteen times the 330,000 steps that the hardest known history needs. */
+/**
+ * The default limits of the linearizability search. `stepsMax` is fifteen times the 330,000 steps that the hardest
+ * known history needs.
+ */
 export const DEFAULT_CHECK_LIMITS: CheckLimits = { stepsMax: 5_000_000, memoryBytesMax: 256 * 1024 * 1024 }

@@ -78,8 +78,8 @@ class LinearizationSearch<State extends string | number | undefined, Operation e
         node = tried === 'placed' ? this.#events.first : this.#events.next(node)
         continue
       }
-      // `node` is the return event of an unplaced operation. Only operations that were called before that return can be
-      // placed next. All of them have been tried, so backtrack: undo the last write.
+      // `node` is the return event of an operation that is not linearized yet. Only operations that were called before
+      // that return can come next. All of them have been tried, so backtrack: undo the last write.
       this.#remember(node)
       const write = this.#backtrack()
       if (write === undefined) return this.#end('illegal', undefined)

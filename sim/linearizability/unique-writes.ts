@@ -34,7 +34,8 @@ function orderBlocks(blocks: readonly Block[]): number[] | undefined {
     queue.place(block)
     for (const position of block.positions) order.push(position)
   }
-  // At the start of each iteration, the register is empty: no block has been placed yet, or the last one was a delete.
+  // At the start of each iteration, the key has no value: no block (group of adjacent operations) has been added to
+  // `order` yet, or the last one was a delete.
   while (queue.unplacedCount > 0) {
     for (let block = queue.nextMissing(); block !== undefined; block = queue.nextMissing()) place(block)
     for (let block = queue.nextValue(); block !== undefined; block = queue.nextValue()) place(block)
@@ -83,9 +84,10 @@ class BlockQueue {
 
   nextValue(): Block | undefined {
     if (this.#isReady(this.#values[this.#valueIndex])) return this.#values[this.#valueIndex++]
-    // The remaining candidates are blocks in which one operation returned before another was called (Gibbons and
-    // Korach's "forward zone"); `#values` omits them. Such a block can come next only if its last call is no later than
-    // every return in the other blocks that are not yet linearized.
+    // A block is a write together with the reads that returned its value. The remaining candidates are blocks in which
+    // one operation returned before another was called (Gibbons and Korach's "forward zone"); `#values` omits them.
+    // Such a block can come next only if its last call is no later than every return in the other blocks that are not
+    // yet linearized.
     const block = this.#byReturn[this.#first]
     return block?.kind === 'value' && block.isPossible && block.lastCall <= this.#returnAt(this.#second)
       ? block

@@ -1,7 +1,7 @@
 import type { PeerId } from '../../src/base/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 
-/** A message that a core (the membership protocol of one member) sends. */
+/** A SWIM message that a simulated member sends, and its recipient. */
 export interface Outgoing {
   readonly to: PeerId
   readonly message: MembershipMessage
@@ -27,8 +27,8 @@ export class BlockedMemberBuffer {
   #isStalled = false
 
   /**
-   * Whether the blocked member has tried to send a probe. Its probe loop then stands still until the member is
-   * released.
+   * Whether the member has tried to send a SWIM probe while the simulation blocks its messages. If so, it starts no
+   * further probes until it is unblocked.
    */
   get isStalled(): boolean {
     return this.#isStalled

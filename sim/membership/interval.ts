@@ -11,7 +11,10 @@ const END_MS = 120_000
 export interface IntervalCell {
   readonly seed: string
   readonly mode: Mode
-  /** The number of members that are blocked, the same ones each time (Lifeguard's C). */
+  /**
+   * The number of members whose messages the experiment repeatedly blocks, the same members each time (C in the
+   * Lifeguard paper).
+   */
   readonly anomalous: number
   /** How long the anomalous members are blocked each time, in ms (Lifeguard's D). */
   readonly durationMs: number

@@ -2,8 +2,8 @@ import type { MemberNode } from './node.js'
 import type { MembershipWorld } from './world.js'
 
 /**
- * The results of the simulated workloads W9 to W12 (in `workloads/`), in which some members crash or have bad
- * connections.
+ * Counts of members that were declared dead in a simulation in which some members crash or have bad connections
+ * (workloads W9 to W12 in `workloads/`).
  */
 export interface RemovalCounts {
   /** How often a healthy member considered another healthy member dead. */

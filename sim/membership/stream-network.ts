@@ -142,8 +142,8 @@ export class StreamNetwork {
 }
 
 /**
- * The simulated time as the membership protocol sees it. It is rounded down to whole milliseconds, so that a timer can
- * fire at exactly a core's deadline.
+ * The simulated time as the membership protocol sees it. It is rounded down to an integer number of ms, so that a timer
+ * can fire at exactly the deadline that the protocol has set.
  */
 export const flooredNowMs = (queue: EventQueue): number => Math.floor(queue.nowUs / 1000)
 

@@ -26,7 +26,8 @@ export class SuspicionFilter {
   }
 
   /**
-   * Returns the message without the suspicions that only the buddy system would have attached.
+   * Returns the message without the suspicions that are only in it because of Lifeguard's buddy system, which tells a
+   * suspected member directly that it is suspected.
    * @param memberCount the number of members that the sender knows
    */
   strip(to: PeerId, message: MembershipMessage, memberCount: number): MembershipMessage {

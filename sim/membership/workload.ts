@@ -28,7 +28,10 @@ export interface WorkloadReport {
   readonly virtualS: number
 }
 
-/** An experiment, whose results are one or more rows of `src/core/membership/SCALE.md`, "Figures". */
+/**
+ * A simulated experiment on the membership protocol. Its results are one or more table rows in
+ * `src/core/membership/SCALE.md`, "Figures".
+ */
 export interface Workload {
   readonly id: string
   /** A short description of what the experiment measures. */

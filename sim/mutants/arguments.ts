@@ -10,7 +10,9 @@ export interface MutantArguments {
   readonly only: readonly string[] | undefined
   /** Maximum number of seeds that are tried for each mutant, even if its own limit is higher. */
   readonly seedsMax: number
-  /** Number of random scenarios that the unmodified program must pass, as a control experiment. */
+  /**
+   * The number of random scenarios that the code without any mutant (planted bug) must pass, as a control experiment.
+   */
   readonly control: number
   /** Number of mutants that are tried in parallel. */
   readonly jobs: number

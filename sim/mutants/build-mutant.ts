@@ -15,10 +15,16 @@ export interface Checkout {
 
 /** A copy of the compiled program in its own directory, with the edits applied. */
 export interface MutantBuild {
-  /** The directory of the copy. It contains `package.json`, `node_modules` and `dist`, but no sources. */
+  /**
+   * The directory of the mutated copy of the compiled program. It contains `package.json`, `node_modules` and `dist`,
+   * but no sources.
+   */
   readonly root: string
   readonly simulator: string
-  /** Deletes the copy. If this is never called, the copy is deleted when the process exits. */
+  /**
+   * Deletes the mutant's copy of the compiled program. If this is never called, the copy is deleted when the process
+   * exits.
+   */
   remove(): void
 }
 

@@ -80,7 +80,10 @@ export async function simulate(
   }
 }
 
-/** Derives the result from the end of the output and the exit code. */
+/**
+ * Determines from a simulator process's output and exit code whether its runs passed, violated an invariant, or did not
+ * finish.
+ */
 export function readVerdict(output: string, code: number | null): Verdict {
   const [, traceHash] = /^trace hash ([0-9a-f]+)$/m.exec(output) ?? []
   if (code === 0 && traceHash !== undefined) return { kind: 'passed', traceHash }

@@ -48,7 +48,10 @@ function cellsOf(result: Outcome['result']): string {
   }
 }
 
-/** The row of the unmodified program, with its number of alarms (runs that failed without any planted bug). */
+/**
+ * The result table's row for the control run, in which no bug was planted. `alarms` is the number of runs that failed
+ * anyway (false positives).
+ */
 export function controlRow(alarms: number, runs: number, seconds: number): string {
   return `| *unmodified* | | ${alarms} alarms in ${runs} | | ${seconds.toFixed(0)} |`
 }

@@ -33,14 +33,14 @@ const GROUP_SEEDS_MAX = 80
 export class BaselineRunner {
   readonly #simulator: string
   readonly #verdicts = new Map<string, Promise<Verdict>>()
-  /** Failures without any mutant, by seed or scenario. */
+  /** The simulator runs that fail even without a planted bug (false alarms): the failure, by seed or scenario. */
   readonly alarms = new Map<string, string>()
 
   constructor(simulator: string) {
     this.#simulator = simulator
   }
 
-  /** Whether a run passes without any mutant. */
+  /** Whether a simulation run passes on the unmodified code, without any planted bug (mutant). */
   async passes(run: RunRange): Promise<boolean> {
     const name = nameOf(run, run.from)
     let verdict = this.#verdicts.get(name)
@@ -54,7 +54,10 @@ export class BaselineRunner {
     return said.kind === 'passed'
   }
 
-  /** Whether two processes run the same seeds identically without any mutant. */
+  /**
+   * Whether two simulator processes produce identical runs for the same seeds, on the code without any planted bug
+   * (mutant).
+   */
   async isDeterministic(runs: RunRange): Promise<boolean> {
     const first = await simulate(this.#simulator, runs)
     const second = await simulate(this.#simulator, runs)
@@ -63,7 +66,10 @@ export class BaselineRunner {
     return isSame
   }
 
-  /** Runs seeds 1 … `count` on the unmodified program, and records every failure in `alarms`. */
+  /**
+   * Runs the simulator with seeds 1 … `count` on the code without any mutant (planted bug), and records every failure
+   * in `alarms`.
+   */
   async runSeeds(count: number): Promise<void> {
     for (let from = 1; from <= count;) {
       const group = Math.min(GROUP_SEEDS_MAX, count - from + 1)
@@ -79,7 +85,10 @@ export class BaselineRunner {
 export interface MutantTestOptions {
   readonly checkout: Checkout
   readonly control: BaselineRunner
-  /** Maximum number of seeds, even if the mutant's own limit is higher. */
+  /**
+   * The maximum number of simulation seeds to try on each mutant (planted bug), even if the mutant's own limit is
+   * higher.
+   */
   readonly seedsMax: number
   /** Called with the number of seeds that a mutant has survived so far. */
   readonly survived: (mutant: Mutant, seeds: number) => void
@@ -142,8 +151,8 @@ async function search(
 }
 
 /**
- * Searches a range of runs for one that fails with the mutant but passes without it. Returns undefined if there is
- * none.
+ * Searches a range of simulator runs for one that fails with the mutant (a planted bug) but passes without it. Returns
+ * undefined if there is none.
  */
 async function searchRange(
   mutant: Mutant,

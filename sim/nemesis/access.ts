@@ -74,9 +74,9 @@ export function accessScenario(seed: string, options: DrawOptions): Scenario {
 }
 
 /**
- * Draws a scenario in which tokens are added and revoked, during the faults of other kinds of scenarios. Just before
- * most revocations a node is stopped or isolated, so that it returns with the token in its map. Just after some, all
- * nodes lose power, or a master does.
+ * Generates a scenario in which tokens are added and revoked, during the faults of other kinds of scenarios. Just
+ * before most revocations, a node is stopped or isolated, so that it returns with the token still in its cluster map.
+ * Just after some revocations, all nodes lose power, or a master does.
  */
 export function revokingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/revocations`)
@@ -91,7 +91,10 @@ export function revokingScenario(seed: string, options: DrawOptions): Scenario {
   return drawRevocations(random, { ...base, name: `revocations ${seed}`, about, steps })
 }
 
-/** Adds the tokens of `revokingScenario`, and the faults around their revocation. */
+/**
+ * Extends a scenario with steps that create and revoke access tokens, and with faults around each revocation, as in
+ * `revokingScenario`.
+ */
 export const addRevocations = (seed: string, base: Scenario): Scenario =>
   drawRevocations(new Prng(`${seed}/revocations`), base)
 
@@ -133,7 +136,7 @@ function drawRevocations(random: Prng, base: Scenario): Scenario {
   return addFaults(base, steps)
 }
 
-/** A short fault that may interrupt a change of the map, or make a node retry its request. */
+/** Picks a random short fault that may interrupt a change of the cluster map, or make a node retry its request. */
 function drawFault(random: Prng): Action {
   const [node, forUs] = [random.pick(['coordinator', 'any running']), random.between(1, 2 * US_PER_S)]
   return random.pick<Action>([

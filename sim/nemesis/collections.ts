@@ -15,8 +15,8 @@ import { addWorkloads } from './store.js'
 const DURATION_US_MAX = 1_500_000
 
 /**
- * Draws a scenario in which clients run Redis programs and blocking commands. Five seeds of eight have the faults of
- * `scalingScenario`, two have queues whose order is checked, and one has damaged records.
+ * Generates a random scenario in which clients run Redis commands, including blocking ones. Five in eight seeds have
+ * the faults of `scalingScenario`, two have queues whose order is checked, and one has damaged records.
  */
 export function collectionsScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/collections`)
@@ -67,8 +67,8 @@ function drawFaultyScenario(seed: string, options: DrawOptions, random: Prng): S
 }
 
 /**
- * Draws a scenario for checking the order of queues: processes end and partitions split, merge and move, but there are
- * no message delays or clock faults.
+ * Generates a random scenario for checking that queues (Redis lists) keep their order. Processes end, and partitions
+ * split, merge and move, but there are no message delays or clock faults.
  */
 function drawOrderlyScenario(seed: string, options: DrawOptions, random: Prng): Scenario {
   const base = scaling(seed, options, random)
@@ -91,8 +91,8 @@ function drawOrderlyScenario(seed: string, options: DrawOptions, random: Prng): 
 }
 
 /**
- * Draws a scenario with detectably damaged records. Forged and destroyed values are omitted: they affect only cold keys
- * (which ordinary clients never use), and `--damage` already tests those.
+ * Generates a random scenario with disk damage that nodes can detect. Damage that forges or destroys values is left
+ * out: it affects only cold keys (which ordinary clients never use), and `--damage` already tests it.
  */
 function drawDamagedScenario(seed: string, options: DrawOptions): Scenario {
   const base = damagingScenario(seed, { ...options, durationUs: Math.min(options.durationUs, 2 * DURATION_US_MAX) })

@@ -13,7 +13,10 @@ const FAULT_KINDS = ['pause', 'pause-master', 'split', 'isolate-master', 'crash'
 /** Minimum duration of the clients and faults, in µs: about as long as a deploy takes to replace three nodes. */
 const DURATION_US_MIN = 15_000_000
 
-/** A rolling deploy onto empty disks. Half of the seeds have other faults too. */
+/**
+ * Generates a scenario with a rolling deploy that replaces each node by one with an empty disk. For half of the seeds,
+ * the scenario injects other faults too.
+ */
 export function deployScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/deploys`)
   const nodes = options.nodes ?? random.pick([3, 3, 3, 3, 4, 5])

@@ -282,7 +282,8 @@ export function drawFaults(
       action
     })
   }
-  // Without these steps, crashed nodes that have no restart time could stay down until the end.
+  // Every 2 s, start all stopped nodes and then heal the network. Otherwise crashed nodes that have no restart time
+  // could stay down until the end.
   for (let atUs = 2_000_000; atUs < setting.durationUs; atUs += 2_000_000) {
     steps.push(
       { when: { kind: 'at', atUs }, action: { do: 'start-all' } },
@@ -329,7 +330,7 @@ const SCALING_EVENTS: ReadonlyArray<(When & { kind: 'on' })['event']> = [
   'map-finish-appended'
 ]
 
-/** Draws faults in the middle of splits and merges. */
+/** Generates random faults that strike in the middle of partition splits and merges. */
 export function drawScalingFaults(random: Prng, durationUs: number): Drawn[] {
   const events = random.shuffle([...SCALING_EVENTS]).slice(0, random.between(1, 5))
   // A partition is sealed (closed for reads and writes) before a merge. If a follower's disk stalls for longer than the

@@ -74,8 +74,8 @@ export function drawScenario(seed: string, options: DrawOptions): Scenario {
 }
 
 /**
- * The faults that are combined with false gossip. After each of them, nodes may disagree about which node is master,
- * and only a quorum can decide.
+ * The kinds of scenario steps that are combined with false gossip. After each of them, nodes may disagree about which
+ * node is master, and only a quorum can decide.
  */
 const KINDS_BESIDE_LIES = ['pause', 'pause-master', 'split', 'isolate-master', 'crash', 'rumour', 'heal', 'start-all']
 /** The longest gap between two false gossip messages, in µs of virtual time. */
@@ -328,7 +328,10 @@ export const withTwoPartitionsAtMost = (base: Scenario): Scenario => ({
 /** Maximum requests per second in a small scenario, for plain clients and for the store's clients. */
 const SMALL_RATES = { clients: 50, store: 20 }
 
-/** Makes any scenario cheap: at most four partitions, mostly two, slow timers and few requests. */
+/**
+ * Scales a scenario down so that it is quick to simulate: at most four partitions (usually two), longer timer intervals
+ * and few requests.
+ */
 export function makeSmall(seed: string, base: Scenario, { operationsPerSecond }: DrawOptions): Scenario {
   const { clients, store, tuning } = base
   const limit = <Load extends { readonly operationsPerSecond: number }>(load: Load, max: number): Load => ({
@@ -410,8 +413,8 @@ function drawTuning(random: Prng): Scenario['tuning'] {
     inflightAppendsMax: random.pick([1, 2, 64]),
     appendEntriesMax: random.pick([1, 2, 64])
   }
-  // The values added below are derived from `drawn`, because more random draws would change the scenarios of all
-  // existing seeds.
+  // The settings added below are derived from the random values in `drawn` instead of being drawn themselves, because
+  // more random draws would change the scenarios of all existing seeds.
   return {
     ...drawn,
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,

@@ -103,7 +103,10 @@ function drawRequest(random: Prng, grouped: readonly string[] | undefined): Acti
   return { do: 'cancel-plan', through: 'any running' }
 }
 
-/** Draws one or two groups of one to three neighbouring nodes. */
+/**
+ * Draws one or two replica groups for a configuration file. Each has one to three nodes that are consecutive in
+ * `names`, wrapping around at the end.
+ */
 function drawGroups(random: Prng, names: readonly string[]): string[][] {
   return Array.from({ length: random.between(1, 2) }, () => {
     const first = random.below(names.length)

@@ -47,8 +47,9 @@ const BEGINNINGS: readonly InitialCluster[] = [
 ]
 
 /**
- * Losses of machines, and other events that happen at the same time. Few of these events are crashes, because
- * `losingScenario` tests whether the cluster recovers from the losses. The other scenarios test frequent crashes.
+ * The weighted kinds of random events in `losingScenario`: permanent losses of machines, and other events that happen
+ * meanwhile. Crashes are rare here, because this scenario tests recovery from the losses. Other scenarios test frequent
+ * crashes.
  */
 const KINDS: readonly Kind[] = [
   { weight: 6, draw: (random) => [drawLoss(random)] },

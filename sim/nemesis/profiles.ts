@@ -1,6 +1,6 @@
 /**
- * The table of profiles. The command line, the random combinations, the mutants and CI's seeds all derive from it
- * (`sim/README.md`, "Profiles").
+ * The table of profiles: the features that random scenarios can have, such as zones. The command line, the random
+ * combinations, the mutants and CI's seeds all derive from it (`sim/README.md`, "Profiles").
  */
 import { WORKLOADS } from '../scenario/index.js'
 import type { Scenario, Workload } from '../scenario/index.js'
@@ -58,7 +58,8 @@ export interface Profile<Name extends string = string> {
   /** Draws a scenario that is tailored to this feature. */
   readonly generate?: (seed: string, options: ProfileOptions) => Scenario
   /**
-   * How many of CI's seeds this profile generates, on average. Also its weight when profiles are drawn in other runs.
+   * For how many of the seeds in a CI run this profile generates the scenario, on average. In other runs, this is the
+   * profile's weight when one is chosen at random.
    */
   readonly seeds?: number
   /**
@@ -71,14 +72,17 @@ export interface Profile<Name extends string = string> {
    * profile must generate the scenario itself, and only later profiles can be added to it.
    */
   readonly decorate?: (seed: string, base: Scenario, options: ProfileOptions) => Scenario
-  /** The probability, in percent, that this profile is added to a compatible seed. */
+  /**
+   * The probability, in percent, that this profile (scenario feature) is added to a random scenario whose other
+   * profiles are compatible with it.
+   */
   readonly percent?: number
   /**
    * Set if combining this profile (scenario feature) with another one makes a run much slower. Such a combination also
    * gets the profile `small`, which reduces partitions and requests.
    */
   readonly isCostly?: true
-  /** The minimum cluster size at which the feature has an effect. */
+  /** The minimum number of nodes at which this profile (scenario feature) has an effect. */
   readonly nodesMin?: number
   /** The incompatible profiles, each with the reason. Only one profile of a pair needs to list the other. */
   readonly excludes?: Readonly<Record<string, string>>

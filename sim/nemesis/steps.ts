@@ -1,4 +1,4 @@
-/** Helpers for features that change the steps of a scenario. */
+/** Helpers for the scenario generators that add or change steps (faults and other actions) of a simulation scenario. */
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { Action, Scenario, Step } from '../scenario/index.js'
 

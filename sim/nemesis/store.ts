@@ -28,8 +28,9 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
 const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 30 * 86_400_000_000]
 
 /**
- * Draws a scenario that runs the store workloads under another generator's faults, most often with splits and merges. A
- * minority of the wall clocks jumps forwards and backwards.
+ * Generates a random scenario that runs the key-value store's workloads under the faults of a randomly chosen base
+ * scenario, most often one with partition splits and merges. A minority of the wall clocks jumps forwards and
+ * backwards.
  * @param kind the only workload to run. If undefined, all run, but only some seeds upgrade nodes or clear all data,
  * because a clear hides earlier data loss.
  */
@@ -87,8 +88,8 @@ function drawStore(
         action: { do: 'upgrade', node }
       }))
     : []
-  // Find the smallest membership of the run, counting neither late nor leaving nodes, because the nodes with wrong
-  // clocks must be a minority at all times.
+  // Find the smallest number of members that the cluster has during the run, counting neither late nor leaving nodes,
+  // because the nodes with wrong clocks must be a minority at all times.
   const hasFixedMembers =
     base.joiners.length === 0 && base.alike === undefined && !hasAction(base, 'lose', 'revoke', 'deploy')
   const memberCountMin = !hasFixedMembers

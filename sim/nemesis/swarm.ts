@@ -11,8 +11,8 @@ import { retargetSteps } from './steps.js'
 type Overrides = Pick<ProfileOptions, 'nodes' | 'operationsPerSecond'>
 
 /**
- * Returns the named profiles (scenario features) in the order of `PROFILES`. The profile `faults` is added if none of
- * them generates a scenario.
+ * Returns the named profiles (scenario features) in the order of `PROFILES`. Some profiles only modify a scenario. If
+ * none of the named ones generates a scenario, the profile `faults` is added.
  */
 function selectRows(names: readonly ProfileName[]): Array<Profile<ProfileName>> {
   const rows = PROFILES.filter(({ name }) => names.includes(name))
@@ -68,7 +68,10 @@ export function drawProfiles(seed: string, required: readonly ProfileName[], ove
   return selectRows(names).map(({ name }) => name)
 }
 
-/** The scenario of a seed with exactly these profiles, which must be a valid combination. */
+/**
+ * Generates the scenario of a seed with exactly these profiles (optional features of random scenarios), which must be a
+ * valid combination.
+ */
 export function combineProfiles(seed: string, names: readonly ProfileName[], options: ProfileOptions): Scenario {
   const [first, ...others] = selectRows(names)
   assert(first?.generate !== undefined, 'a row that only decorates must follow all rows that generate')
@@ -80,8 +83,9 @@ export function combineProfiles(seed: string, names: readonly ProfileName[], opt
     assert(decorate !== undefined, `--${name} cannot be added to --${first.name}`)
     scenario = decorate(seed, scenario, options)
   }
-  // `retargetSteps` maps out-of-range partition ids to existing partitions. Skip it if only `--segments` was added. A
-  // seed then has the same steps on the disk model and on the production `SegmentLog`, so the two runs can be compared.
+  // `retargetSteps` maps out-of-range partition ids to existing partitions. Skip it if the only added flag is
+  // `--segments`, which replaces the disk model with the production `SegmentLog`. A seed then produces the same steps
+  // with and without that flag, so the two runs can be compared.
   if (others.some(({ name }) => name !== 'segments')) scenario = retargetSteps(scenario)
   return { ...scenario, about: `${scenario.about} With ${others.map(({ name }) => `--${name}`).join(' ')}.` }
 }

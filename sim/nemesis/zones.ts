@@ -50,8 +50,8 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
   const lose = (node: string): Action => {
     const replacedUs = random.chance(1, 4) ? time() : undefined
     const declaredUs = random.chance(1, 2) ? time() : undefined
-    // Do not request the removal of a joining node that gets replaced. If it is lost before it becomes a member, its
-    // name would refer to the replacement.
+    // Do not request the removal of a joining node that gets replaced by a new machine of the same name. If the node is
+    // lost before it becomes a member, the request would remove its replacement.
     const isAmbiguous = joiners.includes(node) && replacedUs !== undefined
     return { do: 'lose', node, replacedUs, declaredUs: isAmbiguous ? undefined : declaredUs }
   }

@@ -5,8 +5,8 @@ import type { EventQueue } from '../kernel/event-queue.js'
 import type { Queued } from './channel-queue.js'
 
 /**
- * One end of a connection, as seen by a link (one direction of the connection). `ConnectionEnd` implements this
- * interface.
+ * What a simulated link, which carries one direction of a connection, needs from the connection's sending end.
+ * `ConnectionEnd` implements this interface.
  */
 export interface LinkEnd {
   readonly owner: { readonly self: PeerId }
@@ -14,7 +14,7 @@ export interface LinkEnd {
   readonly other: {
     readonly isOpen: boolean
     readonly peer: { valueBytes: number }
-    /** The link in the other direction. */
+    /** The simulated network link from the receiver back to the sender. */
     readonly link: { readonly isCut: boolean; controlDelayUs(): number }
     receive(channel: ChannelName, payload: Uint8Array): void
     close(reason: string): void

@@ -87,7 +87,9 @@ export class VirtualLink {
    * only simulates those drops, and delays nothing.
    */
   readonly #turn: ChannelQueue<Frame>
-  /** The time at which the frames in `#turn` were sent. */
+  /**
+   * The virtual time, in µs, of the sender's latest event loop iteration that sent frames. `#turn` holds those frames.
+   */
   #turnUs = -1
   /** The chunk of a frame that is currently being transmitted with limited bandwidth. */
   #transmitting: Chunk | undefined
@@ -257,7 +259,10 @@ export class VirtualLink {
     }
   }
 
-  /** Delivers a frame at the end of the link. */
+  /**
+   * Called when a frame reaches the receiving end of the link. Delivers it, unless it was dropped or corrupted, or the
+   * link is cut.
+   */
   arrive(frame: Frame): void {
     const { end, channel, payload } = frame
     if (frame.isDropped || end.isBroken || !end.other.isOpen) return

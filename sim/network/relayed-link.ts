@@ -25,8 +25,8 @@ export class RelayedLink extends VirtualLink {
   }
 
   /**
-   * Closes the relayed connection when either side's connection to the relay closes, and tells the receiver when `end`
-   * is closed.
+   * Ties a relayed connection, of which `end` is the sender's end, to the two connections with the relay. If either of
+   * those closes, so does the relayed connection. If `end` is closed, the receiver is told.
    */
   bind(end: ConnectionEnd): void {
     const [first, second] = this.#legs

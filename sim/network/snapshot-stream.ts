@@ -14,7 +14,7 @@ export interface SnapshotHost {
   readonly events: EventQueue
   /** Waits for a promise. The simulation does not run its next event until the promise has settled. */
   await<Result>(promise: Promise<Result>, settled: (result: Result) => void, failed: (error: unknown) => void): void
-  /** Called when the stream has ended for both sides. */
+  /** Removes the stream from the open streams. Called when it has ended for both the sender and the receiver. */
   forget(stream: SnapshotStream): void
 }
 

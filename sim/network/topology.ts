@@ -60,7 +60,10 @@ export function star(addresses: readonly string[], centre: string): DirectedCut[
   return keepOnly(addresses, (i, j) => addresses[i] === centre || addresses[j] === centre)
 }
 
-/** Cuts all links in both directions, except those that `isKept` selects by the positions of their ends. */
+/**
+ * Cuts all network links in both directions, except those for which `isKept(i, j)` is true. `i` and `j` are the indexes
+ * of the link's two nodes in `addresses`.
+ */
 function keepOnly(addresses: readonly string[], isKept: (i: number, j: number) => boolean): DirectedCut[] {
   const cuts: DirectedCut[] = []
   addresses.forEach((a, i) => {

@@ -329,8 +329,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /**
-   * Tells the process `by` that `rival` has the same peer id as another of its peers. `by` can then send one frame to
-   * `rival`, with the reason for rejecting it.
+   * Tells the process `by` that the connecting process `rival` has the same peer id as a peer that is already
+   * connected. `by` can then send one frame to `rival`, with the reason for rejecting it.
    */
   #reject(by: VirtualTransport, rival: VirtualTransport): void {
     const back = this.link(by.address, rival.address)

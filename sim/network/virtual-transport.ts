@@ -22,13 +22,16 @@ import type { SnapshotStream } from './snapshot-stream.js'
 const DIAL_TIMEOUT_US = 2_000_000
 /** Number of one-way delays that a dial takes, for the handshakes of TCP and of libp2p's encryption. */
 const DIAL_TRIPS = 3
-/** Number of one-way delays that a search in the DHT takes. */
+/** The duration of a simulated DHT search, as a multiple of the one-way network delay. */
 const FIND_TRIPS = 10
 
 /** The interval between attempts to connect directly to a peer that is reached through a relay, in µs. */
 const DIRECT_EVERY_US = 10_000_000
 
-/** A dialler's end of its connection to a relay, and the relay's end of its connection to the dialled peer. */
+/**
+ * The two connections that carry a relayed connection: from the dialler to the relay, and from the relay to the dialled
+ * peer. Each is given by its dialling end.
+ */
 export type Legs = readonly [ConnectionEnd, ConnectionEnd]
 
 /** Called when a dial has failed. @param refused whether the dialled machine refused the connection */
@@ -406,7 +409,8 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   hangUp(peerId: PeerId): void {
-    // Close in a later event, so that frames sent in the current turn are still delivered, as in the real transport.
+    // Close in a later simulation event, so that frames that the node sends in the current iteration of its main loop
+    // are still delivered, as in the real transport.
     this.events.after(0, () => {
       for (const end of [...(this.#peers.get(peerId)?.ends ?? [])]) end.close('closed by this node')
     })

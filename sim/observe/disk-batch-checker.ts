@@ -15,7 +15,7 @@ import type { MapView, NodeModel } from '../invariants/node-model.js'
  */
 export class DiskBatchChecker extends DiskModelUpdater implements RecordVisitor {
   atUs = 0
-  /** How many of the batch's records contain its sequence number. There must be exactly one. */
+  /** How many records in the disk batch store the batch's own sequence number. There must be exactly one. */
   numbered = 0
   /** Whether the disk batch writes nothing but its own sequence number. */
   #isBare = false

@@ -7,7 +7,9 @@ import { CHANGED } from '../invariants/replica-model.js'
 import type { ReplicaModel } from '../invariants/replica-model.js'
 import type { RecordVisitor, ScannedState } from './record-scan.js'
 
-/** Writes the content of a disk's records to the node's model, and collects the replicas that changed. */
+/**
+ * Updates the simulator's model of a node from the records on that node's disk, and collects the replicas that changed.
+ */
 export class DiskModelUpdater implements RecordVisitor {
   node: NodeModel
   /** Replicas with changes that have not been checked yet. */
@@ -15,8 +17,8 @@ export class DiskModelUpdater implements RecordVisitor {
   readonly #isLoading: boolean
 
   /**
-   * @param isLoading whether a disk is being loaded: its records arrive in the order of their keys, not in the order in
-   * which they were written
+   * @param isLoading whether the model is being built from an existing disk. The records then arrive in key order, not
+   * in the order in which they were written
    */
   constructor(node: NodeModel, isLoading = false) {
     this.node = node

@@ -77,8 +77,8 @@ export type Fact =
       readonly index: number
     }
   /**
-   * A command that changes the map or a partition's buckets has reached a stage. `applied` is only reported for changes
-   * of buckets.
+   * A Raft command that changes the cluster map or a partition's buckets (a split or merge) has reached the given
+   * `stage` on a node. The stage `applied` is only reported for changes of buckets.
    */
   | {
       readonly kind: 'command'
@@ -99,6 +99,6 @@ export interface Violation {
   /** The node, if the violation concerns a single one. */
   readonly node: string | undefined
   readonly partition: number | undefined
-  /** A readable description. */
+  /** A description of the violation, for humans. */
   readonly text: string
 }

@@ -38,7 +38,7 @@ export class NodeEventDetector {
     this.#committed(atUs, replica, commitIndex)
   }
 
-  /** Entries were passed to the disk. */
+  /** Reports that a replica has submitted the Raft log entries `first` to `last` to its disk. */
   entries(atUs: number, { node, partition }: ReplicaModel, first: number, last: number, term: number): void {
     this.#report?.({ kind: 'appended', atUs, node, partition, term, first, last })
   }

@@ -59,7 +59,10 @@ export class ClusterObserver implements Watcher {
   readonly #batch: DiskBatchChecker
   /** Functions that read the nodes' disks. */
   readonly #disks = new Map<string, ReadDisk>()
-  /** Batches that are not durable yet, by node, with their log records. */
+  /**
+   * For each node, its disk write batches that are not durable yet, each with a cache of the Raft log records decoded
+   * from it.
+   */
   readonly #submitted = new Map<string, Map<readonly DiskOperation[], DecodedLogCache>>()
   // The following fields describe the event that is being checked.
   #atUs = 0
@@ -75,7 +78,10 @@ export class ClusterObserver implements Watcher {
     this.#batch = new DiskBatchChecker(this.#node, this.#checks, this.#facts)
   }
 
-  /** Begins to check an event. @returns the model of the node on which it happened */
+  /**
+   * Sets the current time and node, before a simulation event is checked.
+   * @returns the observer's state for the node called `name`, created on first use
+   */
   #beginEvent(atUs: number, name: string): NodeModel {
     this.#atUs = atUs
     this.#reporter.nowUs = atUs
@@ -102,8 +108,9 @@ export class ClusterObserver implements Watcher {
     this.#replace(found)
     this.#disks.set(node, entries)
     this.#submitted.delete(node)
-    // Remember which replicas are really on the disk: only they have state for `checks.begin` to check. Below,
-    // `found.replica()` also adds an empty model to `found.replicas` for each replica that is gone from the disk.
+    // Remember which replicas the restarted node really has on its disk, because only their stored state can be
+    // checked. `found.replicas` will not show that later: the loop below adds an empty entry to it for each replica
+    // that is gone from the disk.
     const onDisk = new Set(found.replicas.values())
     for (const [partition, log] of before.lostLogs) found.lostLogs.set(partition, log)
     for (const [partition, known] of before.replicas) {
@@ -193,8 +200,9 @@ export class ClusterObserver implements Watcher {
       }
     }
     if (model.map !== undefined && model.map !== map) this.access.onMapStored(node, model.map)
-    // If `operations` is not in `submitted`, it counts as a torn batch, of which only a part reached the disk. Skip the
-    // checks below, because the disk is to blame. Whether the node notices the damage becomes clear at its next start.
+    // Operations that the node never submitted as one batch are the surviving part of a torn write. Skip the checks
+    // below for them, because the disk is to blame. Whether the node notices the damage becomes clear at its next
+    // start.
     if (submitted?.delete(operations) === true) {
       if (batch.numbered !== 1)
         this.#reporter.report(

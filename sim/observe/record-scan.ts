@@ -109,7 +109,7 @@ export interface RecordVisitor {
   data(bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void
 }
 
-/** The content of a replica's state record. */
+/** The decoded content of the disk record that holds a replica's applied state. */
 export interface ScannedState {
   readonly appliedIndex: number
   readonly appliedTerm: number
@@ -122,7 +122,7 @@ export interface ScannedState {
    * merge), or 0 if unsealed.
    */
   readonly sealed: number
-  /** Hash of the state record's fields about the replica's buckets, such as their range and size. */
+  /** A hash of the fields in a replica's state record that describe its buckets, such as their range and size. */
   readonly sliceHash: number
   readonly record: Uint8Array
 }
@@ -270,13 +270,13 @@ function indexAt(key: Uint8Array): number {
 export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || key[4]! <= 1
 
 /**
- * In a state record, the varint fields from this one on describe the replica's own log, which may differ between
- * replicas.
+ * A protobuf field number in the disk record of a replica's applied state. The varint fields from this number on
+ * describe the replica's own Raft log, which may differ between replicas.
  */
 const FIRST_LOG_FIELD = 12
 
 /**
- * Reads the varint fields 1 to 8 of a record, after its checksum.
+ * Reads the varint fields 1 to 8 of a disk record, which follow its checksum, into the module's `numbers` array.
  * @returns the position where other fields begin, or the record's end
  */
 function readNumbers(value: Uint8Array): number {
@@ -325,8 +325,8 @@ function scanSession(partition: number, key: Uint8Array, value: Uint8Array | und
 }
 
 /**
- * Hashes only the checksum at the record's start, not the whole record, because sessions are long and are written
- * often.
+ * Computes the hash of a disk record, for comparing replicas. Of the value, it hashes only the length and the checksum
+ * at the start, because some records (sessions) are long and are written often.
  */
 export function hashRecord(keyHash: number, value: Uint8Array): number {
   return hashBytes(value, keyHash + value.length, 0, Math.min(CHECKSUM_BYTES, value.length))
@@ -336,7 +336,7 @@ export function hashRecord(keyHash: number, value: Uint8Array): number {
 export interface ScannedLog {
   readonly partition: number
   readonly record: LogRecord
-  /** Hashes of the entries, by position in the record. */
+  /** The hash of each Raft log entry in `record`, in the same order as the entries. */
   readonly hashes: readonly number[]
   /** The Raft configurations (sets of voters) among the entries. */
   readonly configurations: readonly SeenConfiguration[]
@@ -396,8 +396,8 @@ function scanLog(partition: number, first: number, value: Uint8Array): ScannedLo
 }
 
 /**
- * Receives records as soon as they are passed to the disk, but only those from which facts (events such as a new term)
- * are derived.
+ * Receives records as soon as a node submits them to its disk, before they are durable. It receives only the kinds of
+ * record from which the simulator derives events, such as the start of a new term.
  */
 export interface SubmittedVisitor {
   hardState(partition: number, term: number, vote: number, commitIndex: number): void

@@ -23,7 +23,8 @@ const named = (kind: Topic['kind'], bytes: Uint8Array): Name | undefined =>
   TOPICS.find((each) => each.kind === kind && each.name === asBuffer(bytes).toString())
 
 /**
- * Publishers and subscribers. They record a history, and immediately run the checks that do not depend on link states.
+ * Simulated publishers and subscribers. They record a history for later checks, and immediately run those checks that
+ * do not depend on which nodes were connected.
  */
 export class PubSubWorkload {
   readonly history: History = { subscriptions: [], messages: [], counts: [] }
@@ -213,7 +214,7 @@ export class PubSubWorkload {
     )
   }
 
-  /** Gives the process a subscriber that keeps its topics to the end, and so through every fault. */
+  /** Adds a subscriber to the node's process that never unsubscribes, and so stays subscribed through every fault. */
   addPermanentSubscriber(process: Process): void {
     const client = this.#newClient(process)
     this.#permanentClients.push(client)

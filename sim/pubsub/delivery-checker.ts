@@ -63,8 +63,8 @@ export class DeliveryChecker {
   }
 
   /**
-   * Whether process `at` must know, from `fromUs` to `untilUs`, of a subscription change (`call`) made on process `of`.
-   * Returns the reason if so, and otherwise undefined.
+   * Whether the node process `at` must be aware, throughout `fromUs` to `untilUs`, of a subscribe or unsubscribe
+   * (`call`) that a client made on the node process `of`. Returns the reason if so, and otherwise undefined.
    */
   #knows(at: Process, of: Process, call: Call, fromUs: number, untilUs: number): Reason | undefined {
     const links = this.#links
@@ -79,8 +79,8 @@ export class DeliveryChecker {
   }
 
   /**
-   * Whether process `at` may know of the subscription at some time during the call, and so may include it in a
-   * subscriber count.
+   * Whether the node process `at` may know of the subscription at some time between a client's request and its
+   * response. If so, the response may include the subscription in a subscriber count.
    */
   #mayKnow(at: Process, { process, begin, end }: Subscription, { calledUs, respondedUs }: Call): boolean {
     if (begin.calledUs > respondedUs) return false

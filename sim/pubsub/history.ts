@@ -10,8 +10,8 @@ export interface Process {
   /** When the process was first seen running. */
   readonly startedUs: number
   /**
-   * When the process's last pause ends. Copied from the node, whose field is reset when the faults end, even though the
-   * process stays paused until this time.
+   * When the process's last pause ends, in virtual µs. It is a copy, because the node's own field is reset when the
+   * simulator ends all faults, although the process stays paused until this time.
    */
   pausedUntilUs: number
 }
@@ -72,7 +72,10 @@ export interface History {
 }
 
 const NAMES = ['a', 'ab', 'b', 'news.a', 'news.b', 'a*']
-/** Each pattern lists the names that it matches, so that the checks do not share the product's matcher. */
+/**
+ * Each subscription pattern with the channel names that it matches. They are listed by hand, so that the checks do not
+ * depend on the glob matcher under test.
+ */
 const PATTERNS: Readonly<Record<string, readonly string[]>> = {
   a: ['a'],
   'a*': ['a', 'ab', 'a*'],

@@ -77,7 +77,10 @@ export class LinkStateTracker {
     return span !== undefined && untilUs <= span.untilUs ? span.fromUs : Infinity
   }
 
-  /** The first time from `fromUs` on at which the link had been steady for `CATCH_UP_US`, or Infinity. */
+  /**
+   * The first time from `fromUs` on at which the link between the two processes had been healthy for `CATCH_UP_US`, so
+   * that all retransmissions and subscription updates had arrived. Infinity if that never happened.
+   */
   caughtUpUs(at: Process, of: Process, fromUs: number): number {
     for (const span of this.#directedLink(at, of).spans.steady) {
       const atUs = Math.max(fromUs, span.fromUs + CATCH_UP_US)
@@ -166,8 +169,8 @@ export class LinkStateTracker {
       if (last?.untilUs === this.sampledUs && last.stamp === sample.stamp) last.untilUs = nowUs
       else {
         const noticeUs = isIndirect && state === 'apart' ? CATCH_UP_US : SAMPLE_EVERY_US
-        // A state seen in the first sample counts as having always held, because there are no earlier subscriptions to
-        // catch up with.
+        // A link state seen in the very first sample counts as having always held. The usual delay lets a node learn
+        // earlier subscriptions, and at that point there are none.
         spans.push({ stamp: sample.stamp, fromUs: this.sampledUs < 0 ? -Infinity : nowUs + noticeUs, untilUs: nowUs })
       }
     }

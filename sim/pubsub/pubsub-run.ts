@@ -142,7 +142,8 @@ export class PubSubRun {
     for (const { name } of this.#world.nodes.values())
       if (!lost.has(name) && !present.some(({ node }) => node.name === name)) return `${name} does not run`
     for (const at of present) {
-      // Check for pauses separately, because a link still counts as steady just after a pause has begun.
+      // Check for a paused process explicitly: the connection check below does not notice a pause that has only just
+      // begun.
       if (pauseEndUs(at) > this.#world.events.nowUs) return `${at.node.name} is paused`
       if (!at.node.isOpen) return `${at.node.name} is stopping`
       for (const of of present)

@@ -14,7 +14,10 @@ export class BoundedEventBuffer<Item> {
   readonly #max: number
   readonly #beforeMax: number
   #items: Item[] = []
-  /** Index of the oldest item. Until the moment of interest, `#items` is a ring buffer. */
+  /**
+   * Index of the oldest item. `#items` is a ring buffer until the moment that the report focuses on, such as the first
+   * invariant violation.
+   */
   #oldest = 0
   #isPast = false
   #omitted = 0

@@ -71,8 +71,8 @@ function details(fact: Fact, textOf: Intern): readonly [number, number] {
 }
 
 /**
- * The fact at position `i`.
- * @param atUs its absolute time, which the caller must supply because the columns store only differences
+ * Decodes the fact (an event recorded during a simulation) in row `i` of `columns`.
+ * @param atUs the event's absolute time. The caller must supply it, because the columns store only time differences
  */
 export function decodeFact(
   columns: FactColumns,

@@ -4,7 +4,7 @@ import type { Scenario } from '../scenario/scenario.js'
 import type { Intern } from './columns.js'
 import type { FaultSpan, ProcessSpan } from './page-data.js'
 
-/** Network faults that last until a `heal`. */
+/** The scenario actions that cut network links until a `heal` action restores them. */
 const CUTS: ReadonlySet<Action['do']> = new Set([
   'cut',
   'cut-one-way',

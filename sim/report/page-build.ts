@@ -55,8 +55,8 @@ export function pageData(recording: Recording): PageData {
 }
 
 /**
- * Converts a violation. The text of a linearizability violation names a key, and `operation` is then the first
- * operation on this key that does not fit into a valid order.
+ * Converts an invariant violation to the format of the report page. For a linearizability violation, whose text names a
+ * key, the result's `operation` is the first operation on that key that fits into no valid order.
  */
 function pageViolation(
   { atUs, invariant, node, partition, text }: Violation,

@@ -101,8 +101,11 @@ export interface KeyVerdict {
    * one that was found.
    */
   readonly order: readonly number[]
-  /** The number of the first operation that cannot follow the operations in `order`, or -1 if there is none. */
+  /**
+   * The number of the first operation that cannot be appended to `order`, the partial linearization that was found, or
+   * -1 if there is none.
+   */
   readonly blocked: number
-  /** The reason for the verdict, as readable text; empty if no violation was found. */
+  /** An explanation of the linearizability violation, as readable text; empty if no violation was found. */
   readonly text: string
 }

@@ -19,8 +19,8 @@ export interface RecorderOptions {
   /** Maximum number of operations. Default 200,000. If there are more, the first ones are kept. */
   readonly operationsMax?: number
   /**
-   * Frames and facts are kept around this virtual time, in µs. Defaults to the time of the first violation of an
-   * invariant. Set it to see a different part of the run.
+   * Only a limited number of network messages and node events are recorded: those around this virtual time, in µs.
+   * Defaults to the time of the first violation of an invariant. Set it to see a different part of the run.
    */
   readonly focusUs?: number
 }
@@ -81,7 +81,7 @@ export class RunRecorder {
   readonly #faults: RecordedFault[] = []
   readonly #operations: RecordedOperation[] = []
   readonly #violations: Violation[] = []
-  /** The last frame that was sent with each payload array. */
+  /** For each payload (by object identity), the recorded entry of the last frame that was sent with it. */
   readonly #byPayload = new WeakMap<Uint8Array, Entry>()
   #factCount = 0
   #omitted = 0
@@ -176,7 +176,10 @@ export class RunRecorder {
     }
   }
 
-  /** Called for each event: notices when the time `focusUs` is reached. */
+  /**
+   * Called for each event. Once the time of interest (`focusUs`) is reached, the event buffers stop overwriting old
+   * events.
+   */
   #checkFocus(nowUs: number): void {
     if (this.#focusUs !== undefined && nowUs >= this.#focusUs && !this.#isPast) this.#pass()
   }

@@ -37,5 +37,8 @@ ${BODY}
 `
 }
 
-/** The hash by which the policy allows an inline block (Content Security Policy level 3, section 2.3.1). */
+/**
+ * The hash with which a Content Security Policy allows an inline script or style (Content Security Policy level 3,
+ * section 2.3.1).
+ */
 const hashOf = (text: string): string => `sha256-${createHash('sha256').update(text).digest('base64')}`

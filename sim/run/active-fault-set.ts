@@ -12,12 +12,12 @@ export class ActiveFaultSet {
     this.#world = world
   }
 
-  /** Adds a fault that lasts until all faults end. */
+  /** Registers an active fault. `end` undoes it, and is called when the simulator ends all faults. */
   add(end: () => void): void {
     this.#ends.add(end)
   }
 
-  /** Whether a fault is still active. */
+  /** Whether a fault is still active. A fault is identified by `end`, the function that ends it. */
   has(end: () => void): boolean {
     return this.#ends.has(end)
   }

@@ -13,7 +13,7 @@ const TIMEOUT_MS = 5000
  * within this time.
  */
 const RETRY_US = 2_000_000
-/** How often the nodes' maps are checked, in virtual µs. */
+/** How often the nodes' cluster maps are checked for the effects of admin commands, in virtual µs. */
 const CHECK_EVERY_US = 100_000
 /**
  * How often the cluster maps are polled until a member shows as `leaving`, in virtual µs. The interval is short because
@@ -63,8 +63,8 @@ export class AdminCommandRunner {
     const member = memberAs(name, through)
     this.settings.onLeaveRequested(name)
     const command = this.#recordCommand(`leave ${name}`, through, (nodes) => {
-      // The map can list a name that no node has joined with yet. Such a name may stay in the map after "done", so
-      // there is nothing to check.
+      // The cluster map can list a member name that no node has joined with yet. Such a name may stay in the map even
+      // after the leave command has reported success, so there is nothing to check.
       return member === undefined || member.peer === undefined
         ? undefined
         : findRemainingMember(nodes, ({ memberId }) => memberId === member.memberId)
@@ -108,8 +108,8 @@ export class AdminCommandRunner {
       hasBegun ? undefined : "no node's map ever had such a plan"
     )
     /**
-     * Looks for the plan in the maps of all nodes: it appears in the coordinator's map immediately, and in the others
-     * soon after.
+     * Polls, for up to `leftUs`, until some node's cluster map shows the requested partition count, or a plan to reach
+     * it. All nodes are checked, because only the coordinator's map shows the plan immediately.
      */
     const check = (leftUs: number): void => {
       hasBegun ||= this.#world
@@ -164,8 +164,9 @@ export class AdminCommandRunner {
   }
 
   /**
-   * Finds a lost machine that is still a member, a command without a response, or a "done" response that these nodes'
-   * maps contradict. Returns undefined if there is none.
+   * Checks the operators' commands, and describes the first violation: a machine that was declared lost is still a
+   * member, a command got no response, or the cluster maps of `nodes` contradict a "done" response. Returns undefined
+   * if there is none.
    */
   findViolation(nodes: readonly VirtualNode[]): string | undefined {
     for (const [peer, name] of this.#declared) {

@@ -24,7 +24,10 @@ const RETRY_MS = 500
 /** Timeout of each local read that checks the staleness that a node reports, in virtual ms. */
 const RESPONSE_MS = 5000
 
-/** A key of the given partition, different for each node. */
+/**
+ * Returns a key that hashes to `partition`. The key contains `name`, the name of the node that will use it, so that
+ * each node has its own key.
+ */
 export function keyIn(partition: number, partitions: number, name: string): string {
   for (let i = 0; ; i++) {
     const key = `probe-${name}-${i}`
@@ -33,10 +36,10 @@ export function keyIn(partition: number, partitions: number, name: string): stri
 }
 
 /**
- * Checks that in a healthy and idle cluster, every node states a useful age for local reads of each partition. Without
- * this check, nodes could always report "age unknown".
- * @returns a description of a node that still states no useful age after `limitMs`, with its response, or undefined if
- * all nodes state a useful age
+ * Checks that in a healthy and idle cluster, every node reports a low staleness (age) for local reads of each
+ * partition. Without this check, nodes could always report "age unknown".
+ * @returns a description of a node that still reports an unknown or excessive age after `limitMs`, with its response,
+ * or undefined if there is none
  */
 export async function findExcessiveAge(
   world: World,

@@ -52,7 +52,10 @@ const LOG_DROP_US = 3_000_000
 interface DiskState {
   readonly node: VirtualNode
   readonly disk: SegmentDisk
-  /** The records of the node's complete replicas, as they were written. */
+  /**
+   * The disk records of the node's replicas as they were written, before any injected damage. Incomplete replicas are
+   * left out.
+   */
   readonly records: ReadonlyMap<string, DiskEntry>
   readonly appliedIndexes: ReadonlyMap<number, number>
 }
@@ -70,17 +73,18 @@ const needsCompleteLogs = ({ steps }: Scenario): boolean =>
   steps.some(({ action }) => action.do === 'damage' && (isForgery(action.kind) || action.kind === 'no-majority'))
 
 /**
- * Whether the replicas of a partition may legitimately count different sizes. A new replica can get a destroyed value
- * from a log, or from a snapshot in progress, after others have replaced it by a hole (a lost-value marker) of size 0.
- * Their byte counts then differ (`src/node/repair/DESIGN.md`, "Limitations").
+ * Whether the replicas of a partition may legitimately report different data sizes. If a value was damaged on all
+ * replicas, they replace it by a lost-value marker of size 0. A new replica may still get the original value from a
+ * log, or from a snapshot in progress. The byte counts then differ (`src/node/repair/DESIGN.md`, "Limitations").
  */
 const maySizesDiffer = (scenario: Scenario): boolean =>
   hasOneVoter(scenario) ||
   (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-replica'))
 
 /**
- * Whether a Raft group of this scenario may have a single voter, as a group of two replicas may. Such a voter cannot
- * repair a damaged record that it needs to replay its log, so it stores a lost-value marker of size 0 instead.
+ * Whether a Raft group of this scenario may have a single voter. That is so with two replicas, because only one of them
+ * votes. Such a voter cannot repair a damaged record that it needs to replay its log, so it stores a placeholder of
+ * size 0 for the lost value instead.
  */
 const hasOneVoter = ({ replicas, steps }: Scenario): boolean =>
   replicas === 2 || steps.some(({ action }) => action.do === 'edit' && action.replicas === 2)
@@ -118,16 +122,16 @@ export class DamageInjector {
   /** The original values of the records that were damaged on every replica, indexed by `keyOf`. */
   readonly #destroyed = new Map<string, Uint8Array>()
   /**
-   * The original values of damaged records that clients may overwrite, indexed by `keyOf`. If a Raft group's only voter
-   * needs such a record to replay its log, it has no replica to repair it from, and stores a lost-value marker. That is
-   * no violation. Tracked only if a group may have a single voter (`hasOneVoter`).
+   * The original values of damaged records that may be needed to replay the log, indexed by `keyOf`. A Raft group's
+   * only voter has no other replica to repair such a record from, so it marks the value as lost. The checks accept that
+   * loss. Tracked only if a group may have a single voter (`hasOneVoter`).
    */
   readonly #replayed = new Map<string, Uint8Array>()
   /** The keys whose value was forged differently on every node, so that no majority agrees on one value. */
   readonly #disputed = new Set<string>()
   /**
-   * The keys that were damaged on any replica. The value is true if the key must not be damaged again, as after a
-   * forged value.
+   * The keys whose stored value the simulator has damaged on any replica. The map's value is true if the key must not
+   * be damaged again, for example after its value was replaced by a well-formed but wrong one.
    */
   readonly #corrupted = new Map<string, boolean>()
   /**
@@ -159,8 +163,8 @@ export class DamageInjector {
     }
     if (!this.#isUsed) return
     const hidesSizes = maySizesDiffer(context.scenario)
-    // A hole (the marker of a lost value) counts as the original value, so that the other invariants need not know
-    // about losses.
+    // Show the invariant checks the original value in place of a hole (the marker of a lost value), so that they need
+    // not know about losses.
     const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array => {
       if (!isDataKey(key)) return hidesSizes ? withoutSize(key, value) : value
       if (!isHole(value)) return value
@@ -242,8 +246,9 @@ export class DamageInjector {
       replicas.filter((replica) => replica !== own && this.#keeps(replica, victim))
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
-      // How many good replicas must remain after this damage. If the record's metadata and checksum are unreadable too,
-      // only a replica that is up to date with the log can repair it, so one good replica is not enough.
+      // How many good replicas of the record must remain after this damage. If the record's metadata and checksum are
+      // unreadable too, only a replica that is up to date with the log can repair it. Then two must remain, and if
+      // replicas may move in this scenario, the damage is not allowed at all.
       const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
       if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length >= keepersMin
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
@@ -338,8 +343,8 @@ export class DamageInjector {
     if (!this.#isUsed || partition === SYSTEM_PARTITION) return
     this.totals.add('damage: snapshots installed')
     if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedResync.has(name)) return
-    // Ignore a quickly repeated installation: a master resends a snapshot whose response was lost in a crash (seed
-    // 10050).
+    // Do not report a snapshot installation as needless if it quickly follows another one: a master resends a snapshot
+    // whose response was lost in a crash (seed 10050).
     const replica = `${name} ${partition}`
     const isRepeated = world.events.nowUs < (this.#installedAtUs.get(replica) ?? -Infinity) + LOG_DROP_US
     this.#installedAtUs.set(replica, world.events.nowUs)
@@ -367,7 +372,8 @@ export class DamageInjector {
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     const unhealable = [...this.#destroyed.keys(), ...this.#disputed]
     const isRepaired = await this.#settles(() => {
-      // Wait for nodes that healing has only just started, because their disks must be checked too.
+      // Wait for nodes that were just restarted when the simulator ended all faults, because their disks must be
+      // checked too.
       const starting = [...world.nodes.values()].find((node) => node.isUp && node.driver === undefined)
       if (starting !== undefined) return `${starting.name} is still starting`
       const mistaken = present().find(
@@ -379,8 +385,8 @@ export class DamageInjector {
     })
     if (!isRepaired) return
     await this.#settles(() => findFalseTolerance(present(), unhealable), POLL_MS, 'status')
-    // The replicas of a disputed key all differ, so a scrub must not overwrite any of them. Wait long enough for such a
-    // wrong repair to show on the disks.
+    // For the keys in `#disputed`, all replicas have different values, so a scrub must not overwrite any of them. Wait
+    // long enough for such a wrong repair to show on the disks.
     if (this.#disputed.size > 0) await world.run(LOG_DROP_US / 1000)
     for (const key of this.#disputed) {
       if (!present().some((node) => hasBad(node, key)))

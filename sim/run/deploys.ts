@@ -27,8 +27,8 @@ const COSTLY_EVERY_POLLS = 25
 /** Time limit for replacing one node once the faults have ended, in virtual ms. */
 const REPLACEMENT_MS_MAX = 120_000
 /**
- * Upper bound on one step of a deploy without other failures, in virtual ms: the time between two old nodes being
- * detected as absent.
+ * Upper bound on the time between two old nodes being detected as absent in a rolling deploy without other failures, in
+ * virtual ms.
  */
 const STEP_MS_MAX = 60_000
 /** How long a member must be absent before the cluster marks it as replaced by a waiting new node, in virtual ms. */
@@ -44,8 +44,8 @@ function* waitLonger(what: string): Procedure {
 }
 
 /**
- * Simulates a platform that replaces every node by one with a new name and an empty disk, and checks the invariants
- * `deploy` and `deploy-ends`. A deploy continues after the healing.
+ * Simulates a rolling deploy, in which a platform replaces every node by one with a new name and an empty disk. Checks
+ * the invariants `deploy` and `deploy-ends`. A deploy in progress continues after the simulator has ended all faults.
  */
 export class RollingDeployRunner {
   readonly totals = new EventCounters()
@@ -62,7 +62,7 @@ export class RollingDeployRunner {
   #startedCount = 0
   /** A description of what the deploy is waiting for. Undefined while no deploy runs. */
   #waitsFor: string | undefined
-  /** Whether any node has been considered dead that the deploy did not stop. */
+  /** Whether a node that the deploy did not stop has been considered dead at some time. */
   #hadOtherFailure = false
 
   /**
@@ -86,7 +86,10 @@ export class RollingDeployRunner {
     resume()
   }
 
-  /** Waits for the end of the deploy, and for the removal of the replaced members from the map. */
+  /**
+   * Waits until the simulated deploy has replaced all nodes, and the old members have been removed from the cluster
+   * map.
+   */
   async settle(): Promise<void> {
     const { world, violate } = this.#context
     const replaceAfterMs = this.#replaceAfterMs
@@ -123,8 +126,8 @@ export class RollingDeployRunner {
     for (let generation = 0; generation < action.generations; generation++) {
       for (const old of random.shuffle(this.#machines)) {
         if (action.order === 'start-first') yield* this.#startSuccessor(old, note)
-        // Wait until the old node can be stopped safely, as an operator would: after an unrelated failure, readiness
-        // alone does not guarantee that.
+        // Wait until the old node can be stopped safely, as an operator would. That all nodes are ready does not
+        // guarantee this if there has been an unrelated failure.
         while (!this.#mayStop(old)) {
           this.#hadOtherFailure ||= this.#hasOtherFailure()
           if (this.#machines.length < SAFE_COUNT) return
@@ -162,8 +165,8 @@ export class RollingDeployRunner {
   }
 
   /**
-   * Whether a node is missing that the deploy did not stop. A partition may then lack a quorum or a spare member, and
-   * nodes report readiness without waiting for that partition.
+   * Whether a node is down that the simulated rolling deploy did not stop itself. A partition may then lack a quorum,
+   * or a member to hold a new replica. New nodes then report that they are ready without waiting for that partition.
    */
   #hasOtherFailure(): boolean {
     const machines = this.#machines
@@ -206,8 +209,8 @@ export class RollingDeployRunner {
         id,
         machines.map(({ name }) => name)
       )
-      // Also accept a Raft configuration that is on a majority of disks: it may be committed already, which the
-      // observer learns only from the next network frame.
+      // Also accept a Raft configuration that is on a majority of disks. It may be committed already, although the
+      // simulator has not yet seen a network message that says so.
       const stored = latest.filter(
         (voters) => 2 * latest.filter((other) => other.join() === voters.join()).length > voters.length
       )

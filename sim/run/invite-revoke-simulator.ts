@@ -26,8 +26,8 @@ const RETRY_US = 2_000_000
 const TTL_MS = 600_000
 const TIMEOUT = { timeoutMs: 5000 }
 /**
- * After healing, all nodes must have been admitted within this many virtual ms. A node with an outdated map waits for a
- * minute by design.
+ * After the simulator has ended all faults, all nodes must have been admitted to the cluster within this many virtual
+ * ms. A node with an outdated cluster map waits for a minute by design.
  */
 const ADMITTED_MS = 120_000
 
@@ -199,7 +199,8 @@ export class InviteRevokeSimulator {
     const certificate = node.invite?.proof.certificate
     if (certificate !== undefined && certificate.expiresAtMs <= node.clock.wallMs(world.events.nowUs) + 1000)
       return true
-    // Check later that the invite was really invalid: the cluster map that rejected it may not be durable yet.
+    // The node has stopped because its invite was rejected. Check that the invite was really invalid, but only later:
+    // the cluster map on which the rejection was based may not be durable yet.
     world.events.after(RETRY_US, () => {
       const isUnused =
         observer.access.newest?.admission?.invites.find(({ key }) => key === certificate?.key)?.state === 'unused'
@@ -233,7 +234,7 @@ export class InviteRevokeSimulator {
     return members[this.#random.below(Math.max(1, members.length))]
   }
 
-  /** Gives one invite to all of these nodes that are not members, and starts them with it. */
+  /** Requests one invite from the node `through`, and restarts with it all of `nodes` that are not cluster members. */
   #invite(through: VirtualNode, nodes: readonly VirtualNode[], ttlMs: number): void {
     const { world, observer, commands } = this.#context
     const responded = commands.recordCommand('invite', through, () => undefined)

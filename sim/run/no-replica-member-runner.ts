@@ -15,10 +15,14 @@ const PEER_START = peerOf(NAME).slice(0, peerOf(NAME).indexOf(NAME) + NAME.lengt
 /** The possible wall clock errors of members without replicas, in ms. */
 const WALL_ERRORS_MS = [0, 0, 5000, -3_600_000, 30 * 86_400_000]
 /**
- * The longest pause or cut, in µs. With a short `replace-after`, that is enough for the cluster to forget the member.
+ * The longest time for which a member without replicas is paused or cut off from the network, in µs. If the
+ * `replace-after` setting is short, that is long enough for the cluster to remove the member.
  */
 const AWAY_US_MAX = 2_500_000
-/** How long a healed cluster may take to serve members without replicas again, and to forget them, in virtual ms. */
+/**
+ * After all faults have ended, how long the cluster may take to serve members without replicas again, and to forget
+ * those that have stopped, in virtual ms.
+ */
 const SETTLE_MS = 200_000
 
 /**
@@ -111,8 +115,8 @@ export class NoReplicaMemberRunner {
   }
 
   /**
-   * After healing, checks that the remaining members without replicas recover on their own, whatever they have missed.
-   * Then ends them.
+   * To be called after the simulator has ended all faults. Checks that the remaining members without replicas recover
+   * on their own, whatever they have missed. Then stops them.
    */
   async settle(): Promise<void> {
     const world = this.#world
@@ -140,8 +144,9 @@ export class NoReplicaMemberRunner {
   }
 
   /**
-   * Checks that no node keeps state about ended members without replicas. To be called last. @param lost nodes that
-   * need not be up to date
+   * Checks that no node still keeps state about members that had no replicas and whose processes have ended. Must be
+   * the last check of a run.
+   * @param lost nodes that need not be up to date
    */
   async checkForgotten(lost: ReadonlySet<string>): Promise<void> {
     const world = this.#world

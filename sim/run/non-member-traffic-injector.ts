@@ -6,7 +6,7 @@ import { NonMemberPeer } from '../world/non-member-peer.js'
 import type { VirtualNode, World } from '../world/world.js'
 import type { ActiveFaultSet } from './active-fault-set.js'
 
-/** Number of real frames that are kept for each channel. */
+/** How many frames of real traffic are recorded for each channel, so that non-member peers can replay them. */
 const RECORDED_MAX = 32
 /** The longest pause between two actions of a non-member peer, in µs of virtual time. */
 const GAP_US_MAX = 40_000

@@ -55,8 +55,8 @@ export interface Recording {
   readonly faults: readonly RecordedFault[]
   readonly operations: readonly RecordedOperation[]
   /**
-   * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If
-   * no valid order contains all operations, `order` is the longest valid order that was found.
+   * For each key: the linearizability checker's verdict, and a valid sequential order of the key's operations, given as
+   * operation numbers. If no valid order contains all operations, `order` is the longest one that was found.
    */
   readonly linearizations: ReadonlyMap<
     string,
@@ -66,6 +66,9 @@ export interface Recording {
   /** The time at which the faults ended, or undefined if they never ended. */
   readonly healedUs: number | undefined
   readonly endUs: number
-  /** Number of frames and facts that were dropped because of the recorder's limit. */
+  /**
+   * The number of network frames and node events that were not recorded, because the recorder had reached its size
+   * limit.
+   */
   readonly omitted: number
 }

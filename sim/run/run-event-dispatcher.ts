@@ -23,8 +23,8 @@ export interface RunSink {
 const MARK = { started: 1, crashed: 2, submitted: 3, durable: 4, cleared: 5, sent: 6, delivered: 7, turned: 8 } as const
 
 /**
- * Passes everything that happens in a simulated cluster to the trace hash (a fingerprint of the run), the observer and
- * the sink.
+ * Forwards every event in a simulated cluster to the trace hash (a fingerprint of the run), to the observer that checks
+ * invariants, and to the optional sink that records the run.
  */
 export class RunEventDispatcher implements Watcher {
   readonly #hash: TraceHash

@@ -71,8 +71,8 @@ const VIOLATIONS_MAX = 1000
 const SUPERVISOR_US = 500_000
 
 /**
- * Runs a scenario: the nodes start, clients send requests, faults happen, and everything heals. The invariants are
- * checked throughout the run and at its end. The result depends only on the scenario and the seed.
+ * Runs a scenario: the nodes start, clients send requests, and faults are injected and finally all ended. The
+ * invariants are checked throughout the run and at its end. The result depends only on the scenario and the seed.
  */
 export async function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
   const run = new ScenarioRun(scenario, options)
@@ -478,8 +478,8 @@ class ScenarioRun {
       })
     }
     if (fatal === undefined) {
-      // If the node was still shutting down gracefully when `#heal` ran, `#heal` did not restart it, so it is restarted
-      // here.
+      // `#heal` ends all faults and restarts stopped nodes. It missed this node if the node was still shutting down
+      // gracefully then, so restart it here.
       if (this.#isHealed && !this.#departed.has(node.name)) startAgain()
       return
     }

@@ -22,23 +22,28 @@ const CHECK_EVERY_MS = 200
 interface Request {
   readonly setting: Setting
   /**
-   * As JSON: the number of partitions, the number of replicas, or the explicit groups of nodes that hold the replicas.
+   * The requested value of the setting, as JSON: the number of partitions, the number of replicas, or the explicit
+   * groups of nodes that hold the replicas.
    */
   readonly value: string
-  /** The file's value before the edit; undefined for a command. */
+  /**
+   * The setting's value in the configuration file before the edit. Undefined if the request was a command, not an edit.
+   */
   readonly before: string | undefined
   readonly node: string
   readonly beginUs: number
-  /** When the request got its response; Infinity as long as its outcome is unknown. */
+  /**
+   * When the request to change a setting got its response, in virtual µs. Infinity as long as its outcome is unknown.
+   */
   endUs: number
   isRejected: boolean
-  /** Whether the node has logged that this edit has to wait. */
+  /** Whether the node has logged that this edit of its configuration file cannot take effect yet. */
   wasPostponed?: boolean
 }
 
 /**
- * Whether a request is new or only repeats an earlier edit. `open` means that this depends on the order of requests
- * that overlap in time.
+ * Whether an operator's request to change a setting is new, or only repeats an earlier edit of a configuration file.
+ * `open` means undecided: it depends on the order of requests that overlap in time.
  */
 type RequestNovelty = 'new' | 'repeated' | 'open'
 
@@ -50,11 +55,14 @@ type RequestNovelty = 'new' | 'repeated' | 'open'
 export class SettingsChecker {
   readonly #world: World
   readonly #requests: Request[] = []
-  /** When each request to cancel a plan got its response. Rejected requests are removed. */
+  /** For each request to cancel a scaling plan, when it got its response. Rejected requests are removed. */
   readonly #cancellations = new Set<{ endUs: number }>()
   /** The scaling plans, by epoch, that the coordinator has cancelled without an operator's request. */
   readonly #aborted = new Set<number>()
-  /** Nodes whose removal was requested. They may be gone before their edits are decided or executed. */
+  /**
+   * Nodes whose removal was requested. Such a node may be gone before the cluster has accepted or executed an edit of
+   * its configuration file.
+   */
   readonly #leaving = new Set<string>()
 
   /** @param world a world in which no node's configuration file has been edited yet */
@@ -76,7 +84,7 @@ export class SettingsChecker {
     }
   }
 
-  /** Whether an edit of this node's file has no logged outcome yet. */
+  /** Whether this node's configuration file has an edit whose outcome the node has not logged yet. */
   isPending(node: string): boolean {
     return this.#requests.some(
       (request) => request.node === node && request.before !== undefined && request.endUs === Infinity
@@ -93,7 +101,10 @@ export class SettingsChecker {
     }
   }
 
-  /** A node has written a line to its log. A line with a setting and an outcome completes the node's edit. */
+  /**
+   * Called when a node has written a line to its log. A line that names a setting and an outcome marks the end of the
+   * node's latest configuration file edit of that setting.
+   */
   onLogged(node: string, fields: LogFields | undefined): void {
     if (fields?.['outcome'] === undefined) return
     const request = this.#requests.findLast(
@@ -116,8 +127,8 @@ export class SettingsChecker {
   }
 
   /**
-   * Records an operator's request to cancel a plan.
-   * @returns a function to call once the request is known to be done or rejected
+   * Records an operator's request to cancel the running plan (a change of the cluster's settings).
+   * @returns a function to call with the outcome: true if the cancellation was done, false if it was rejected
    */
   recordCancellation(): (isDone: boolean) => void {
     const cancellation = { endUs: Infinity }
@@ -129,8 +140,8 @@ export class SettingsChecker {
   }
 
   /**
-   * Records the plans that the coordinator has cancelled for lack of progress, like an operator's cancellations. To be
-   * called when a plan was cancelled or has ended.
+   * Records each resharding plan that the coordinator has cancelled for lack of progress, and treats it as if an
+   * operator had cancelled it. To be called when a plan was cancelled or has ended.
    */
   onPlanChanged(): void {
     for (const { driver } of this.#world.running()) {
@@ -146,7 +157,8 @@ export class SettingsChecker {
   }
 
   /**
-   * Runs a healed cluster until its settings are final. Returns what is wrong with them, or undefined if nothing is.
+   * Runs the cluster, after all faults have ended, until its settings no longer change. Returns what is wrong with
+   * them, or undefined if nothing is.
    */
   async findViolation(present: () => readonly VirtualNode[]): Promise<string | undefined> {
     const world = this.#world
@@ -178,8 +190,8 @@ export class SettingsChecker {
 
   #checkSetting(setting: Setting, map: MapReport): string | undefined {
     const all = this.#requests.filter((request) => request.setting === setting)
-    // Even a rejected command may have taken effect: if its response was lost, it is retried, and the retry is rejected
-    // if another command has begun a plan since.
+    // Even a rejected operator command may have taken effect. If its response was lost, it is retried, and the retry is
+    // rejected if another command has begun a resharding since.
     const mayBeDone = (request: Request): boolean =>
       !request.isRejected || all.some(({ beginUs }) => request.beginUs < beginUs && beginUs < request.endUs)
     const requests = all.filter(mayBeDone)
@@ -192,8 +204,8 @@ export class SettingsChecker {
     const mayBeReplaced = (request: Request): boolean =>
       request.wasPostponed === true &&
       requests.some((other) => other.wasPostponed === true && other.endUs > request.beginUs && mayBeAbandoned(other))
-    // Whether a request has certainly taken effect. That is not certain if a plan was cancelled later, because the
-    // cancellation may have reverted it.
+    // Whether a request to change a setting has certainly taken effect. That is not certain if a resharding was
+    // cancelled later, because the cancellation may have reverted the change.
     const isCertain = (request: Request): boolean =>
       standings.get(request) === 'new' &&
       !request.isRejected &&
@@ -230,8 +242,9 @@ export class SettingsChecker {
 }
 
 /**
- * Decides whether a request is new or repeats an earlier edit. An edit from A to B counts as repeated if an earlier
- * edit already requested B, and no edit has requested A since then.
+ * Decides whether a request to change a cluster setting is new, or repeats an earlier edit of a configuration file. An
+ * edit from value A to B counts as repeated if an earlier edit already requested B, and no edit has requested A since
+ * then.
  * @param known the classifications of the requests that began earlier
  */
 function classifyRequest(

@@ -4,8 +4,8 @@ import type { World } from '../world/world.js'
 /** Virtual ms between two requests for the status of the plan (a change to the number of partitions). */
 const POLL_EVERY_MS = 1000
 /**
- * How long a plan may go without progress before it must report what it is waiting for, in virtual ms. A snapshot
- * transfer takes less time than this in the simulator.
+ * How long a resharding plan may go without progress before its status must say what it is waiting for, in virtual ms.
+ * A snapshot transfer takes less time than this in the simulator.
  */
 const EXPLAINED_AFTER_MS = 10_000
 

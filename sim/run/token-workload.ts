@@ -52,7 +52,10 @@ export class TokenWorkload {
     this.totals.add('tokens: revocations confirmed')
   }
 
-  /** Stops the requests, and checks that no write sent with a revoked token was applied. Call after the faults. */
+  /**
+   * Stops the requests, and checks that no write sent with a revoked token was applied. To be called after the
+   * simulator has ended all faults.
+   */
   async close(): Promise<void> {
     const { world, violate } = this.#context
     this.#isOver = true

@@ -1,6 +1,6 @@
 import type { Step, TriggerEvent, When } from '../scenario/scenario.js'
 
-/** One occurrence of an event that steps can wait for. */
+/** One occurrence of an event that can trigger a step of the scenario. */
 export interface Occurrence {
   readonly event: TriggerEvent
   /** The node where the event occurred. */
@@ -47,7 +47,7 @@ export class StepTriggerTable {
     this.#startUs = nowUs
   }
 
-  /** Removes the steps that are still waiting, so that no step fires any more. */
+  /** Discards the scenario steps that are still waiting for their trigger event, so that none of them runs. */
   stop(): void {
     this.#waiting.clear()
   }

@@ -50,11 +50,11 @@ const DRIFT_PPM_MAX = 100_000
  */
 const LIVENESS_ELECTIONS = 10
 /**
- * If a node's cluster map lists no other running member, the node eventually accepts a newer map from any peer
- * (`src/node/cluster/map-trust.ts`). This is that delay in ms, plus a margin.
+ * If a node's cluster map lists no other running member, the node accepts a newer map from any peer, but only after a
+ * delay (`src/node/cluster/map-trust.ts`). This is that delay in ms, plus a margin.
  */
 const OUTDATED_MAP_MS = 65_000
-/** Maximum number of times that a failed read of a key is retried after healing. */
+/** The maximum number of retries of a failed read of a key, after the simulator has ended all faults. */
 const READ_RETRIES_MAX = 10
 /** Time limit for replicas to catch up, even if they need a snapshot, in virtual ms. */
 const CATCH_UP_MS = 60_000
@@ -89,8 +89,8 @@ export const isBrief = (scenario: Scenario): boolean =>
   hasDamage(scenario) || hasCheapLoad(scenario) || scenario.steps.some(({ action }) => action.do === 'pubsub')
 
 /**
- * Checks what must hold after healing: writes succeed, every key can be read, all nodes consider each other alive,
- * every history is linearizable, and replicas are equal.
+ * Checks what must hold after the simulator has ended all faults: writes succeed, every key can be read, all nodes
+ * consider each other alive, every history is linearizable, and replicas are equal.
  */
 export async function verify(context: VerifyContext): Promise<Linearizations> {
   const { world, scenario, clients, lost } = context
@@ -297,8 +297,8 @@ export function describeLeaks(counts: NodeCounts | undefined): string {
 const hasEdits = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'edit')
 
 /**
- * Checks that the cluster's settings match the newest configuration file edit or operator command. Must run before
- * checks that give commands.
+ * Checks that the cluster's settings match the newest configuration file edit or operator command. Must run before any
+ * check that itself issues operator commands.
  */
 async function checkSettings({ world, scenario, commands, lost, violate }: VerifyContext): Promise<void> {
   const violation = hasEdits(scenario)
@@ -334,7 +334,8 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
   }
   for (const node of world.running()) {
     let told = lost.has(node.name) ? undefined : await planReportedBy(world, node)
-    // A plan that was requested just before the faults ended may have started only now.
+    // Wait while the node still reports a running scaling plan. A plan that was requested just before the faults ended
+    // may have started only now.
     for (
       const untilMs = world.nowMs + limitMs;
       told !== undefined && world.nowMs < untilMs;
@@ -345,8 +346,8 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
       violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
   if (isBrief(scenario)) return
-  // Checks that a new scaling plan works, whatever state the faults left behind. The request is repeated, because a
-  // request from the scenario may take effect late and replace the new plan.
+  // Checks that the number of partitions can still be changed, whatever state the faults left behind. The scale request
+  // is repeated, because an earlier one from the scenario may take effect late and override it.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4
   const isPresent = (): boolean =>
     findViolation() === undefined &&
@@ -366,8 +367,9 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
   // A lost member can block a merge of partitions until the cluster places that member's replicas on other nodes, after
   // `replaceAfterMs`.
   const nextMs = limitMs + (lost.size === 0 ? 0 : (scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs))
-  // `scenario.replicas` is 0 if the configuration file names the nodes that hold each partition. No other node can then
-  // replace a lost member, and the plan is reverted. So in that case the check is skipped if a member is lost.
+  // Check that the cluster reaches the requested number of partitions. Skip this if a member is lost and the
+  // configuration file names the nodes of each partition (`scenario.replicas` is 0): no other node can then replace the
+  // lost member, so the cluster reverts the change.
   if ((lost.size === 0 || scenario.replicas > 0) && !(await settles(world, isDone, nextMs)))
     violate(
       'plan',
@@ -459,7 +461,7 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
     )
   await settles(world, () => !world.running().some((node) => knowsOnlyLostMembers(world, node)), OUTDATED_MAP_MS)
   const startUs = world.events.nowUs
-  // A plan may still be running, so use the highest number of partitions that occurs in the scenario.
+  // A resharding may still be in progress, so use the highest number of partitions that occurs in the scenario.
   const partitions = Math.max(
     scenario.partitions,
     ...scenario.steps.map(({ action }) =>

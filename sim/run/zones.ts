@@ -97,8 +97,8 @@ export class ZoneSpreadChecker {
     for (const [node, processNumber] of this.#steady)
       if (node.processNumber !== processNumber) this.#steady.delete(node)
     if (coordinator !== undefined && map !== undefined) {
-      // Do not check the placements of a coordinator that started after the warm-up: it may mistake running nodes for
-      // absent.
+      // Do not check the replica placement decisions of a coordinator (the node that places replicas) whose process
+      // started after the run's warm-up: it may mistake running nodes for absent ones.
       if (map !== this.#map) this.#checkPlacements(map, this.#steady.has(coordinator) ? this.#map : undefined)
       this.#map = map
       this.#checkSteps(map)
@@ -137,8 +137,8 @@ export class ZoneSpreadChecker {
       for (const node of nodes) {
         const isNew = earlier.get(id)?.includes(node.name) === false
         const better = isNew ? betterThan(node, nodes, [...this.#steady.keys()]) : undefined
-        // No violation if the node is already a Raft voter of this group: a reverted replica move restores the original
-        // voters, wherever they are.
+        // Placing the replica on this node is no violation, even though a better node was free, if the node is already
+        // a Raft voter of this group. A reverted replica move restores the original voters, whatever their zones.
         if (better !== undefined && this.#context.observer.votersOf(id, [better.name])[0]?.includes(node.peer) !== true)
           this.#violate(
             `${groupName(id)} was given ${node.name}, and so is on ${text(nodes)}, although ${text([better])} was free`
@@ -148,8 +148,8 @@ export class ZoneSpreadChecker {
   }
 
   /**
-   * Checks that a replica move among undisturbed nodes never passes through a state with a majority in one zone, unless
-   * its old or new placement has one.
+   * Checks that moving replicas between nodes without injected faults never temporarily puts a majority of a
+   * partition's voters in one zone, unless the old or the new placement has such a majority.
    */
   #checkSteps(map: MapReport): void {
     const steady = [...this.#steady.keys()]

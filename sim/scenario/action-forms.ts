@@ -248,7 +248,7 @@ const isActionName = (name: string): name is Action['do'] => Object.hasOwn(FORMS
 export function readAction(name: string, located: Located, context: Context): Read<Action> {
   if (!isActionName(name)) return undefined
   const read: Read<object> = FORMS[name].read(located, name, context)
-  // The cast is safe: the form has read all properties of the action except `do`.
+  // The cast is safe: the action's parser in `FORMS` has read all its properties except `do`.
   return read === undefined ? undefined : { value: { do: name, ...read.value } as Action }
 }
 

@@ -126,5 +126,8 @@ export type Check =
   | { readonly kind: 'log-max'; readonly sizeBytes: number; readonly withinUs: number }
   /** Within `withinUs`, every running node knows of this number of other clusters. */
   | { readonly kind: 'other-clusters'; readonly count: number; readonly withinUs: number }
-  /** Within `withinUs`, every running node knows this number of partitions, and no plan is running. */
+  /**
+   * Checks that within `withinUs`, every running node reports `count` partitions, and no change of that number is in
+   * progress.
+   */
   | { readonly kind: 'partitions'; readonly count: number; readonly withinUs: number }

@@ -113,6 +113,7 @@ function readCheck(
 ): Read<Check> {
   const read: Read<unknown> = mapping.readAll(fields, context)
   mapping.finish(context)
-  // The cast is safe: a form's constants and fields together have all properties of a `Check`.
+  // The cast is safe: `constants` and the `fields` that were read from the YAML together have all properties of a
+  // `Check`.
   return read === undefined ? undefined : { value: Object.assign({}, constants, read.value) as Check }
 }

@@ -80,7 +80,10 @@ export type Fault =
   | { readonly do: 'chain' }
   /** Cuts all links except those to and from `node`. */
   | { readonly do: 'star'; readonly node: NodeSelector }
-  /** Repeatedly cuts the links between `groups` and heals the network again. Each heal also ends all other cuts. */
+  /**
+   * Repeatedly partitions the network between the node `groups`, and restores it. Each restoration also ends all other
+   * network cuts.
+   */
   | {
       readonly do: 'flap'
       readonly groups: readonly (readonly NodeSelector[])[]
@@ -97,8 +100,9 @@ export type Fault =
   /** The node gets a new address. Nothing responds at the old one, and all its connections die silently. */
   | { readonly do: 'readdress'; readonly node: NodeSelector }
   /**
-   * From now on, also after healing, the cluster's DNS name resolves to the nodes in `lists`, or to all nodes if that
-   * is empty. They are preceded by `deadCount` addresses that time out or refuse connections.
+   * From now on, even after the simulator has ended all faults, the cluster's DNS name resolves to the nodes in
+   * `lists`, or to all nodes if that is empty. They are preceded by `deadCount` addresses that time out or refuse
+   * connections.
    */
   | { readonly do: 'name'; readonly lists: readonly NodeSelector[]; readonly deadCount: number }
   | { readonly do: 'name-server'; readonly fault: NameFault; readonly forUs: number }
@@ -187,9 +191,9 @@ export type Fault =
   /** Sets `count` keys, cold-0, cold-1 and so on, that no other client uses. */
   | { readonly do: 'cold-keys'; readonly count: number }
   /**
-   * Damages a record in a node's segment log, leaving a good replica of each value on another node. Two kinds hit all
-   * nodes instead: `every-replica` destroys all replicas, and `no-majority` gives each other node a different
-   * well-formed value. Without `key`, the record is drawn at random, and the step is skipped if none fits.
+   * Damages a record in a node's segment log, leaving a good copy of each value on another node. Two values of `kind`
+   * affect all nodes instead: `every-replica` destroys all copies, and `no-majority` gives each other node a different
+   * well-formed value. Without `key`, the record is chosen at random, and the step is skipped if no record is suitable.
    */
   | {
       readonly do: 'damage'
@@ -233,5 +237,8 @@ export type DiskFault =
   | 'lies'
 
 export const DEPLOY_ORDERS = ['start-first', 'stop-first'] as const
-/** The ways in which a deploy stops an old node. Unlike `kill`, `power-off` closes no connection. */
+/**
+ * The ways in which a simulated rolling deploy stops an old node. With `power-off`, unlike `kill`, peers do not see the
+ * node's connections close.
+ */
 export const DEPLOY_STOPS = ['graceful', 'kill', 'power-off', 'leave'] as const

@@ -73,12 +73,17 @@ export class YamlMappingReader {
     return undefined
   }
 
-  /** Reads all fields; undefined if one is invalid. */
+  /**
+   * Parses all of the given `fields` from this part of a scenario file. Returns undefined if any of them is invalid.
+   */
   readAll<Value>(fields: Fields<Value>, context: Context): Read<Value> {
     return this.#gather(fields, context, () => true)
   }
 
-  /** Reads the fields whose keys are present; undefined if one is invalid. */
+  /**
+   * Parses those of `fields` that are present in this YAML mapping, and omits the others. Undefined if a present field
+   * is invalid.
+   */
   readSome<Value>(fields: Fields<Value>, context: Context): Read<Partial<Value>> {
     return this.#gather(fields, context, (key) => this.entry(key) !== undefined)
   }
@@ -96,7 +101,7 @@ export class YamlMappingReader {
     return complete ? { value: values as Value } : undefined
   }
 
-  /** Reports every key that was not read. */
+  /** Reports an "unknown key" error for every key of this YAML mapping that the parser has not read. */
   finish(context: Context): void {
     for (const key of this.keys()) {
       if (this.#readKeys.has(key)) continue
@@ -108,8 +113,8 @@ export class YamlMappingReader {
   }
 
   /**
-   * The name of a key's value in error messages: the key's path, or just the mapping's name if the file has a plain
-   * value in place of the mapping.
+   * What error messages call the value of `key`: the key's path. If the scenario file uses the shorthand of a plain
+   * value instead of a mapping, it is just the mapping's name.
    */
   #subject(key: string): string {
     return this.located.kind === 'mapping' ? this.path(key) : this.name

@@ -3,7 +3,10 @@ import type { Report } from './scenario-error.js'
 import { describe } from './yaml-tree.js'
 import type { Located } from './yaml-tree.js'
 
-/** The information that a `Kind` needs to check a value, apart from the value itself. */
+/**
+ * What a `Kind` (the parser of one type of value in a scenario file) needs to validate a value, apart from the value
+ * itself.
+ */
 export interface Context {
   readonly report: Report
   /** How many nodes the scenario has. */
@@ -231,7 +234,7 @@ export const zoneName: Kind<string> = textual({
   write: writeText
 })
 
-/** One of a few words. */
+/** Creates the reader and writer (`Kind`) of a scenario value that must be one of `words`. */
 export function oneOf<Word extends string>(words: readonly Word[]): Kind<Word> {
   const expected = `one of ${words.join(', ')}`
   return textual({

@@ -22,7 +22,7 @@ export function padValue(value: string, oneIn: number): string {
   return random.chance(1, oneIn) ? value.padEnd(random.between(min, max), SEPARATOR + value) : value
 }
 
-/** The inverse of `padValue`. Returns any other text unchanged. */
+/** Strips the padding with which `padValue` enlarges one in `oneIn` values. Returns any other text unchanged. */
 export function unpadValue(text: string, oneIn: number): string {
   const [value = ''] = text.split(SEPARATOR, 1)
   return padValue(value, oneIn) === text ? value : text

@@ -36,7 +36,8 @@ export interface Scenario {
   readonly network: LinkOptions
   readonly disk: DiskSpeed
   /**
-   * Makes the nodes run the real log (`src/disk/log`) on virtual files. If undefined, they run on a model of `Disk`.
+   * If set, the nodes run the production storage log (`src/disk/log`) on simulated files. If undefined, they use a
+   * simplified simulation of the `Disk` interface.
    */
   readonly segments: SegmentSetup | undefined
   /**
@@ -69,8 +70,8 @@ export interface Scenario {
   readonly late: readonly string[]
   /**
    * Nodes that are not in the configuration file. They join the cluster using the addresses of all other nodes. Like
-   * late nodes, they are not started in the warm-up. If all nodes but one are joiners, that one bootstraps the cluster
-   * alone.
+   * the nodes in `late`, they are started by the scenario's steps, not at the beginning. If all nodes but one are
+   * joiners, that one bootstraps the cluster alone.
    */
   readonly joiners: readonly string[]
   /**
@@ -216,9 +217,10 @@ export type When =
     }
 
 /**
- * The events that a step can wait for. `write-succeeded` means that a client's write was acknowledged. With `--expect`
- * (`alike`), `promised` means that a node's bootstrap proposal got another node's promise, and `bootstrapped` that it
- * has created its cluster. The others are described in `sim/observe/facts.ts`.
+ * The events that a scenario step can wait for. `write-succeeded` means that a client's write was acknowledged. Two
+ * events occur only if the nodes start with `--expect` (`Scenario.alike`): `promised` means that another node has
+ * agreed to a node's bootstrap proposal, and `bootstrapped` that the node has created its cluster. The others are
+ * described in `sim/observe/facts.ts`.
  */
 export type TriggerEvent =
   | 'started'

@@ -161,7 +161,10 @@ interface WrittenStoreLoad extends Omit<StoreLoad, 'timeoutUsMin' | 'timeoutUsMa
   readonly timeout: { readonly min: number; readonly max: number }
 }
 
-/** The store's load is written as a list of workloads, such as `store: [counters, locks]`, or as a mapping. */
+/**
+ * The format of a scenario file's `store` field, which configures the simulated key-value clients. It is a list of
+ * workloads, such as `store: [counters, locks]`, or a mapping that can also set the rate and the timeout.
+ */
 export const storeLoad: Kind<StoreLoad> = mapped(
   form<WrittenStoreLoad>(
     {

@@ -51,8 +51,8 @@ class SegmentLogSimulation {
   readonly #options: SegmentLogOptions
   #disk!: SegmentLog
   /**
-   * The state of the simulated process. It is `starting` until its first write is durable, because a node exposes
-   * nothing before that. `over` means that damage has ended the run.
+   * The state of the simulated process. It is `starting` until its first write is durable, because a real node serves
+   * no data before that. `over` means that injected disk damage has ended the simulation run.
    */
   #state: 'starting' | 'running' | 'failed' | 'over' = 'starting'
   #readViews: Array<{ readonly readView: ReadView; readonly expected: ByteMap }> = []

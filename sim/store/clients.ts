@@ -48,8 +48,8 @@ export interface Call<Request = unknown, Result extends StoreResponse = StoreRes
 export type TransactionCall = Call<Transaction, TransactionResponse>
 export type BlockCall = Call<Block, BlockResponse>
 /**
- * A program (Redis commands) as a client sent it. A blocking command is a program of one step. If `isRead`, the program
- * is not logged.
+ * A program (a sequence of Redis commands) as a client sent it. A blocking command such as `BLPOP` is a program of its
+ * own. If `isRead`, the program only reads, and does not enter the Raft log.
  */
 export type SentProgram = ProgramRequest & { readonly bucket: number; readonly isRead: boolean }
 export type ProgramCall = Call<SentProgram, ProgramResponse>
@@ -80,7 +80,10 @@ export const UNEXPECTED_ERRORS: ReadonlySet<KvErrorCode> = new Set([
   'not_implemented'
 ])
 
-/** The one exception to `UNEXPECTED_ERRORS`: some bulk writes deliberately have a deadline that is too far ahead. */
+/**
+ * Whether a bulk write was rejected because the workload deliberately gave it a deadline too far ahead. This is the
+ * only case in which an error in `UNEXPECTED_ERRORS` is correct.
+ */
 const isRightlyRejected = ({ request, response, calledUs }: Call): boolean =>
   response?.kind === 'failed' &&
   response.detail.code === 'bad_request' &&

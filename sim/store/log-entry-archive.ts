@@ -12,7 +12,9 @@ export interface LoggedEntry extends LogEntry {
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
 
-/** Whether a Raft log entry contains a kind of effect that was introduced in cluster version 2. */
+/**
+ * Whether a Raft log entry encodes its changes with features that only nodes of cluster version 2 or later understand.
+ */
 export const needsVersion2 = ({ kind, payload }: LogEntry): boolean =>
   kind === 'commands' &&
   decodeCommandEntry(payload)

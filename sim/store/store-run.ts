@@ -48,13 +48,14 @@ export interface StoreContext {
 /** How often the disks are sampled during the faults, in µs of virtual time. */
 const SAMPLE_EVERY_US = 500_000
 /**
- * How long a healed cluster may take to respond to the clients' last requests, to remove expired keys, or to deliver
- * all changes, in virtual ms.
+ * How long the cluster may take, after the simulator has ended all faults, to respond to the clients' last requests, to
+ * remove expired keys, or to deliver all changes, in virtual ms.
  */
 const SETTLE_MS = 120_000
 /**
- * The time limit for a healed cluster to wake a blocked command, in virtual ms. It is below the 60 s after which the
- * command wakes by itself, which would hide a missed wake-up.
+ * The time within which a blocking command (such as `BLPOP`) that can be served must be woken, once the simulator has
+ * ended all faults, in virtual ms. It is below the 60 s after which the command retries by itself, which would hide a
+ * missed wake-up.
  */
 const WAKE_MS = 30_000
 /** Maximum number of reported violations per guarantee. */
@@ -97,7 +98,8 @@ export class StoreRun {
     this.#logs = new LogEntryArchive((partition, index) => observer.committedTerm(partition, index))
     this.#model = new StoreModel(this.#logs, scenario.partitions, this.totals, this.#stage.clients)
     if (!this.#has('upgrade')) return
-    // A node that is added later runs the next version, because an older one could not join after the upgrade.
+    // Nodes that join later start with the next cluster version, because a node with the old version could not join
+    // after the upgrade.
     world.knownClusterVersion = NEXT_CLUSTER_VERSION
     for (const node of world.nodes.values())
       if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name))
@@ -271,7 +273,10 @@ export class StoreRun {
       .map(({ loggedUs }) => loggedUs)
   }
 
-  /** Compares the disks, as they were during the run and as they are now, with the model. To be called last. */
+  /**
+   * Compares the nodes' disk contents with the reference model, both the samples taken during the run and the current
+   * contents. To be called after all other checks.
+   */
   checkDisks(): void {
     for (const node of this.#context.world.running()) this.#disks.take(node, this.#nowUs)
     this.#model.advance()
@@ -285,7 +290,8 @@ export class StoreRun {
   async #wake(clients: { readonly blocked: readonly ProgramCall[] }, lost: ReadonlySet<string>): Promise<void> {
     await this.#context.world.run(20)
     this.#model.advance()
-    // Ignore commands blocked on lost nodes: a revoked node may keep running, but its clients must not be served.
+    // Ignore blocking commands that were sent through nodes that the cluster has lost. A node whose membership was
+    // revoked may keep running, but its clients must not be served.
     const waiting = (): ProgramCall[] => clients.blocked.filter(({ through }) => !lost.has(through))
     await this.#settles('woken', () => findMissedWakeUp(this.#model, waiting()), WAKE_MS, 100)
   }
@@ -343,7 +349,10 @@ export class StoreRun {
     }
   }
 
-  /** Finds a key that has expired by the true time, but is still stored. */
+  /**
+   * Finds a key that should have expired and been removed by now, but is still stored. Returns a description of it, or
+   * undefined.
+   */
   #findUnremoved(time: ExpiryTimeChecker): string | undefined {
     const timeline = this.#model.timelines.all.find(({ now }) => time.isDueSoon(now?.expiresAtMs))
     return timeline === undefined

@@ -29,7 +29,7 @@ export function canonical(value: unknown): string {
   return `{${fields.map(([name, each]) => `${name}:${canonical(each)}`).join(',')}}`
 }
 
-/** Like `canonical`, but shortened for the text of a violation. */
+/** Formats a value for the message of an invariant violation: its `canonical` text, shortened if it is long. */
 export function show(value: unknown): string {
   const text = canonical(value).replaceAll(/\xfe{8,}/g, ({ length }) => `…${length}`) // abbreviates runs of padding bytes
   return text.length > SHOWN_SIZE_MAX ? `${text.slice(0, SHOWN_SIZE_MAX)}…` : text

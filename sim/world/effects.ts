@@ -25,18 +25,27 @@ export class CrashCountdown {
   #spent = false
   readonly #crash: () => void
 
-  /** @param crash ends the process when the countdown reaches 0. Called once, in the middle of a main loop iteration */
+  /**
+   * @param crash ends the simulated process once it has had its allowed number of side effects. Called once, in the
+   * middle of a main loop iteration
+   */
   constructor(crash: () => void) {
     this.#crash = crash
   }
 
-  /** Allows `count` more effects. Then the process ends. */
+  /**
+   * Lets the simulated process have `count` more side effects (such as disk writes or sent frames), and then crashes
+   * it.
+   */
   limit(count: number): void {
     this.#left = count
     if (count === 0) this.#exhaust()
   }
 
-  /** Counts an effect. Returns whether it may take place. */
+  /**
+   * Counts one side effect of the simulated process, such as a disk write, and crashes the process if it was the last
+   * one allowed. Returns false if the process had already crashed, so that the side effect must not happen.
+   */
   take(): boolean {
     if (this.#spent) return false
     if (--this.#left === 0) this.#exhaust()

@@ -55,8 +55,8 @@ export interface NamedFile {
    */
   readonly configuration?: string
   /**
-   * All nodes of the simulation, in the order in which they are added. Only needed if the file does not name all of
-   * them.
+   * All nodes of the simulation, in the order in which they are added. Only needed if the simulated configuration file
+   * does not list all of them.
    */
   readonly world?: readonly string[]
 }

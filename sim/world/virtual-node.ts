@@ -71,13 +71,16 @@ export class VirtualNode implements Machine {
   readonly clock: NodeClock
   /** The random numbers that decide which unflushed writes a crash loses. */
   readonly chance: Prng
-  /** The start options for the next process. The configuration file may change between two starts. */
+  /**
+   * How the node's next process finds its cluster, such as by a configuration file. It is mutable because that file may
+   * change between two starts.
+   */
   origin: NodeOrigin
   /** The value of `cluster.name` in the configuration file with which the node's next process starts. */
   clusterName = 'simulated'
   /** The `--zone` and `--prefer-zone` that the next process is started with. */
   zones: Pick<NodeOptions, 'zone' | 'preferredZone'> = {}
-  /** The cluster version that the next process knows; undefined for that of this release. */
+  /** The highest cluster version that the node's next process supports. Undefined for the version of this release. */
   knownClusterVersion: number | undefined
   /** The invite that the next process is started with (`invites.ts`). */
   invite: NodeOptions['invite']
@@ -86,7 +89,8 @@ export class VirtualNode implements Machine {
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
   /**
-   * The class of the next process's main loop. A test may replace it with a subclass, for example to record the inputs.
+   * The class that implements the main loop when this simulated node next starts. A test may replace it with a
+   * subclass, for example to record the inputs.
    */
   Driver: typeof NodeDriver = SimulatedDriver
   join: readonly Multiaddr[]
@@ -106,7 +110,7 @@ export class VirtualNode implements Machine {
   isStolen = false
   /** Whether the node has left its cluster and holds no data any more. */
   hasDeparted = false
-  /** The Redis connections that the node reports to other members. */
+  /** The Redis client connections with a name (`CLIENT SETNAME`) that the node reports to other members. */
   namedClients: readonly NamedClient[] = []
   /** Incremented whenever a process starts or ends, so that each process has its own number. */
   processNumber = 0
@@ -401,8 +405,8 @@ export class VirtualNode implements Machine {
   }
 
   /**
-   * The running process's store API for clients, or undefined if the node is not open. Each response and each event
-   * counts against the `CrashCountdown`.
+   * The running process's store API for clients, or undefined if the node is down or rejects clients. Each response and
+   * each event decrements the `CrashCountdown`, which can crash the node at that point.
    */
   get clientStore(): StoreApi | undefined {
     const running = this.#process

@@ -64,8 +64,8 @@ export interface WorldOptions {
 }
 
 /**
- * The cluster version of a simulated future release. It adds no commands, so it tests only how the members agree on the
- * cluster version.
+ * The cluster version of a simulated future release. That release adds no features, so it tests only how the members
+ * agree on the cluster version.
  */
 export const NEXT_CLUSTER_VERSION = CLUSTER_VERSION_KNOWN + 1
 
@@ -77,15 +77,18 @@ export class World {
   readonly events = new EventQueue()
   readonly network: VirtualNetwork
   readonly nodes = new Map<string, VirtualNode>()
-  /** The `VirtualNode.knownClusterVersion` of nodes that are added from now on. */
+  /**
+   * The highest cluster version that nodes added from now on support, to simulate another release. Undefined means that
+   * of this release.
+   */
   knownClusterVersion: number | undefined
   /**
    * The processes started by `copy`, oldest first. Each has the same name as its original node, but is not in `nodes`.
    */
   readonly copies: VirtualNode[] = []
   /**
-   * One callback per cloned node (see `copy`), run whenever a node's process ends. It terminates the clone if no
-   * running node can tell the clone from the original any more.
+   * One callback for each clone (a process on a copy of a node's disk, see `copy`), run whenever a node's process ends.
+   * It terminates the clone if no running node can tell the clone from the original any more.
    */
   readonly #copyEnds: Array<() => void> = []
   /** The members without replicas that are running or starting. They are not in `nodes`. */
@@ -285,8 +288,8 @@ export class World {
   }
 
   /**
-   * Starts a member without replicas, which joins at the addresses of all nodes. Its name gives its peer id, so it must
-   * be unique. Watchers do not see it.
+   * Starts a member without replicas, which joins at the addresses of all nodes. Its peer id is derived from its name,
+   * so the name must be unique. The simulator's invariant checkers do not see it.
    * @param prepare may change the node before it starts
    */
   startWithoutReplicas(name: string, prepare: (node: VirtualNode) => void = () => {}): VirtualNode {
@@ -417,7 +420,10 @@ export class World {
     return node
   }
 
-  /** The nodes with a running process, except revoked ones that keep running. */
+  /**
+   * The nodes that have a running process. Nodes that were revoked from the cluster are left out, even if their process
+   * still runs.
+   */
   running(): VirtualNode[] {
     return [...this.nodes.values()].filter((node) => node.driver !== undefined && !node.isGone)
   }

@@ -31,7 +31,7 @@ const LAST_RESPONSE_MS = 1000
 /** Cleanup steps for everything that startup has opened so far. They run in reverse order. */
 export type Undo = Array<() => Promise<void> | void>
 
-/** The node behind the ports, and its limits. */
+/** The node that the client ports (HTTP and Redis) serve, and its limits. */
 interface ServedNode {
   readonly api: NodeApi
   /** The cluster's time, as Unix time in ms. */

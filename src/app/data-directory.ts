@@ -111,8 +111,8 @@ export const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Ide
   claim.name ?? node?.name ?? toNodeName(`node-${peer.slice(-8)}`)
 
 /**
- * Reads all records except clients' keys and values. A node can start with damaged values, because the partition's Raft
- * leader can resend them.
+ * Reads the records that the node needs in order to start: all except clients' keys and values. Those are not checked
+ * here, because a node can start with damaged values: the partition's Raft leader can resend them.
  */
 async function readBoot(disk: NodeDisk, directory: string): Promise<BootState> {
   const reject = (error: unknown): never => {

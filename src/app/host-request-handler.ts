@@ -13,7 +13,7 @@ import type { RunningNode } from './start-node.js'
  * node's own queue and limits apply.
  */
 const WATCH_CREDIT_BYTES = 256 * 1024
-/** The estimated memory overhead of an event or a change, besides keys and values. */
+/** The estimated memory that a watch or subscription event, or one key change in it, takes besides keys and values. */
 const OVERHEAD_BYTES = 200
 
 interface OpenRequest {
@@ -40,7 +40,7 @@ export class HostRequestHandler {
 
   call({ id, call, timeoutMs, consistency = 'linearizable' }: Extract<Command, { kind: 'call' }>): void {
     const { endMs } = this.#begin(id, timeoutMs)
-    // The node itself retries a write through failovers, and its session deduplicates the attempts.
+    // The node itself retries a write across failovers, and makes sure that it is applied at most once.
     const attempt = (): void => {
       callNode(
         this.#node,

@@ -1,4 +1,4 @@
-/** Translates between the plain data of a `Backend` and the node's API. */
+/** Translates between the plain request and result objects of the client library's `Backend` and the node's own API. */
 import { isUtf8 } from 'node:buffer'
 import { INVALID_REASONS, createOperation } from '../../protocols/kv/index.js'
 import type { Check, Consistency, OperationResult, Transaction } from '../../protocols/kv/index.js'
@@ -132,8 +132,8 @@ export const toFailure = (detail: KvErrorDetail): Failure => ({
 const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly keyCount: number }): number => keyCount
 
 /**
- * Converts a key or value from the host to bytes, which the node may retain without copying. The bytes lie in Node.js'
- * buffer pool or in the host thread's message, and are never modified.
+ * Converts a key or value from the application's thread (the host) to bytes, which the node may retain without copying.
+ * The bytes lie in Node.js' buffer pool or in the host's message, and are never modified.
  */
 const bytesIn = (bytes: Host.Bytes): Uint8Array => (typeof bytes === 'string' ? Buffer.from(bytes) : bytes)
 

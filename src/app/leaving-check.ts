@@ -25,7 +25,8 @@ export function createLeaveCheck({ api, peer }: LeavingNode): (checked: (error: 
   return (checked) => {
     api.plan({ partitions: undefined, timeoutMs: SILENCE_MS_MAX }, (response) => {
       const member = api.map()?.members.find((each) => each.peer === peer)
-      // Not an error: the node has already left, and will report so once the new cluster map is on its disk.
+      // A map without this node is no error: the node has already left the cluster, and will report so once that map is
+      // on its disk.
       if (member === undefined) checked(undefined)
       else if (response.kind === 'failed') checked('too few other nodes can be reached to take over its data')
       else checked(wasLeaving && !member.leaving ? 'it was told to stay' : undefined)

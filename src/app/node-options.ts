@@ -30,7 +30,8 @@ export const buildNodeOptions = (
 
 /**
  * A node normally stores the `cluster` section of its configuration file on disk. A node that was started with `--join`
- * or `--expect` stores this marker instead. Such a node never bootstraps a cluster alone at a later start without them.
+ * or `--expect` stores this marker instead. If that node is later started without those flags, the marker keeps it from
+ * bootstrapping a cluster alone.
  */
 const JOINED = 'join'
 
@@ -41,8 +42,9 @@ const JOINED = 'join'
 const discoversPeers = ({ join, hasMdns }: StartSettings): boolean => join.length > 0 || hasMdns
 
 /**
- * Returns the configuration signature to store in the data directory. `before` is the one stored so far, undefined for
- * a new directory.
+ * Returns the text to store in the data directory as the node's cluster configuration: the configuration file's
+ * `cluster` section (`signature`), or the marker `JOINED`. `before` is the text stored so far, undefined for a new
+ * directory.
  */
 export const configurationOf = (settings: StartSettings, before: string | undefined): string =>
   settings.signature ?? (discoversPeers(settings) || settings.expectedCount !== undefined ? JOINED : (before ?? ''))

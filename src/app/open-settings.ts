@@ -1,4 +1,7 @@
-/** The options of `open` as the settings of a node. They are checked like flags, by the rows of `SETTINGS`. */
+/**
+ * Converts the options of the library function `open` into a node's settings. They are validated like command-line
+ * flags, using the `SETTINGS` table.
+ */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { resolveStart, START_FLAGS } from '../cli/index.js'
@@ -125,7 +128,8 @@ function toOverrides(name: string, key: string, value: unknown): KeyOverride[] {
     if (typeof item === 'number' || typeof item === 'boolean') return item
     throw mustBe(source, 'a string, a number or a boolean, as its documentation says', item)
   })
-  // Numbers and booleans are not stringified, so that a setting that expects a string rejects them.
+  // Numbers and booleans are passed on as they are, not as strings, so that a setting that expects a string rejects
+  // them.
   return [{ key, source, texts: texts as string[], rank: 2 }]
 }
 

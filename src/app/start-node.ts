@@ -196,7 +196,7 @@ async function open(
   undo.push(() => transport.stop())
   warnIfOpen(settings, boot.map === undefined ? invite !== undefined : isClosed(boot.map), log)
 
-  // Starts the main loop.
+  // The following statements set up and start the node's main loop.
   const options = buildNodeOptions(settings, {
     peer: identity.peer,
     name,

@@ -1,4 +1,7 @@
-/** The worker thread of `open`: runs one node, and serves its host (`src/embedded/DESIGN.md`). */
+/**
+ * The worker thread that the library's `open` starts: runs one embedded node, and serves the requests of the
+ * application's thread (`src/embedded/DESIGN.md`).
+ */
 import '../runtime/polyfill.js'
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, describeKvError, unreachable } from '../base/index.js'

@@ -46,7 +46,10 @@ export class Backoff {
     this.#untilMs = nowMs + withJitter(this.delayMs, random)
   }
 
-  /** Ends the current delay no later than `atMs`. The next delay still grows. */
+  /**
+   * Shortens the current backoff delay, so that it ends no later than `atMs`. The failure count is kept, so the next
+   * failure still gets a longer delay.
+   */
   endBy(atMs: number): void {
     this.#untilMs = Math.min(this.#untilMs, atMs)
   }

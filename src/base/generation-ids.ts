@@ -1,5 +1,8 @@
 const IDS_PER_GENERATION = 2 ** 32
-/** The id ranges repeat after this many starts of a node, so that every id is a safe integer. */
+/**
+ * Each start of a node (a generation) gets its own range of ids. The ranges repeat after this many starts, so that
+ * every id is a safe integer.
+ */
 const GENERATION_COUNT = 2 ** 20
 
 /**
@@ -8,5 +11,8 @@ const GENERATION_COUNT = 2 ** 20
  */
 export const firstIdOf = (generation: number): number => (generation % GENERATION_COUNT) * IDS_PER_GENERATION
 
-/** The generation whose range contains `id`, modulo `GENERATION_COUNT`. */
+/**
+ * The generation (the number of a node's process start) that issued `id`, modulo `GENERATION_COUNT`. Each generation
+ * has its own range of ids.
+ */
 export const generationOfId = (id: number): number => Math.floor(id / IDS_PER_GENERATION)

@@ -19,7 +19,10 @@ export class Glob {
   /** The index of the first token after the last `*`, or 0 if the pattern has no `*`. */
   readonly #tailAt: number = 0
 
-  /** Compiles a pattern. The caller must limit its length. */
+  /**
+   * Compiles a glob pattern. The caller must limit the pattern's length.
+   * @param prefixBytesMax the maximum length of `prefix`, the literal bytes before the first wildcard
+   */
   constructor(pattern: Uint8Array, prefixBytesMax = Infinity) {
     const tokens = this.#tokens
     for (let at = 0; at < pattern.length; at++) {

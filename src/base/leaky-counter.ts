@@ -16,12 +16,18 @@ export class LeakyCounter {
     this.#goodPerBad = goodPerBad
   }
 
-  /** The accumulated fault time, from 0 to `msMax`. */
+  /**
+   * The counter's value: the ms of faults that were added and have not been drained by fault-free time yet. From 0 to
+   * `msMax`.
+   */
   get ms(): number {
     return this.#ms
   }
 
-  /** Adds the fault time from `fromMs` to `toMs`. Without `fromMs`, `toMs` is a duration. */
+  /**
+   * Adds the time from `fromMs` to `toMs` to the accumulated duration of faults. Without `fromMs`, `toMs` is itself the
+   * duration to add.
+   */
   add(toMs: number, fromMs = 0): void {
     this.#ms = Math.min(this.#msMax, this.#ms + toMs - fromMs)
   }

@@ -12,8 +12,8 @@ export interface Slice {
    */
   readonly keyCounts: readonly number[]
   /**
-   * Bytes of keys and values. Exact until the first split, which divides the bytes in proportion to the numbers of keys
-   * in the two parts.
+   * The total bytes of the partition's keys and values. Exact until the partition is first split, because a split only
+   * estimates each half's bytes from its number of keys.
    */
   readonly sizeBytes: number
   /**
@@ -35,7 +35,7 @@ export interface Slice {
   readonly catalog?: Catalog
 }
 
-/** A slice without any keys. */
+/** The metadata (`Slice`) of a partition that owns the buckets in `range`, but has no keys yet. */
 export const emptySlice = (range: BucketRange): Slice => ({
   range,
   keyCounts: new Array<number>(range.last - range.first + 1).fill(0),

@@ -21,8 +21,8 @@ export type Report = (at: Origin, message: string) => void
 /** `file:line:column: message`, or `--flag: message`. */
 export function formatConfigError({ source, line, column, message }: ConfigError): string {
   const text = line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
-  // Names and paths are quoted as they were given (for values see `quoting.ts`), but an invite, a token and a URL's
-  // password are recognised and redacted.
+  // Redact invites, tokens and passwords in URLs. They can appear here because error messages quote names and paths
+  // exactly as the user gave them. (For the quoting of values, see `quoting.ts`.)
   return text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…').replace(/:\/\/\S*@/g, '://…@')
 }
 

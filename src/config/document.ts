@@ -163,7 +163,7 @@ class YamlTreeWalker {
 const nodeOf = (value: unknown): Node | undefined =>
   isAlias(value) || isMap(value) || isSeq(value) || isScalar(value) ? value : undefined
 
-/** The value without its positions. */
+/** Converts a parsed YAML value to a plain JavaScript value, without its positions in the file. */
 export function toPlain(located: Located): unknown {
   switch (located.kind) {
     case 'mapping':

@@ -29,7 +29,10 @@ export interface ConfigKeys extends GivenSettings {
   readonly tuning: Tuning
   /** False if something in `network` is invalid, so that the nodes' ports are unknown. */
   readonly networkComplete: boolean
-  /** Where these sections are in the file. Used as the location of an error that no single key is to blame for. */
+  /**
+   * Where the sections `cluster`, `cluster.master_slaves` and `network` are in the configuration file. Used as the
+   * location of an error that no single key is to blame for.
+   */
   readonly at: { readonly cluster: Origin; readonly groups: Origin; readonly network: Origin }
 }
 
@@ -93,7 +96,7 @@ export function readKeys(root: Located, overrides: readonly KeyOverride[], repor
   }
 }
 
-/** Reads the keys that have a row in `SETTINGS`, and reports all others. */
+/** Reads the configuration file's keys that are defined in `SETTINGS`, and reports all other keys as errors. */
 function readSettings(sections: ReadonlyMap<string, MappingReader>): GivenSettings {
   const given = Object.entries(SETTINGS).map(([path, { read }]) => {
     const [name = '', key = ''] = path.split(/\.(?=\w+$)/)

@@ -27,7 +27,10 @@ export interface NodeSettings extends CommonSettings {
   readonly httpHost: string
   /** The port of the HTTP server. 0 lets the operating system choose one. */
   readonly httpPort: number
-  /** A port at `httpHost` that only speaks the Redis protocol. Undefined if there is none; 0 lets the system choose. */
+  /**
+   * An extra port on `httpHost` that speaks only the Redis protocol. Undefined if there is none; 0 lets the operating
+   * system choose.
+   */
   readonly redisPort: number | undefined
   /** The host at which other nodes reach this node's HTTP port: never a wildcard. */
   readonly advertisedHost: string

@@ -133,7 +133,10 @@ export function parseConfig(text: string, file: string, overrides: readonly KeyO
   return { ok: true, config, named }
 }
 
-/** The settings that depend only on their own key, with defaults filled in. */
+/**
+ * The settings that are each read from a single configuration key, independently of all others, with defaults filled
+ * in.
+ */
 export function commonSettings(keys: ConfigKeys): CommonSettings {
   return {
     replicas: keys['cluster.replicas']?.value ?? SETTINGS['cluster.replicas'].default,

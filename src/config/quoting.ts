@@ -1,7 +1,7 @@
 /**
- * Patterns of configuration text that a message may quote. Messages go to journals and log collectors, and a typo can
- * put a secret anywhere: a missing space makes it a key, and wrong indentation a part of the value above. A secret has
- * no recognisable shape, so text is quoted only if it has the shape of something else.
+ * Patterns of configuration text that an error message may safely quote. Messages go to journals and log collectors,
+ * and a typo can put a secret anywhere: a missing space makes it a key, and wrong indentation a part of the value
+ * above. A secret has no recognisable shape, so text is quoted only if it matches one of these harmless shapes.
  */
 const SAFE_TO_QUOTE: readonly RegExp[] = [
   /^.{0,5}$/, // too short to be a secret

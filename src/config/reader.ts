@@ -26,7 +26,10 @@ export interface KeyOverride {
   readonly key: string
   /** The name of the environment variable or flag that gave the value, for error messages. */
   readonly source: string
-  /** The value as text. There is more than one element only if the key holds a list. */
+  /**
+   * The value of the flag or environment variable, as text. There is more than one element only if the configuration
+   * key holds a list.
+   */
   readonly texts: readonly string[]
   readonly rank: 1 | 2
 }

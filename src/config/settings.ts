@@ -27,7 +27,10 @@ import { snakeCase } from './tuning.js'
 /** How a key is read from its section, and whether a flag or an environment variable can set it too. */
 interface SettingReader<Given> {
   readonly read: (section: MappingReader, key: string) => Given
-  /** Whether the flag or variable holds a single value or a list. Undefined if only the file can set the key. */
+  /**
+   * Whether the setting's command-line flag or environment variable holds a single value or a list. Undefined if the
+   * setting can only be given in the configuration file.
+   */
   readonly asText: 'one' | 'list' | undefined
 }
 
@@ -112,7 +115,8 @@ export const SETTINGS = {
     option: 'partitions',
     ...number(partitionsSchema),
     /**
-     * The default applies only if the cluster is bootstrapped without a configuration file. A file must set this key.
+     * The default number of partitions. It applies only if the cluster is bootstrapped without a configuration file. A
+     * file must set the number explicitly.
      */
     default: 16,
     comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
@@ -265,7 +269,10 @@ export const SETTINGS = {
      * configured otherwise.
      */
     default: '127.0.0.1',
-    /** The default if `network.hosts` is given, because the nodes must then be reachable from other machines. */
+    /**
+     * The default of this setting if `network.hosts` is given: all interfaces, because the nodes must then be reachable
+     * from other machines.
+     */
     defaultWithHosts: '0.0.0.0',
     comment:
       'The address that all ports listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all addresses of the machine. Default {default}, or {defaultWithHosts} if `hosts` is given. Set cluster.secret before opening the peer port to a network.'

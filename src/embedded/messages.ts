@@ -20,11 +20,14 @@ import type {
 
 /** The worker's `workerData`. */
 export interface ThreadData {
-  /** `OpenOptions` without `HOST_OPTIONS`, unchecked. */
+  /**
+   * The options that were passed to `open`, not validated yet, without those that only the host thread uses
+   * (`HOST_OPTIONS`).
+   */
   readonly settings: Readonly<Record<string, unknown>>
   readonly hasLogger: boolean
   readonly canBeCut: boolean
-  /** The current time of `OpenOptions.clock`. */
+  /** The current time of the test clock that was passed as `OpenOptions.clock`. Undefined without such a clock. */
   readonly testTimeMs: number | undefined
 }
 
@@ -57,7 +60,10 @@ export type Command =
   | { readonly kind: 'subscribe'; readonly id: number; readonly request: SubscribeRequest }
   /** Ends a watch or a subscription, or the retries of a call. */
   | { readonly kind: 'cancel'; readonly id: number }
-  /** The host has read events of this size, so the watch or subscription may send as much again. */
+  /**
+   * Flow control: the application's thread has consumed `sizeBytes` of events, so the worker may send that many more
+   * bytes for the watch or subscription `id`.
+   */
   | { readonly kind: 'credit'; readonly id: number; readonly sizeBytes: number }
   /** The host has consumed one log line, so the worker may send another. */
   | { readonly kind: 'logged' }

@@ -88,8 +88,8 @@ function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<strin
   if (error !== undefined) throw unchangedError('open_failed', error)
   const file = workerFile()
   try {
-    // The worker does not inherit the host's flags and NODE_OPTIONS: `--input-type` would stop it, and loaders would
-    // slow it down. Its output is not passed on.
+    // The worker does not inherit the application's Node.js flags and NODE_OPTIONS: `--input-type` would prevent it
+    // from starting, and loaders would slow it down. Its stdout and stderr are not piped to the application's.
     return new Worker(file, {
       name: 'gokeydb',
       workerData,
@@ -261,7 +261,10 @@ export class NodeThread implements Backend {
     return this.#call({ method: 'failureTolerance' }, {})
   }
 
-  /** Keeps the store's time at that of the clock, which may have been advanced during the start. */
+  /**
+   * Sets the store's time to that of the test clock, now and whenever the clock advances. The clock may already have
+   * advanced while the node was starting.
+   */
   async followClock(clock: TestClock): Promise<void> {
     const setTime = (timeMs: number): Promise<void> =>
       this.#call<void>({ method: 'setTestTime', timeMs }, {}).catch((error: unknown) => {

@@ -95,7 +95,7 @@ export interface OpenOptions {
    * machine can reach if all of `join` is on it.
    */
   readonly listen?: string | readonly string[] | undefined
-  /** Instead of `listen`: the port for other nodes, at `bind`. */
+  /** The port on which other nodes connect, at the address `bind`. An alternative to the option `listen`. */
   readonly p2pPort?: number | undefined
   /**
    * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`, or `holdReplicas: false`. With this
@@ -140,7 +140,10 @@ export interface OpenOptions {
   readonly fallbackSecret?: string | undefined
   /** Instead of `fallbackSecret`: a file that holds it. */
   readonly fallbackSecretFile?: string | undefined
-  /** Also connects to nodes without a secret, while you introduce or remove it. */
+  /**
+   * If true, this node also connects to nodes that have no `secret`. Use it while you add a secret to a running
+   * cluster, or remove it.
+   */
   readonly fallbackWithoutSecret?: boolean | undefined
   /** The name of a new cluster. Default `gokeydb`. */
   readonly clusterName?: string | undefined
@@ -168,7 +171,7 @@ export interface OpenOptions {
   readonly tls?: TlsFiles | undefined
   /** The origins of web pages that may use `port`, such as `https://shop.example`. */
   readonly origins?: string | readonly string[] | undefined
-  /** Whether clients on this machine need a token at the ports too. Others always do. */
+  /** Whether clients on this machine also need a token to use the HTTP and Redis ports. Remote clients always do. */
   readonly requireToken?: boolean
   /** Lets ANYONE who reaches the ports read, write and administer without a token. */
   readonly insecure?: boolean | undefined
@@ -207,7 +210,10 @@ export interface OpenOptions {
   readonly resourceLimits?: ResourceLimits | undefined
 }
 
-/** The options that are checked here. The worker checks all others. */
+/**
+ * The options of `open` that are validated in the application's own thread (the host). The node's worker thread
+ * validates all others.
+ */
 export const HOST_OPTIONS = ['logger', 'signal', 'timeout', 'resourceLimits', 'clock'] as const
 
 const LIMITS = ['maxOldGenerationSizeMb', 'maxYoungGenerationSizeMb', 'codeRangeSizeMb', 'stackSizeMb'] as const
@@ -223,7 +229,9 @@ interface CheckedOptions {
   readonly clock: TestClock | undefined
   readonly timeoutMs: number
   readonly resourceLimits: Readonly<Record<string, number>>
-  /** A copy of the options that are not in `HOST_OPTIONS`, unchecked. */
+  /**
+   * A copy of the options that are left to the node's worker thread to validate: all except those in `HOST_OPTIONS`.
+   */
   readonly settings: Readonly<Record<string, unknown>>
 }
 

@@ -11,7 +11,10 @@ import {
 import type { RequestOptions } from '../client/database/index.js'
 import type { Call, Command } from './messages.js'
 
-/** The maximum bytes of calls in flight to the worker, except for a single larger call. Others wait on the host. */
+/**
+ * The maximum bytes of calls in flight to the node's worker thread, except for a single larger call. Further calls are
+ * queued in the application's thread.
+ */
 const IN_FLIGHT_BYTES_MAX = 4 * 1024 * 1024
 /**
  * Every call counts as at least this many bytes towards `IN_FLIGHT_BYTES_MAX`. So at most 1,024 calls are in flight,
@@ -34,7 +37,10 @@ interface PendingCall {
   isSent: boolean
 }
 
-/** The host's pending calls: those in flight to the worker, and a queue of the rest. */
+/**
+ * The application thread's pending calls to the worker thread that runs the node: those in flight, and a queue of those
+ * not sent yet.
+ */
 export class WorkerCallQueue {
   readonly #send: (command: Command) => void
   readonly #onIdle: () => void
@@ -54,7 +60,7 @@ export class WorkerCallQueue {
     return this.#pending.size === 0
   }
 
-  /** Allocates an unused id. */
+  /** Allocates an unused id for a call to the worker thread. */
   takeId(): number {
     return this.#nextId++
   }

@@ -1,6 +1,9 @@
 import type { ClusterState, StatusReport, SurveyedMember } from '../ports/index.js'
 
-/** A replica transfer that has not advanced for this many ms is stalled. A failed snapshot is tried again sooner. */
+/**
+ * A replica transfer counts as stalled if it has made no progress for this many ms. This is longer than the delay
+ * before a failed snapshot transfer is retried.
+ */
 export const TRANSFER_IDLE_MS_MAX = 60_000
 
 /** A member's own status report, without figures that change constantly. */
@@ -44,9 +47,12 @@ export interface Facts {
     StatusReport,
     'name' | 'version' | 'clusterName' | 'ready' | 'reasons' | 'failureTolerance' | 'clusterVersion' | 'zones'
   >
-  /** Undefined if the node belongs to no cluster yet. */
+  /** The cluster's state as this node sees it. Undefined if the node belongs to no cluster yet. */
   readonly state: ClusterState | undefined
-  /** The members' last status reports. Empty before the first survey. */
+  /**
+   * The status report that each member last sent in response to a query of this node. Empty before the first such
+   * query.
+   */
   readonly surveyed: readonly SurveyedFacts[]
   /** The ids of the partitions that have had no master, or a quorum in doubt, for longer than an election takes. */
   readonly overdue: ReadonlySet<number>

@@ -19,7 +19,7 @@ const have = (members: ReadonlyArray<{ readonly name: string }>): string =>
 const them = (members: readonly unknown[]): string => pluralize(members, 'it', 'them')
 const warning = (code: string, what: string, next: string): Finding => ({ code, severity: 'warning', what, next })
 
-/** Findings about members that do not run, or were revoked. */
+/** The health report's findings about members that are not running, or whose access to the cluster was revoked. */
 export function* presenceFindings(state: ClusterState, votes: QuorumCalculator): Iterable<Finding> {
   const staying = state.members.filter(({ leaving, revoked }) => !leaving && !revoked)
   const joined = staying.filter(({ hasJoined }) => hasJoined)
@@ -61,7 +61,7 @@ export function* presenceFindings(state: ClusterState, votes: QuorumCalculator):
   }
 }
 
-/** Describes what happens to the replicas of members that are gone. */
+/** Returns a sentence for operators that says what will happen to the replicas of the members that are gone. */
 function replacement(gone: readonly MemberState[], state: ClusterState, votes: QuorumCalculator): string {
   const isHeld = ({ holders }: GroupState): boolean => gone.some(({ name }) => holders.includes(name))
   const groups = [state.system, ...state.partitions].filter(isHeld)

@@ -17,7 +17,10 @@ export class RemoteMasterCache {
     this.#news = new Map(state.partitions.flatMap(({ id }) => (this.#news.has(id) ? [[id, this.#news.get(id)!]] : [])))
   }
 
-  /** Returns the state, updated with the cached reports that are newer. */
+  /**
+   * Returns `state`, with each partition's master taken from the cached reports of other members if they have a higher
+   * term. Partitions with a replica on this node are unchanged.
+   */
   complete(state: ClusterState): ClusterState {
     if (this.#news.size === 0) return state
     const running = new Set(state.members.filter((member) => member.running).map(({ name }) => name))

@@ -42,8 +42,8 @@ export class ReplicaMoveSummary {
   }
 
   /**
-   * Sentences about the moves for the health summary, each with a leading space. Empty if nothing moves, or if the
-   * moves have stalled, which a finding reports.
+   * Sentences about the replicas that are moving between members, for the health summary. Each has a leading space.
+   * Empty if nothing moves, or if the moves have stalled, because `findings` then reports them as a warning.
    */
   get summary(): string {
     return this.#isStalled ? '' : this.#clauses.map((clause) => ` ${clause}.`).join('')

@@ -30,8 +30,8 @@ export function withoutSeparatedMasters(facts: Facts): Facts {
 }
 
 /**
- * Returns a predicate for partitions that work, but of which this node can reach no replica. One reachable replica
- * would suffice, since it forwards requests to the master.
+ * Returns a predicate that is true for a partition that is available, but of which this node can reach no replica. One
+ * reachable replica would suffice, since it forwards requests to the master.
  */
 export function outOfReach(
   facts: Facts,

@@ -12,12 +12,15 @@ import { pluralize, formatList, partitionsText } from './words.js'
 const SAFE_ZONE_COUNT = 3
 const GUIDE = '(docs/how-to/zones.md)'
 
-/** Evaluates which zones may fail, from the voters that each group has now. */
+/** Determines which zones could fail without any Raft group losing its quorum, given each group's current voters. */
 export class ZoneToleranceEvaluator {
   /** The zones, sorted by name. Empty if no member has a zone. */
   readonly reports: readonly ZoneReport[]
   readonly #state: ClusterState
-  /** For each zone, the positions of the working partitions that would stop without it. */
+  /**
+   * For each zone, the partitions that work now but would stop if that zone failed, given by their positions in the
+   * cluster map.
+   */
   readonly #stopped = new Map<string, number[]>()
   /** The zones without which the cluster map would lose its quorum. */
   readonly #neededByMap: readonly string[]

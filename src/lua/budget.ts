@@ -6,18 +6,22 @@ import type { WorkMeter } from '../core/redis/index.js'
  * error.
  */
 export const COST = { value: 0.05, byte: 1 / 256, copiedByte: 1 / 4096, error: 2 } as const
-/** Lua code is metered in slices of `steps` calls and loop iterations. Each slice is charged as `work` µs. */
+/**
+ * A script's CPU time is estimated by counting its function calls and loop iterations. Every `steps` of them (a slice)
+ * are charged as `work` µs.
+ */
 export const SLICE = { steps: 16_384, work: 20 } as const
-/** The stopwatch is read each time a script has done this many µs of estimated work. */
+/** The interval between two measurements of a script's elapsed time, in µs of the script's estimated work. */
 const TIMED_WORK = 100
 /**
- * Caps the elapsed time charged to a script at this multiple of its estimated work, so that a process pause does not
- * abort a short script.
+ * A script's time limit is charged with the elapsed time, but with at most this multiple of the time estimated from the
+ * work that it did. So a process pause does not abort a short script.
  */
 const SLOWNESS_MAX = 40
 /**
- * Once a script has done this many µs of estimated work, it no longer counts as short: its elapsed time is charged in
- * full, without the cap of `SLOWNESS_MAX`. With that cap, a script could run for seconds on a busy machine.
+ * Once a script has done this many µs of estimated work, its real elapsed time counts in full against its time limit.
+ * Until then, at most `SLOWNESS_MAX` times the estimate counts. If that cap always applied, a script could run for
+ * seconds on a busy machine.
  */
 const SHORT_WORK_MAX = 50_000
 
@@ -29,7 +33,10 @@ export class ScriptTimeBudget {
   #timedWork: number
   #timedMs: number
 
-  /** @param stopwatch returns the time in ms. Without it, only estimated work is charged, so runs are deterministic */
+  /**
+   * @param stopwatch returns the time in ms. Without it, a script is limited only by its estimated work and not by
+   * elapsed time, so runs are deterministic
+   */
   constructor(work: WorkMeter, stopwatch: (() => number) | undefined) {
     this.#work = work
     this.#stopwatch = stopwatch
@@ -47,8 +54,8 @@ export class ScriptTimeBudget {
   }
 
   /**
-   * Charges the elapsed time. Also called when a script ends, because a transaction may have thousands of scripts that
-   * are too short to reach a stopwatch reading.
+   * Charges the time since the last measurement against the script's work limit. Called periodically, and also when a
+   * script ends, because a transaction may have thousands of scripts that are too short for a periodic measurement.
    */
   chargeTime(): void {
     const work = this.#work

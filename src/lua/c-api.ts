@@ -1,6 +1,6 @@
 /** The used subset of Lua's C API (https://www.lua.org/manual/5.1/manual.html#3) and of Emscripten's runtime. */
 
-/** An address in the module's memory, or the index of a function in its table. */
+/** An address in the WebAssembly module's memory, or the index of a function in its table. */
 export type Pointer = number
 
 export const TYPE = { none: -1, nil: 0, boolean: 1, pointer: 2, number: 3, string: 4, table: 5, function: 6 } as const

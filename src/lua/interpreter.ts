@@ -14,7 +14,7 @@ import { LuaStack } from './stack.js'
  * memory has grown to `memory` bytes. That memory never shrinks.
  */
 const RECYCLE_BYTES = { compiled: 4 * 2 ** 20, memory: 32 * 2 ** 20 } as const
-/** The most memory that earlier scripts may still occupy when the next one starts. */
+/** The most Lua memory, in bytes, that may be left over from earlier scripts when the next script starts. */
 const LEFT_BYTES_MAX = 8 * 2 ** 20
 /** The bytes charged for a compiled script in addition to its text. */
 const SCRIPT_OVERHEAD_BYTES = 512
@@ -50,11 +50,12 @@ export class Interpreter {
     if (this.#compiledBytes > RECYCLE_BYTES.compiled || machine.memoryBytes > RECYCLE_BYTES.memory) return false
     machine.budget = undefined
     if (this.#usedBytes <= LEFT_BYTES_MAX) return true
-    // Resets `KEYS` and `ARGV` first, because a script may have left any amount of data in them.
+    // Before collecting garbage, reset `KEYS` and `ARGV`, because a script may have left any amount of data in them.
     lua.pushCopy(PREPARE)
     c.lua_call(state, 0, 0)
     c.lua_gc(state, GC.collect, 0)
-    // Keep the interpreter only if little memory is still live. Otherwise it would soon need another collection.
+    // Reuse this interpreter only if little memory is still in use after the garbage collection. Otherwise it would
+    // soon need another one.
     return this.#usedBytes <= LEFT_BYTES_MAX / 2
   }
 

@@ -132,7 +132,7 @@ function readInstruction(reader: WasmReader): number {
 function operandCount(op: number): number {
   if (op > OP.f64Const) return 0 // arithmetic
   if (op === OP.callIndirect || (op >= 0x28 && op <= 0x3e)) return 2 // the range is loads and stores
-  // The remaining instructions with one operand are those for variables, the memory's size, constants, blocks, branches
-  // and calls. All others have none.
+  // Of the remaining WebAssembly opcodes, those for variables, the memory's size, constants, blocks, branches and calls
+  // have one operand. All others have none.
   return Number(op >= 0x20 || (op >= 0x02 && op <= OP.if) || op === 0x0c || op === 0x0d || op === OP.call)
 }

@@ -106,8 +106,8 @@ function tableReply(lua: LuaStack, table: number, inner: (index: number) => Repl
 }
 
 /**
- * Converts a table with a special field, such as `err` or `ok`. Returns undefined for a plain array. Leaves values on
- * the stack.
+ * Converts a Lua table with a special field, such as `err` or `ok`, to a Redis reply. Returns undefined for a plain
+ * array. Does not pop the values that it pushes onto the Lua stack.
  */
 function specialReply(lua: LuaStack, table: number, inner: (index: number) => Reply): Reply | undefined {
   const error = textField(lua, table, 'err')

@@ -174,7 +174,10 @@ export class LuaStack {
     return { count, highest }
   }
 
-  /** Concatenates strings and charges for the bytes, because each level of nested tables copies its text again. */
+  /**
+   * Joins strings, and charges the script's CPU budget for the bytes copied. The charge matters when nested tables are
+   * serialized, because their text is copied again at each level.
+   */
   concatenate(parts: readonly ByteString[], separator: string): ByteString {
     const text = parts.join(separator)
     this.machine.spend(COST.copiedByte * text.length)

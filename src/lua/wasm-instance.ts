@@ -14,7 +14,10 @@ const MEMORY_BYTES_MAX = 64 * 2 ** 20
 const PAGE_BYTES = 65_536
 const GROWTH_BYTES = 4 * 2 ** 20
 const SCRATCH_BYTES = 16_384
-/** The cache of strings that were read: its number of slots, and the longest string. */
+/**
+ * The limits of the cache for strings read from WebAssembly memory: its number of slots, and the longest string that it
+ * stores.
+ */
 const STRING_CACHE = { slotCount: 2048, bytesMax: 64 } as const
 
 /**
@@ -56,7 +59,10 @@ export class LuaWasmInstance {
   readonly out: Pointer
   /** The budget of the running script. */
   budget: ScriptTimeBudget | undefined
-  /** The number of protected calls and coroutines that are in progress. */
+  /**
+   * The nesting depth of the protected calls (such as `pcall`) and coroutines that are in progress in the Lua
+   * interpreter.
+   */
   protectedDepth = 0
   readonly #adapter: WebAssembly.Module
   readonly #scratch: Pointer
@@ -133,7 +139,10 @@ export class LuaWasmInstance {
     return this.#heap.length
   }
 
-  /** Charges work to the running script, if any. @throws {LimitError} if the script has run too long */
+  /**
+   * Charges estimated processor time (in about µs) to the running script, if any.
+   * @throws {LimitError} if the script has run too long
+   */
   spend(work: number): void {
     this.budget?.spend(work)
   }

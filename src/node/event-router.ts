@@ -16,7 +16,10 @@ import type { AppliedPosition } from './replicas/state-machine/machine.js'
 import type { PendingRead, ReadMoment } from './replicas/proposals/pending-request.js'
 import { repairMetadataRecord } from './scrub/repair-metadata.js'
 
-/** Reads wait at most this many ms for the master to log its time. Then they are routed again. */
+/**
+ * A read of a key that may have expired waits at most this many ms for the master to write the current time to the Raft
+ * log. Then the read is routed again.
+ */
 const LOG_TIME_TIMEOUT_MS = 1000
 
 /** Passes the events of the replicas and of the cluster on to the higher layers of the node. */
@@ -229,7 +232,7 @@ export function dispatchCall(parts: NodeParts, call: StoreCall): void {
   else parts.store.take(call)
 }
 
-/** Gives a damaged record to the part that can repair it or do without it. */
+/** Passes a damaged disk record to the component that can repair it, or can drop it safely. */
 function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
   if (isDataKey(key)) {
     const record = parseDataKey(key)
@@ -241,7 +244,8 @@ function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
 }
 
 /**
- * A step of background work has finished. Tells the part that is responsible for that work, so that it can continue.
+ * Passes the completion of an asynchronous background operation, such as a disk read, to the component that started it,
+ * so that the component can continue.
  */
 export function dispatchCompletion(parts: NodeParts, completion: Completion, nowMs: number): void {
   switch (completion.kind) {

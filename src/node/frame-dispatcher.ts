@@ -9,7 +9,7 @@ import { decodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { NodeParts } from './assembly.js'
 import type { EarlyFrame } from './connections/early-frame-buffer.js'
 
-/** Decodes the frames of peers, and gives each message to the part that handles it. */
+/** Decodes the frames received from peers, and passes each message to the node's component that handles it. */
 export class FrameDispatcher {
   readonly #parts: NodeParts
   /** The epoch (version) of this node's cluster map when a frame was last deferred until the node has a newer map. */
@@ -41,10 +41,11 @@ export class FrameDispatcher {
           if (calls.allows(peer, message, nowMs)) this.#parts.cluster.step(peer, message, nowMs)
         return
       }
-      // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier
-      // are stored until then. Replication messages that arrive earlier are dropped, because Raft resends them.
+      // Frames on all channels but `cluster` are only handled once the peer's handshake is accepted. A few that arrive
+      // earlier are stored until then. Replication messages that arrive earlier are dropped, because Raft resends them.
       if (!this.#parts.cluster.isAccepted(peer)) {
-        // Buffer the frame only if the peer is still connected: a disconnected peer may never return.
+        // Buffer the frame until the peer's handshake is accepted, but only if the peer is still connected. A
+        // disconnected peer may never return, and its frames would stay buffered.
         if (channel !== 'replication' && channel !== 'urgent' && this.#parts.transport.isConnected(peer))
           this.#parts.early.keep(peer, { channel, payload })
         return

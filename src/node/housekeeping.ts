@@ -6,13 +6,13 @@ import type { NodeInput } from '../ports/index.js'
  */
 export const TICK_MS = 10
 /**
- * A node counts as busy if it ran at least this many turns in the previous tick. Only a busy node skips housekeeping in
- * some turns. With fewer turns, skipping costs more than it saves, because the skipped work may need an extra turn at
- * the end of the tick.
+ * A node counts as busy if its main loop ran at least this many turns (iterations) in the previous tick of `TICK_MS`.
+ * Only a busy node skips housekeeping in some turns. With fewer turns, skipping costs more than it saves, because the
+ * skipped work may need an extra turn at the end of the tick.
  */
 const BUSY_TURNS_MIN = 4
 
-/** A part of the node that checks its timers, and the state of other parts, whenever it is called. */
+/** A component of the node that is called periodically, to check its timers and the state of other components. */
 export interface PeriodicPart {
   tick(nowMs: number): void
   /** The latest time at which `tick` has to be called, or Infinity. */
@@ -20,17 +20,17 @@ export interface PeriodicPart {
 }
 
 /**
- * Runs the parts of the node that clients' requests do not pass through: membership, the cluster map and rebalancing.
- * They normally run in every turn. But a busy node runs over a thousand turns a second, and these parts would then add
- * some 3 % to the time of each batch of writes. So while the node is busy, and its turns handle only requests and
- * replication, these parts run just once per tick. This delays their work by at most `TICK_MS`, which is also the
- * precision of their timers.
+ * Runs the components of the node that clients' requests do not pass through: membership, the cluster map and
+ * rebalancing. They normally run in every iteration of the main loop. But a busy node runs over a thousand iterations a
+ * second, and they would then add some 3 % to the time of each batch of writes. So while the node is busy, and handles
+ * only requests and replication, they run just once per `TICK_MS`. That is the most by which their work is delayed, and
+ * also the precision of their timers.
  */
 export class Housekeeping {
   readonly #parts: readonly PeriodicPart[]
   /**
-   * The end of the tick (a period of `TICK_MS`) in which the latest turn of the main loop ran. `#turns` is the number
-   * of turns in that tick.
+   * The end of the tick (a period of `TICK_MS`) in which the main loop last ran. `#turns` is the number of main loop
+   * iterations in that tick.
    */
   #tickEndsMs = -Infinity
   #turns = 0
@@ -43,8 +43,8 @@ export class Housekeeping {
   }
 
   /**
-   * Runs the periodic parts, unless the node is busy and they can wait. To be called in every turn of the main loop,
-   * after the turn's `inputs` have been handled.
+   * Calls `tick` on the components that have periodic work, unless the node is busy and they can wait. To be called in
+   * every iteration of the main loop, after that iteration's `inputs` have been handled.
    */
   turn(inputs: readonly NodeInput[], nowMs: number): void {
     if (nowMs >= this.#tickEndsMs) {
@@ -57,7 +57,10 @@ export class Housekeeping {
     if (!this.#isSkipped) for (const part of this.#parts) part.tick(nowMs)
   }
 
-  /** The latest time for the next turn, or Infinity. */
+  /**
+   * The time by which the node's main loop has to run again, so that periodic tasks are on time. Infinity if none is
+   * due.
+   */
   get nextDeadlineMs(): number {
     if (this.#isSkipped) return this.#tickEndsMs
     let nextMs = Infinity

@@ -81,8 +81,8 @@ export class GracefulShutdown {
   }
 
   /**
-   * Starts the next step whenever the current one is over. Returns true once the last step is over and the process may
-   * exit.
+   * Advances the shutdown: starts its next step whenever the current one is over. Returns true once the last step is
+   * over and the process may exit.
    */
   proceed(nowMs: number): boolean {
     for (let [step] = this.#steps; step !== undefined; [step] = this.#steps) {

@@ -1,7 +1,7 @@
 /**
- * The kinds of client request, for metrics. Each operation of a transaction counts by itself. `update` changes a
- * counter or an expiry. Each step of a program counts too: as `read_program` if all steps only read, or as `blocking`
- * if it may wait.
+ * The kinds of client request, for metrics. Each operation of a transaction counts separately. `update` changes a
+ * counter or an expiry, and `block` is a bulk write. A `program` is a batch of Redis commands, in which each command or
+ * `MULTI` counts separately: as `read_program` if the whole batch only reads, or as `blocking` if it may wait.
  */
 export const REQUEST_KINDS = [
   'get',

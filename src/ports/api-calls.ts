@@ -1,4 +1,7 @@
-/** Turns the methods of `NodeApi` into data and back, for code that treats all rows of `CALLS` or `REPORTS` alike. */
+/**
+ * Converts calls of `NodeApi` methods into plain data and back, for code that handles all methods in the tables `CALLS`
+ * or `REPORTS` generically.
+ */
 import type { KvErrorDetail } from '../base/index.js'
 import { CALLS, REPORTS } from './node-api.js'
 import type { ResponseOf, CallMethods, CallName, CallRow, ReportMethods, RequestOf } from './node-api.js'

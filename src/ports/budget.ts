@@ -1,6 +1,6 @@
 /** The resources that clients hold, each with a `ResourceBudget`. The numbers are positions in `Holder.held`. */
 export const RESOURCES = {
-  // First: resources of the client-facing ports.
+  // The entries up to `peerQueries` are resources of the client-facing ports.
   connections: 0,
   requests: 1,
   longLivedRequests: 2,
@@ -28,7 +28,7 @@ export interface Holder {
   /** The client's name, which is the same at every node. */
   readonly name: string
   readonly isAdmin: boolean
-  /** The amounts held, indexed by `Resource`. */
+  /** How much of each limited resource the client currently uses, indexed by `Resource`. */
   readonly held: number[]
 }
 
@@ -44,10 +44,16 @@ export const ownHolder = (): Holder => ({ name: '', isAdmin: true, held: nothing
  */
 export const RESERVE_SHARE = 3 / 16
 
-/** The limit to give a budget so that the limit and the reserve above it add up to `total`. */
+/**
+ * A `ResourceBudget` lets clients that hold little exceed its limit by the fraction `RESERVE_SHARE`. Returns the limit
+ * for which the maximum usage, including that excess, is `total`.
+ */
 export const limitWithin = (total: number): number => Math.ceil(total / (1 + RESERVE_SHARE))
 
-/** Whether one client's usage `own` and the total usage `all` fit into the reserve above the limit `max`. */
+/**
+ * Whether a client may use a resource beyond its limit `max`. A reserve above the limit allows that, as long as the
+ * client's usage (`own`) is small and the usage of all clients (`all`) stays within the reserve.
+ */
 export const fitsReserve = (max: number, own: number, all: number, isAdmin: boolean): boolean =>
   own <= (max * RESERVE_SHARE) / 3 && all <= max * (1 + RESERVE_SHARE * (isAdmin ? 1 : 2 / 3))
 
@@ -57,7 +63,10 @@ export const fitsReserve = (max: number, own: number, all: number, isAdmin: bool
  * back under it.
  */
 export class ResourceBudget {
-  /** The limit, in the unit of the resource, without the reserve. */
+  /**
+   * The limit for all clients together, in the unit of the resource. Clients that hold little may exceed it by a small
+   * reserve.
+   */
   readonly max: number
   readonly resource: Resource
   #held = 0
@@ -72,19 +81,25 @@ export class ResourceBudget {
   }
 
   /**
-   * Whether the client may take this much more.
-   * @param max a lower limit, for a use that has to leave room for others
+   * Whether the client may take `amount` more of this budget's resource.
+   * @param max a limit below the budget's own, for a use that has to leave room for other uses
    */
   hasCapacity(client: Holder, amount: number, max = this.max): boolean {
     return this.#held + amount <= max || this.hasReserve(client, amount, max)
   }
 
-  /** Whether the client holds so little that it may take this much more, even if others have used up the limit. */
+  /**
+   * Whether the client uses so little of this resource that it may take `amount` more from the reserve, even if other
+   * clients have used up the limit.
+   */
   hasReserve(client: Holder, amount: number, max = this.max): boolean {
     return fitsReserve(max, client.held[this.resource]! + amount, this.#held + amount, client.isAdmin)
   }
 
-  /** Takes an amount until `release` is called. Returns false, and takes nothing, if there is no capacity. */
+  /**
+   * Reserves `amount` of this budget for `client`, until `release` is called. Returns false, and reserves nothing, if
+   * there is no capacity.
+   */
   take(client: Holder, amount: number): boolean {
     if (!this.hasCapacity(client, amount)) return false
     this.add(client, amount)

@@ -12,8 +12,8 @@ import type { ChannelName } from './transport.js'
 /** What happens to a frame that does not fit into its channel's queue. */
 export type Overflow =
   /**
-   * The oldest unsent frames are dropped, because newer ones supersede them. Frames selected by `keeps` are dropped
-   * last. Used by the channels `membership` and `urgent`.
+   * The oldest unsent frames are dropped, because newer ones supersede them. Frames for which the channel's `keeps`
+   * function is true are dropped last. Used by the channels `membership` and `urgent`.
    */
   | 'drop-oldest'
   /**
@@ -67,7 +67,7 @@ const keepsNone = (): boolean => false
 export const snapshotLimits = {
   /** Inbound streams per connection. */
   perPeerMax: 4,
-  /** Inbound streams over all peers. */
+  /** The maximum number of inbound snapshot streams from all peers together. */
   totalMax: 32,
   /** How long a stream may make no progress before it is aborted. */
   stallMs: 30_000

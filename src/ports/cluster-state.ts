@@ -9,11 +9,14 @@ export interface MemberState {
   readonly leaving: boolean
   readonly revoked: boolean
   readonly zone?: string
-  /** The member's own `--prefer-zone`, which the cluster may not follow. */
+  /**
+   * The zone in which this member wants the partitions' masters to be (its `--prefer-zone`). The cluster may use
+   * another zone.
+   */
   readonly preferredZone?: string
   /**
-   * False while the configuration file names the member, but no node has taken the name: at first, and after the last
-   * such node was declared lost.
+   * False while the configuration file lists this member's name, but no node has joined under it. That is so at first,
+   * and again after the node with that name was declared lost.
    */
   readonly hasJoined: boolean
   /** Whether the member's process seems to run. After a kill this is false at once, seconds before `health` changes. */
@@ -35,7 +38,7 @@ export interface MemberState {
 /** Two running members that have no direct route to each other. */
 export interface RelayedLink {
   readonly members: readonly [string, string]
-  /** The member that relays between them. Undefined while they look for another one. */
+  /** The member that relays traffic between the two `members`. Undefined while they are looking for a new relay. */
   readonly through: string | undefined
   /** The running members that both ends of the link reach directly, and that could therefore relay for them. */
   readonly possibleRelays: readonly string[]
@@ -54,7 +57,9 @@ export const zonesOfRelays = <Member>(
     return zone === undefined || others.length > 0 || members.some((member) => zoneOf(member) === zone) ? [] : zone
   })
 
-/** A member's end of a `RelayedLink`. */
+/**
+ * A peer (`to`) that a member reaches only through a relay (`through`). This is a `RelayedLink` as seen from one end.
+ */
 export interface RelayedPeer extends Pick<RelayedLink, 'through'> {
   readonly to: string
 }
@@ -91,7 +96,10 @@ export interface GroupState {
   readonly unavailable: readonly string[]
   /** The members with a replica whose disks are too full for new values. */
   readonly full: readonly string[]
-  /** Whether this state comes from a replica on this node, which learns of a new master at once. */
+  /**
+   * Whether this description of the Raft group comes from a replica on this node, and not from another node's report. A
+   * local replica learns of a new master without delay.
+   */
   readonly isLocal: boolean
 }
 
@@ -100,14 +108,14 @@ export interface PartitionState extends GroupState {
   readonly buckets: { readonly first: number; readonly last: number }
 }
 
-/** Other members' report about a partition (`NodeApi.surveyMasters`). */
+/** A partition's master and Raft term, as other members have reported them (`NodeApi.surveyMasters`). */
 export interface MasterNews {
   readonly id: number
   readonly master: string
   readonly term: number
   /**
-   * The members that are still receiving a replica. Only the voters of the cluster map report this, and only to nodes
-   * that get no reports from masters.
+   * The members that are still receiving a replica of this partition. Only voters of the Raft group that stores the
+   * cluster map report this, and only to nodes that get no reports from the partitions' masters.
    */
   readonly arriving: readonly string[] | undefined
 }
@@ -129,10 +137,14 @@ export interface ClusterState {
   /** The group that replicates the cluster map. Its master is the coordinator. */
   readonly system: GroupState
   /**
-   * Whether the masters report to this node. If not, it knows little about the partitions of which it has no replica.
+   * Whether the masters of all partitions send their status reports to this node. If not, it knows little about the
+   * partitions of which it has no replica.
    */
   readonly hearsMasters: boolean
-  /** `tuning.replace_after_ms` of this node. */
+  /**
+   * This node's setting `tuning.replace_after_ms`: how long a member may be gone before its replicas are moved to other
+   * members.
+   */
   readonly replaceAfterMs: number
   /**
    * Whether `master_slaves` places the replicas of the partitions. They are then not moved away from a member that is

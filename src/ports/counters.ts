@@ -11,9 +11,9 @@ export interface Counters {
   readonly remembered: NodeCounts
   /**
    * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and
-   * values that so far are on disk only in the log, or have just been stored, which takes seconds. `logBytes`:
-   * approximate size of the logs on disk. Up to `log_retain_bytes` of logs are kept so that slaves can catch up after
-   * an absence, and up to half as much again for a slow slave that still responds.
+   * values in the write buffer. They are on disk only in the Raft log, or were written to the database a moment ago.
+   * `logBytes`: approximate size of the logs on disk. Up to `log_retain_bytes` of logs are kept so that slaves can
+   * catch up after an absence, and up to half as much again for a slow slave that still responds.
    */
   readonly storage: {
     readonly healthy: boolean
@@ -21,7 +21,9 @@ export interface Counters {
     readonly freeBytes: number
     readonly freeSpace: FreeSpace
     readonly unstoredBytes: number
-    /** Keys and values that scans, exports, removals and other reads of ranges have got from the disk. */
+    /**
+     * The bytes of keys and values that range reads (for scans, exports, removals and so on) have read from the disk.
+     */
     readonly rangeReadBytes: number
     readonly logBytes: number
   }
@@ -49,7 +51,10 @@ export interface NodeCounts {
    * the node has otherwise forgotten (those not counted in `peers` below). All counts are 0 when the node is idle.
    */
   readonly inFlight: Readonly<Record<string, number>>
-  /** For each kind of state, the number of peers for which it is kept; never above `peers`. */
+  /**
+   * For each kind of per-peer state in the node's memory, the number of peers that have such state. No count may exceed
+   * `peers`.
+   */
   readonly perPeer: Readonly<Record<string, number>>
   /**
    * Peers that are connected, listed by the membership protocol or the cluster map, or remembered for their addresses.

@@ -62,12 +62,15 @@ export interface ValueHead {
 
 /** A record that cannot be read, on a disk that works otherwise. */
 export interface Damage {
-  /** The damaged record's key in the store, which is not the client's key. */
+  /** The key under which the damaged record is stored on disk. It is not the key as a client sees it. */
   readonly key: Uint8Array
   readonly reason: string
   /** The value's intact first part, if only the rest is damaged. */
   readonly head?: ValueHead
-  /** The untrusted bytes found in place of the record, if any. Only present if `head` is not. */
+  /**
+   * The untrusted bytes found in place of the damaged record, if any. Only present if the record has no intact first
+   * part (`head`).
+   */
   readonly bytes?: Uint8Array
 }
 
@@ -96,7 +99,7 @@ export interface RangeRead extends KeyRange {
 export interface RangeEntry extends DiskEntry {
   /** Set if `value` is only the first part of the stored value (`ValueHead.head`). */
   readonly isHead?: true
-  /** With `isHead`: how many bytes of the value follow the head. */
+  /** If `value` is only the first part of the stored value (`isHead`): how many bytes follow that part. */
   readonly restBytes?: number
   /**
    * Set if the value cannot be read and the read has `givesDamage`; `value` is empty then. The disk checks only the
@@ -171,8 +174,8 @@ export interface ReadView {
   /** The value as of this read view, or undefined if the key is missing. @throws {DiskError} */
   get(key: Uint8Array): Uint8Array | undefined
   /**
-   * Entries of a range in chunks of about `chunkBytes`.
-   * @param givesDamage as in `RangeRead`
+   * Iterates over the entries of a range, in chunks of about `chunkBytes`.
+   * @param givesDamage if true, a damaged record is returned as an entry with `damage` set, instead of failing the read
    * @throws {DiskError} while iterating
    */
   range(range: KeyRange, chunkBytes: number, givesDamage?: boolean): AsyncIterable<readonly RangeEntry[]>
@@ -238,10 +241,11 @@ export interface Disk {
   clear(range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
   readView(): ReadView
   /**
-   * Reads parts of ranges, all as they are at the moment of the call, and calls `done` with one result for each read,
-   * never before this call returns. Nothing stays open afterwards. See also `RANGE_READS_BYTES_MAX`.
-   * @param readView a read view of this disk, to read from instead of the current contents. If it is closed, the reads
-   * fail with `closed`
+   * Reads records from several key ranges, each up to its own limits, all as they are at the moment of the call. Calls
+   * `done` with one result for each read, never before this call returns. Nothing stays open afterwards. See also
+   * `RANGE_READS_BYTES_MAX`.
+   * @param readView a read view (snapshot) of this disk, to read from instead of the current contents. If it is closed,
+   * the reads fail with `closed`
    */
   readRanges(
     reads: readonly RangeRead[],

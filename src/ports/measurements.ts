@@ -22,7 +22,10 @@ export interface ReplicaMeasurement {
   /** Keys that have expired or were cleared, and are not removed yet. They are not in `keyCount`. */
   readonly deadKeyCount: number
   readonly storedBytes: number
-  /** The part of the stored bytes that is in the trees of collections, also of deleted ones. */
+  /**
+   * The part of the stored bytes that is in the B-trees of Redis collections, including deleted collections that are
+   * not cleaned up yet.
+   */
   readonly treeBytes: number
   /** The number of deleted collections, or parts of them, that wait for garbage collection. */
   readonly garbageCount: number
@@ -65,7 +68,7 @@ export interface Measurements {
   /** The keys and values that scans have read from this node's disk. */
   readonly scanReadBytes: number
   readonly pubsub: PubSubMeasurement
-  /** The programs that the replicas on this node have run (`ProgramCounters`). */
+  /** Counts of the Redis commands and Lua scripts that the replicas on this node have run (`ProgramCounters`). */
   readonly programs: {
     readonly commands: number
     readonly scripts: number
@@ -73,7 +76,10 @@ export interface Measurements {
   }
   /** The number of blocking commands of this node's clients that are waiting. */
   readonly blockedCommands: number
-  /** The following measurements are costly or visit every replica or member, so they are computed on demand. */
+  /**
+   * This and the following measurements are methods, computed only on demand, because they are costly or iterate over
+   * every replica or member.
+   */
   rates(): Rates
   replicas(): readonly ReplicaMeasurement[]
   gossip(): GossipMeasurement
@@ -119,7 +125,7 @@ export interface GossipMeasurement {
 
 /** The batches that a disk has written since the start. */
 export interface DiskMeasurement {
-  /** How long each batch took, from the write request until its fsync completed. */
+  /** How long each batch of disk writes took, from the write request until its fsync completed. */
   readonly durationMs: Histogram
   readonly records: Histogram
   readonly bytes: Histogram

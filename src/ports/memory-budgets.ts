@@ -17,11 +17,11 @@ export const MEMORY_BYTES_AMPLE = 1536 * MIB
  * node keeps to its limit.
  */
 export const MEMORY_BUDGETS = {
-  /** The next budgets are for `LevelDiskOptions`. There are two write buffers. */
+  /** The size of each of LevelDB's two write buffers. This budget and the next two are for `LevelDiskOptions`. */
   writeBufferBytes: { least: 3 * MIB, most: 8 * MIB },
   blockCacheBytes: { least: MIB, most: 8 * MIB },
   openTablesMax: { least: 128, most: 1000 },
-  /** The next budgets are for `NodeTuning`. */
+  /** The memory for the cache of values. This budget and the following ones set fields of `NodeTuning`. */
   valueCacheBytes: { least: 2 * MIB, most: 24 * MIB },
   logMemoryBytes: { least: 8 * MIB, most: 64 * MIB },
   logBytesMin: { least: 8 * 1024, most: 64 * 1024 },
@@ -30,33 +30,39 @@ export const MEMORY_BUDGETS = {
   inflightBytesMax: { least: MIB, most: 8 * MIB },
   unroutedBytesMax: { least: 4 * MIB, most: 40 * MIB },
   snapshotInstallsMax: { least: 2, most: 8 },
-  /** Sized so that the largest event of a watch (7 MiB) fits into half of `least`. */
+  /**
+   * The memory budget for events that are queued for watchers. Its minimum (`least`) is chosen so that the largest
+   * event (7 MiB) fits into half of it.
+   */
   watchQueuesBytesMax: { least: 16 * MIB, most: 64 * MIB },
   watchesBytesMax: { least: 6 * MIB, most: 96 * MIB },
   historyMemoryBytesMax: { least: 2 * MIB, most: 8 * MIB },
   requestsMax: { least: 2000, most: 10_000 },
   /**
-   * The bytes that reads may return in one turn. Kept low: writing 4 MiB as JSON takes some 20 ms, for which all other
-   * requests wait.
+   * The bytes that reads may return in one iteration of the main loop. Kept low: writing 4 MiB as JSON takes some 20
+   * ms, for which all other requests wait.
    */
   turnReadBytesMax: { least: 2 * MIB, most: 4 * MIB },
   /**
-   * The next budgets are for `HttpOptions`. This `least` value fits the largest request body: a value of 1 MiB in JSON,
-   * with every byte escaped.
+   * This budget and the next ones are for `HttpOptions`. This one limits the memory for request bodies. Its minimum
+   * fits the largest body: a value of 1 MiB in JSON, with every byte escaped.
    */
   bodiesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
-  /** Applies only with a memory limit. Without one, request bodies are never queued. */
+  /**
+   * The memory budget of the queue in which large request bodies wait to be read. It applies only if the node has a
+   * memory limit. Without one, request bodies are never queued.
+   */
   queuedBodiesBytesMax: { least: 3.5 * MIB, most: 48 * MIB },
   responsesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   clientConnectionsMax: { least: 512, most: 4096 },
   /**
-   * For `TransportLimits`. A send queue has capacity for the log entries in flight to its peer, plus one of the maximum
-   * size (5 MiB).
+   * The size limit of a peer's send queue (`TransportLimits`), at the lowest and the highest memory budget. It must
+   * hold the log entries in flight to the peer, plus one entry of the maximum size (5 MiB).
    */
   sendQueueBytesMax: { least: 6.5 * MIB, most: 16 * MIB },
   /**
-   * Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). Without a limit,
-   * they never are.
+   * Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). A node without a
+   * memory limit never forces them.
    */
   heapBytesMax: { least: 64 * MIB, most: 640 * MIB }
 } as const satisfies Readonly<Record<string, { readonly least: number; readonly most: number }>>
@@ -66,7 +72,10 @@ export type MemoryBudgets = { readonly [Name in MemoryBudgetName]: number }
 
 /** What a node's process has measured about its memory. Reading it costs nothing. */
 export interface MemoryGauge {
-  /** Whether the live bytes, which garbage collection cannot free, exceed `liveBytesMaxOf(limitBytes)`. */
+  /**
+   * Whether the process is short of memory: the bytes that garbage collection cannot free exceed `liveBytesMaxOf` of
+   * its memory limit.
+   */
   readonly isShort: boolean
 }
 

@@ -14,7 +14,7 @@ export type NodeEffect =
   | { readonly kind: 'write-batch'; readonly operations: readonly DiskOperation[] }
   /**
    * Deletes a range of keys. The result comes back as the input `work-done` with this `completion`, or `clear-failed`.
-   * The disk calls `isAwaited` while it deletes, to throttle itself.
+   * `isAwaited` tells the disk whether something is waiting for the deletion; if not, the disk may throttle it.
    */
   | {
       readonly kind: 'clear-range'
@@ -54,7 +54,7 @@ export type NodeEffect =
 
 /** The only way for a node to change its disk or to use its network. */
 export interface Effects {
-  /** Starts the effect immediately, and does not wait for its result. */
+  /** Starts the disk or network operation that `effect` describes, and does not wait for its result. */
   emit(effect: NodeEffect): void
 }
 
@@ -77,7 +77,7 @@ export type TransportReader = Pick<
   'self' | 'multiaddrs' | 'isConnected' | 'peerAt' | 'relayOf' | 'arrivedValueBytes'
 >
 
-/** Executes a node's effects, in production and in the simulator. */
+/** Performs the disk and network I/O that a node requests (its effects), in production and in the simulator. */
 export class EffectRunner implements Effects {
   readonly #disk: Disk
   readonly #transport: Transport

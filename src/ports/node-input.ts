@@ -47,8 +47,9 @@ export type NodeInput =
   | { readonly kind: 'announce-stop' }
 
 /**
- * The end of one step of work that takes several turns. Deletions proceed one key range at a time; `at` is the index of
- * the range that was deleted. `stream` identifies an incoming snapshot, and `transfer` an outgoing one.
+ * Tells the node that one step of an asynchronous, multi-step task has finished. Deletions proceed one key range at a
+ * time; `at` is the index of the range that was deleted. `stream` identifies an incoming snapshot, and `transfer` an
+ * outgoing one.
  */
 export type Completion =
   /**
@@ -77,11 +78,14 @@ export type Completion =
   /** An outgoing snapshot has ended. The receiver has all of it, unless there is an `error`. */
   | { readonly kind: 'snapshot-sent'; readonly transfer: number; readonly error: string | undefined }
 
-/** The end of one step of installing an incoming snapshot. */
+/** An input that tells the node that one asynchronous step of installing an incoming snapshot has finished. */
 export type InstallCompletion =
-  /** Part of the old state is deleted, to make room for the snapshot. */
+  /** One key range of the replica's old data has been deleted, to make room for the snapshot. */
   | { readonly kind: 'old-range-cleared'; readonly stream: number; readonly at: number }
-  /** Leftovers of an earlier snapshot are deleted, so it may now be possible to write this one. */
+  /**
+   * The records left over from an earlier snapshot have been deleted, so the snapshot arriving on `stream` may now be
+   * writable.
+   */
   | { readonly kind: 'leftovers-cleared'; readonly stream: number }
   /** The disk has no free space for more records, so the snapshot has to be aborted. */
   | { readonly kind: 'disk-filled'; readonly stream: number }
@@ -89,8 +93,8 @@ export type InstallCompletion =
   | { readonly kind: 'records-stored'; readonly stream: number }
 
 /**
- * A call of one of the methods in `CALLS`, as an input of the node. These are infrequent: a few per minute, from
- * operators and monitoring systems.
+ * An API call (one of the methods in `CALLS`), queued as an input for the node's main loop. These calls are infrequent:
+ * a few per minute, from operators and monitoring systems.
  */
 export type CallInput = ApiCall & {
   readonly kind: 'call'

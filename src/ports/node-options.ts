@@ -5,7 +5,7 @@ import type { NodeTuning } from './tuning.js'
 /** A node listed in the configuration file: what is known about it before the first connection. */
 export interface NamedPeer {
   readonly name: NodeName
-  /** The address of its libp2p port, without `/p2p/…`, since its peer id is not known yet. */
+  /** The address of the node's libp2p port, without `/p2p/…`, since the node's peer id is not known yet. */
   readonly multiaddr: Multiaddr
 }
 
@@ -28,10 +28,11 @@ export type NodeOrigin =
    * already belongs to a cluster.
    */
   | { readonly kind: 'lone'; readonly partitions: number; readonly replicas: number }
-  /** Started with addresses to join: never bootstraps a cluster. */
+  /** The node was started with addresses of a cluster to join, and never bootstraps a cluster itself. */
   | { readonly kind: 'joiner' }
   /**
-   * Started with `expect`: joins a cluster that it finds, or else bootstraps one once `count` such nodes have agreed.
+   * Started with the `expect` setting: the node joins an existing cluster if it finds one. Otherwise it bootstraps a
+   * new cluster once `count` nodes with that setting have agreed to form it.
    */
   | { readonly kind: 'expecting'; readonly count: number; readonly partitions: number; readonly replicas: number }
   /** Started with a configuration file that lists this node. */
@@ -84,8 +85,8 @@ export interface NodeOptions {
   readonly http: string
   readonly version: string
   /**
-   * The cluster version that this node says it knows. Default: `CLUSTER_VERSION_KNOWN`. Tests raise it to simulate the
-   * next version.
+   * The highest cluster version (level of protocol features) that this node announces that it supports. Default:
+   * `CLUSTER_VERSION_KNOWN`. Tests raise it to simulate the next release.
    */
   readonly knownClusterVersion?: number | undefined
   readonly tuning: NodeTuning

@@ -45,8 +45,9 @@ export type GapCause = 'local' | 'remote'
 export interface Subscriber {
   readonly requester?: Requester | undefined
   /**
-   * Called once for each of its topics that a publication matches, with the same `publication` object for all
-   * subscribers. It must not wait or throw: an endpoint disconnects a subscriber that is too slow.
+   * Delivers a publication, once for each of this subscriber's channels and patterns that it matches. All subscribers
+   * get the same `publication` object. Must not wait or throw: the Redis or HTTP front end disconnects a subscriber
+   * that is too slow.
    */
   deliver(publication: Publication, topic: Topic): void
   /**
@@ -78,24 +79,26 @@ export interface TopicCount {
  */
 export interface PubSubApi {
   /**
-   * Subscribes to the topics. Deliveries may begin before `done`, which is called once every reachable member has
-   * confirmed, and the watches for keyspace notifications have begun, or after 2 s. A failure means that a limit was
-   * reached, and that none of the topics was added.
+   * Subscribes to the topics. `done` is called once every reachable member has confirmed the subscription and any
+   * requested keyspace notifications are active, but after 2 s at the latest. Messages may be delivered before that. A
+   * failure means that a limit was reached, and that none of the topics was added.
    */
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void
   /**
-   * Removes the subscriptions. Deliveries end at once. `done` waits as for `subscribe`, so that all nodes' counts are
-   * right by then.
+   * Removes the subscriptions. Deliveries end at once. `done` is called once every reachable member has confirmed the
+   * change, so that all nodes' subscriber counts are right, but after 2 s at the latest.
    */
   unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void
   /**
-   * Publishes a message. One node's publications arrive everywhere in order. The result counts the subscriptions of all
-   * connected nodes. It is delayed while a link is full, which applies backpressure to a fast publisher.
+   * Publishes a message. Messages from one node arrive everywhere in order. The response counts the subscriptions on
+   * all connected nodes. It is delayed while the send queue to a peer is full, which applies backpressure to a fast
+   * publisher.
    */
   publish(publication: Publication, options: CallOptions, callback: (response: PublishResponse) => void): void
   /**
-   * Reports that the pub/sub messages of a committed write will not be published. All subscribers in the cluster are
-   * told of the loss (`Subscriber.gap` with the cause `remote`), after this node's earlier publications.
+   * Reports that pub/sub messages are lost: a committed script or transaction called `PUBLISH`, but this node cannot
+   * deliver the messages. All subscribers in the cluster are notified (`Subscriber.gap` with the cause `remote`), after
+   * this node's earlier publications.
    */
   reportLoss(): void
   /** The subscribers of exactly this topic, on this node and all connected ones. */

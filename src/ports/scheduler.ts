@@ -10,6 +10,9 @@ export interface Scheduler {
    * at its end.
    */
   whenSent(call: () => void): void
-  /** Requests a turn at `deadlineMs`, or as soon as possible after it. Replaces the deadline of the previous call. */
+  /**
+   * Schedules a turn (an iteration of the node's main loop) at `deadlineMs`, or as soon as possible after it. Replaces
+   * the deadline of the previous call.
+   */
   wakeAt(deadlineMs: number): void
 }

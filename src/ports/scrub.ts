@@ -64,8 +64,8 @@ export interface IntegrityReport extends ScrubCounts, Pick<ScrubHealth, 'interva
 /** Something that a run of `gokeydb scrub` has found on one member. */
 export interface ScrubFindingReport extends Pick<ScrubFinding, 'kind' | 'state' | 'reason'> {
   /**
-   * The finding's bucket, and the position of its `partition` in the key space. Both are absent for a record outside
-   * the buckets.
+   * The bucket in which the scrub found the problem. The next field, `partition`, is the position of the bucket's
+   * partition in key space order. Both are absent for a metadata record, which is in no bucket.
    */
   readonly bucket?: number
   readonly partition?: number
@@ -79,7 +79,10 @@ export interface ScrubFindingReport extends Pick<ScrubFinding, 'kind' | 'state' 
 
 export interface ScrubbedMember {
   readonly name: string
-  /** An `absent` member is known to be dead, or its disk hangs. A `silent` one did not respond in time. */
+  /**
+   * Whether the member responded to the scrub query. `given`: it did. `silent`: not in time. `absent`: it is known to
+   * be dead, or its disk hangs.
+   */
   readonly response: 'given' | 'silent' | 'absent'
   /** The member's scrub progress. Present if `response` is `given`. */
   readonly progress?: Omit<ScrubProgress, 'findings'> & { readonly findings: readonly ScrubFindingReport[] }

@@ -1,7 +1,8 @@
 /**
- * The store as its clients see it: transactions, programs, scans, clears, counts and watches. HTTP and the simulator's
- * clients use only this, and add no meaning of their own. Every method checks its arguments, so bad input gets a
- * `failed` result. Callbacks are called exactly once, possibly before the call returns.
+ * The client API of the store: transactions, programs (batches of Redis commands), scans, clears, counts and watches.
+ * The HTTP server and the simulator's clients use only this API, and add no semantics of their own. Every method
+ * validates its arguments, so bad input gets a `failed` result. Callbacks are called exactly once, possibly before the
+ * call returns.
  */
 import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
 import type {
@@ -44,7 +45,9 @@ export interface StoreOptions extends CallOptions {
   readonly allowsFastPath?: boolean
 }
 
-/** One attempt to have a request served by a replica on `node`, which may be this node. */
+/**
+ * A step in a request's trace: one attempt to have the request served by a replica on `node`, which may be this node.
+ */
 export interface RequestHop {
   readonly node: string
   /** The duration of the attempt: until the response arrived, or the attempt was aborted. */
@@ -60,8 +63,8 @@ export interface RequestTrace {
   readonly partition: number
   readonly hops: readonly RequestHop[]
   /**
-   * The trace of the replica that served the request (`ReplicaTrace`). Undefined after a failure, and for a forwarded
-   * request during an upgrade.
+   * Timing and Raft details from the replica that served the request (`ReplicaTrace`). Undefined after a failure, and
+   * for a request that was forwarded during an upgrade of the cluster.
    */
   readonly replica:
     | {
@@ -83,9 +86,10 @@ export type TransactionResponse =
   | Failed
 
 /**
- * The response to `writeBlock`. `late`: this attempt has changed nothing, because the partition's logged time,
- * `timeMs`, is beyond the block's deadline. If the deadline passed less than `BLOCK_DEADLINE_MS_MAX` ago, no earlier
- * attempt has been applied either, since its idempotency record would still exist.
+ * The response to `writeBlock`, a bulk write. `late` means that this attempt has changed nothing, because the time in
+ * the partition's Raft log (`timeMs`) is past the block's deadline. If the deadline passed less than
+ * `BLOCK_DEADLINE_MS_MAX` ago, `late` also proves that no earlier attempt was applied: the record that deduplicates
+ * retries would still exist.
  */
 export type BlockResponse =
   | (BlockResult & { readonly kind: 'block' })
@@ -101,7 +105,7 @@ export interface ProgramRequest extends Pick<
   Program,
   'database' | 'protocol' | 'steps' | 'permissions' | 'replyBytesMax'
 > {
-  /** All scripts that the steps name, each with its text. */
+  /** The Lua scripts that the request's commands refer to, each with its source text. */
   readonly scripts?: Program['scripts']
   /**
    * If set, even a read-only program goes through the Raft log, so that it runs after the blocked commands (such as
@@ -117,8 +121,8 @@ export interface ProgramRequest extends Pick<
 }
 
 /**
- * The response to a program (a sequence of Redis commands). `revision` is that of all keys that the program has
- * changed, or else the partition's newest.
+ * The response to a program (a sequence of Redis commands). `revision` is the new revision of the keys that the program
+ * has changed. If it changed none, it is the partition's newest revision.
  */
 export type ProgramResponse =
   | (ProgramOutput & { readonly kind: 'ran'; readonly revision: Revision; readonly hasOffers: boolean })
@@ -154,7 +158,10 @@ export interface ScanRequest {
   readonly lower?: KeyBound | undefined
   readonly upper?: KeyBound | undefined
   readonly reverse: boolean
-  /** `bytes`: sorted by key. `any`: bucket by bucket, which is faster in database 0. */
+  /**
+   * The order of the scanned keys. `bytes`: sorted by key. `any`: bucket by bucket, which is faster in database 0,
+   * whose keys are spread over all buckets.
+   */
   readonly order: 'bytes' | 'any'
   readonly withValues: boolean
   /**
@@ -235,19 +242,23 @@ export type CountResponse = { readonly kind: 'count'; readonly keyCount: number;
 export type ExportRequest =
   | { readonly step: 'hold'; readonly bucket: Bucket }
   /**
-   * Without `buckets`, `database` and `prefix`, all keys are read. A cursor needs the same filters as the page that
-   * returned it.
+   * Reads one page of the export `id`. Without the filters `buckets`, `database` and `prefix`, all keys are read. A
+   * cursor needs the same filters as the page that returned it.
    */
   | ({ readonly step: 'read'; readonly id: string; readonly cursor: Uint8Array | undefined } & Partial<
       Pick<HeldQuery, 'buckets' | 'database' | 'prefix'>
     >)
   | { readonly step: 'release'; readonly id: string }
 
-/** The response to a step of an export. The step `release` returns an empty last page. */
+/**
+ * The response to one request (step) of a partition export. The request `release`, which ends the export, gets an empty
+ * last page.
+ */
 export type ExportResponse =
   /**
-   * The response to `hold`. `aheadMs` is how far the export's `timeMs` is ahead of the members' clocks, which happens
-   * after clocks were set back. It is 0 while the serving node does not know the time.
+   * The response to `hold`, which freezes a partition's data for a backup (an export). `aheadMs` is how far the
+   * export's `timeMs` is ahead of the members' clocks, which happens after clocks were set back. It is 0 while the
+   * serving node does not know the time.
    */
   | ({ readonly kind: 'held'; readonly id: string; readonly clusterId: string; readonly aheadMs: number } & Omit<
       HoldResult,
@@ -269,8 +280,9 @@ export interface WatchTarget {
 export interface WatchRequest {
   readonly targets: readonly WatchTarget[]
   /**
-   * The position of an earlier event, from any node, to continue after it. If all targets lie in one bucket, a revision
-   * in decimal will do too. `start`: begin with `reset` and the present state. Default: from now on.
+   * Where the watch starts. Pass the position of an earlier event, from any node, to continue after that event. If all
+   * targets lie in one bucket, a revision in decimal works too. Pass `start` to get a `reset` event and the existing
+   * keys first. Default: only changes from now on.
    */
   readonly since?: string | undefined
   /** Whether each change includes the key's previous value. */
@@ -307,13 +319,13 @@ export interface KeyChange {
  */
 export type WatchEvent =
   /**
-   * The changes of one transaction. `position` is undefined if it is too long to come with every event; it then comes
-   * only with `mark` events.
+   * The changes of one transaction. `position`, from which a watch can resume, is undefined if it is too long to send
+   * with every event; it then comes only with `mark` (progress) events.
    */
   | { readonly kind: 'changes'; readonly changes: readonly KeyChange[]; readonly position: string | undefined }
   /**
-   * A progress event: all changes up to `position` were delivered. A watch without `since` begins with one, and every
-   * later change will be delivered.
+   * A progress event: all changes up to `position` were delivered. A watch without the option `since` begins with such
+   * an event, and then gets every later change.
    */
   | { readonly kind: 'mark'; readonly position: string }
   /**
@@ -352,9 +364,10 @@ export interface StoreApi {
    */
   run(request: ProgramRequest, options: StoreOptions, callback: (response: ProgramResponse) => void): void
   /**
-   * Runs a blocking command once it has something to return, or replies null after `waitMs`. The timeout in `options`
-   * applies to each attempt, and to finding a master at the end of the wait. Each call needs its own `request` object.
-   * @returns a function that cancels the command. The command then fails with `stopping`, unless it has just taken an
+   * Runs a blocking Redis command, such as `BLPOP`, once it has something to return, or replies null after `waitMs`.
+   * The timeout in `options` applies to each attempt to run it, and to finding a master at the end of the wait. Each
+   * call needs its own `request` object.
+   * @returns a function that cancels the command. The command then fails with `stopping`, unless it has just popped an
    * element
    */
   runBlocking(
@@ -380,7 +393,10 @@ export interface StoreApi {
   watch(request: WatchRequest, reader: WatchReader): WatchHandle
 }
 
-/** A call of `StoreApi` as an input of the node. */
+/**
+ * A call of a `StoreApi` method, as an event for the node's main loop: the method's name, its arguments and its
+ * callback.
+ */
 export type StoreCall =
   | {
       readonly call: 'transact'

@@ -1,7 +1,7 @@
 /** A machine's wall clock. It may be wrong by any amount, and may jump in both directions. */
 export interface WallClock {
   /**
-   * What to add to the monotonic time of a turn to get the wall clock's reading, as Unix time in ms. It changes only if
+   * What to add to the node's monotonic time to get the wall clock's reading, as Unix time in ms. It changes only if
    * the clock is set or drifts.
    */
   offsetMs(): number
@@ -21,8 +21,8 @@ export interface TimeEstimate {
    */
   readonly isKnown: boolean
   /**
-   * The estimate at the monotonic time `nowMs`, as integer Unix time in ms, from 0 to `TIME_MS_MAX`. It goes back if
-   * most members' clocks are set back.
+   * The estimated cluster time at the local monotonic time `nowMs`, as integer Unix time in ms, from 0 to
+   * `TIME_MS_MAX`. It can go backwards, if most members' clocks are set back.
    */
   timeMs(nowMs: number): number
 }

@@ -34,8 +34,8 @@ export const validateDatabase = (database: number): KvErrorDetail | undefined =>
     : bad('db', `${database} is not an integer from 0 to ${DATABASE_MAX}`)
 
 /**
- * Why a transaction is rejected, or undefined if it is within the limits. Whether its keys belong together is not
- * checked here.
+ * Why a transaction is rejected, or undefined if it is within the limits. Does not check that all its keys are in the
+ * same bucket.
  */
 export function validateTransaction(transaction: Transaction): KvErrorDetail | undefined {
   const { database, checks, operations, idempotencyKey, idempotencySequence: sequence } = transaction

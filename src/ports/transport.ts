@@ -19,7 +19,10 @@ export const UNEXPECTED_PEER = 'another node answers at this address'
 
 /** A node keeps reservations at no more than this many relays (`Transport.useRelays`). */
 export const RELAYS_MAX = 3
-/** How many members besides its own relays a node tries in one dial. The peer may have chosen other relays. */
+/**
+ * To reach a peer through a relay, a node tries its own relays and at most this many other members, because the peer
+ * may have chosen other relays.
+ */
 export const OTHER_RELAYS_MAX = 2
 
 /** The reason of a `dial-failed` if this node itself responds at the address. */
@@ -83,7 +86,7 @@ export type TransportInput =
   | { readonly kind: 'frame'; readonly peer: PeerId; readonly channel: ChannelName; readonly payload: Uint8Array }
   /** The DHT returned addresses of a peer (a result of `findAddresses` or `discover`). */
   | { readonly kind: 'peer-found'; readonly peer: PeerId; readonly multiaddrs: readonly Multiaddr[] }
-  /** The result of `resolve`. */
+  /** The result of a call of `Transport.resolve`, which looks up the peer addresses of `source`. */
   | ({ readonly kind: 'resolved'; readonly source: AddressSource } & Resolution)
   /** A trusted peer opened a snapshot stream. Its frames follow one by one, each requested by `snapshotNext`. */
   | { readonly kind: 'snapshot-opened'; readonly stream: number; readonly peer: PeerId }
@@ -91,9 +94,9 @@ export type TransportInput =
   | { readonly kind: 'snapshot-closed'; readonly stream: number; readonly error: string | undefined }
 
 /**
- * The frames of a snapshot. A function among them is a pause, in which the node waits for other nodes: the transport
- * calls it, and takes the next frame once it has called `resume`. A promise would not do, because the simulator stops
- * its clock while one is pending.
+ * The frames of a snapshot. An item that is a function pauses the stream while the sender waits for other nodes: the
+ * transport calls the function, and reads the next item only after the function has called `resume`. A promise cannot
+ * be used for this, because the simulator stops its clock while a promise is pending.
  */
 export type SnapshotFrames = AsyncIterable<Uint8Array | ((resume: () => void) => void)>
 
@@ -134,7 +137,10 @@ export interface Transport {
    * last `dial` there, until that connection closes.
    */
   peerAt(multiaddr: Multiaddr): PeerId | undefined
-  /** Finds the addresses of a source. Each call results in one `resolved`, which may take many seconds. */
+  /**
+   * Starts looking up the peer addresses that `source` stands for. Each call results in one `resolved` event, possibly
+   * many seconds later.
+   */
   resolve(source: AddressSource): void
   /** Closes the connection after all frames that are queued for the peer have been sent. */
   hangUp(peer: PeerId): void

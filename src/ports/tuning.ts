@@ -2,9 +2,9 @@ import type { MemoryBudgets } from './memory-budgets.js'
 import { TIMEOUT_MS_MAX } from './node-api.js'
 
 /**
- * One number that can be set in the section `tuning` of a configuration file. The types, the defaults, the parser, the
- * environment variable and `--help` are all derived from this row. A test compares `comment` with the text in
- * config.yaml. The key in the file is the name of the row in snake_case.
+ * Declares one numeric setting in the section `tuning` of a configuration file. The types, the defaults, the parser,
+ * the environment variable and `--help` are all derived from this declaration. A test compares `comment` with the text
+ * in config.yaml. The key in the file is the setting's name in snake_case.
  */
 export interface TuningRow {
   /** The main source file that reads the number. A test checks that it does. */
@@ -170,8 +170,8 @@ const FIXED_TUNING = {
    */
   smallPartitionBytes: 64 * 1024,
   /**
-   * A replica's share of `logRetainBytes` is at least this many bytes. With many partitions, a higher value means fewer
-   * snapshots; a lower one takes less memory.
+   * `logRetainBytes` is divided among the node's replicas, but each may retain at least this many bytes of its Raft
+   * log. With many partitions, a higher value means fewer snapshots; a lower one takes less memory.
    */
   logBytesMin: 64 * 1024,
   /**
@@ -201,9 +201,9 @@ const FIXED_TUNING = {
   thriftyDelayMs: 10,
   /**
    * Bytes of memory for the most recently used values of all partitions, enough for some 75,000 values of 100 bytes (0
-   * disables the cache). With a higher value, more reads need no database access; a lower one takes less memory. The
-   * keys that scans have read take up to half as much again, the sizes of written values a quarter, and the Bloom
-   * filters of databases an eighth.
+   * disables the cache). With a higher value, more reads need no database access; a lower one takes less memory. Three
+   * other caches are sized relative to this one, and come on top: the keys that scans have read (up to a half), the
+   * sizes of written values (a quarter), and the Bloom filters of databases (an eighth).
    */
   valueCacheBytes: 24 * 1024 * 1024,
   /**
@@ -229,15 +229,19 @@ const FIXED_TUNING = {
 }
 
 /**
- * Limits that only a node's memory limit changes (`memory-budgets.ts`). Higher values allow more at once; lower ones
- * take less memory.
+ * Limits that cannot be configured directly. They are only lowered if the node has a memory limit
+ * (`memory-budgets.ts`). Higher values allow more at once; lower ones take less memory.
  */
 const MEMORY_TUNING = {
   /**
-   * The part of `logRetainBytes` that may be in memory, mostly for entries that the stored states do not contain yet.
+   * How many bytes of a node's Raft logs (`logRetainBytes` in total) may be held in memory, mostly for entries whose
+   * changes are not yet in the state on disk.
    */
   logMemoryBytes: 64 * 1024 * 1024,
-  /** A replica's share of `logRetainBytes` is at most this many bytes. */
+  /**
+   * The cap on one replica's share of the node's space for Raft logs (`logRetainBytes`), in bytes. A busy replica may
+   * exceed its share.
+   */
   logBytesMax: 4 * 1024 * 1024,
   /** Bytes of uncommitted entries above which a master rejects the writes to a partition. */
   uncommittedBytesMax: 16 * 1024 * 1024,
@@ -268,8 +272,8 @@ const MEMORY_TUNING = {
    */
   watchesBytesMax: 96 * 1024 * 1024,
   /**
-   * Bytes of the newest changes for watches that may be in memory only. Also the size of the whole history while the
-   * disk is short of free space.
+   * A node keeps a history of key changes, so that watches can catch up. At most this many bytes of the newest changes
+   * may be in memory only. Also the size of the whole history while the disk is short of free space.
    */
   historyMemoryBytesMax: 8 * 1024 * 1024
 }
@@ -281,8 +285,8 @@ export interface NodeTuning
     Readonly<typeof FIXED_TUNING>,
     Readonly<typeof MEMORY_TUNING> {
   /**
-   * The `electionTimeoutMs` of the configuration. A slave waits for its master for a random time between this and
-   * `electionTimeoutMsMax`.
+   * The minimum election timeout, which is the setting `electionTimeoutMs`. A slave waits for its master for a random
+   * time between this and `electionTimeoutMsMax`.
    */
   readonly electionTimeoutMsMin: number
   /** Twice the minimum, so that slaves rarely campaign at the same time and split the votes. */
@@ -349,12 +353,15 @@ export function buildNodeTuning(
 
 export const defaultTuning = buildNodeTuning(mapTuning((row) => row.default))
 
-/** The cap on `sessionKeptMsOf`, in ms. It equals the longest timeout of a request. */
+/**
+ * The upper limit on how long a partition keeps the idle session (write deduplication state) of a member without
+ * replicas, in ms. It equals the longest timeout of a request.
+ */
 const SESSION_KEPT_MS_MAX = 60_000
 
 /**
- * A partition forgets the session of a member without replicas that has not written there for this many ms, or at most
- * twice as many.
+ * A partition deduplicates retried writes with one session for each sending node. It drops the session of a member
+ * without replicas once that member has not written to it for this many ms, or at most twice as many.
  */
 export const sessionKeptMsOf = ({ replaceAfterMs }: Pick<NodeTuning, 'replaceAfterMs'>): number =>
   Math.min(replaceAfterMs, SESSION_KEPT_MS_MAX)

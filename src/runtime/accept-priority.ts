@@ -1,24 +1,28 @@
 /**
- * One turn waits for new connections for at most this many ms, plus one pass of the event loop. Far below a heartbeat's
- * interval.
+ * An iteration of the node's main loop is postponed to accept new connections for at most this many ms, plus one pass
+ * of the event loop. That is far below the heartbeat interval.
  */
 const WAIT_MS_MAX = 10
 /**
- * Turns are postponed for new connections by at most `BUDGET_MS` in each `PERIOD_MS`, so that a flood of connections
- * barely slows down connected clients.
+ * The node postpones its main loop to accept new connections for at most `BUDGET_MS` in each `PERIOD_MS`. So a flood of
+ * connections barely slows down connected clients.
  */
 const [BUDGET_MS, PERIOD_MS] = [100, 1000]
 
 /**
- * Decides whether to postpone a turn of the main loop while connections are being accepted. Node.js 20 accepts only one
- * connection per port in each iteration of its event loop. With a turn in every iteration, the last of 64 clients that
- * connect to a busy node would wait for 64 turns. Iterations without a turn are short.
+ * Decides whether to postpone an iteration (turn) of the node's main loop while connections are being accepted. Node.js
+ * 20 accepts only one connection per port in each iteration of its event loop. If each of those also ran a turn, the
+ * last of 64 clients that connect to a busy node would wait for 64 turns. Without a turn, an event loop iteration is
+ * short.
  */
 export class ConnectionAcceptPrioritizer {
   readonly #acceptedCount: () => number
   readonly #nowMs: () => number
   #seenCount = 0
-  /** When the pending turn was first postponed. Undefined if it has not been. */
+  /**
+   * When the main loop's pending iteration (turn) was first postponed in favour of accepting connections. Undefined if
+   * it has not been postponed.
+   */
   #sinceMs: number | undefined
   #periodEndMs = -Infinity
   #leftMs = 0
@@ -30,8 +34,8 @@ export class ConnectionAcceptPrioritizer {
   }
 
   /**
-   * To be called once in each event loop iteration in which a turn is due.
-   * @returns whether to postpone the turn to the next iteration
+   * To be called once in each event loop iteration in which the node's main loop is due to run.
+   * @returns whether to postpone that run to the next iteration, so that waiting connections are accepted first
    */
   postponesTurn(): boolean {
     const count = this.#acceptedCount()

@@ -2,11 +2,17 @@ import { uptime } from 'node:os'
 
 /** The system's clocks, each in ms since an arbitrary start. */
 export interface ClockSources {
-  /** Never goes back. Stands still while the machine is suspended. */
+  /** The monotonic clock. It never goes back, but stands still while the machine is suspended. */
   monotonicMs(): number
-  /** Continues while the machine is suspended, but can be set by users and time servers. */
+  /**
+   * The wall clock's time in ms. Unlike the monotonic clock, it continues while the machine is suspended, but it can be
+   * set by users and time servers.
+   */
   wallMs(): number
-  /** Continues while the machine is suspended, and cannot be set. Too slow to read for every timestamp. */
+  /**
+   * The system's uptime. This clock keeps running while the machine is suspended, and cannot be set. It is too slow to
+   * read for every timestamp.
+   */
   uptimeMs(): number
 }
 

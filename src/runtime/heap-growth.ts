@@ -10,8 +10,8 @@ import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './youn
  */
 const GROWTH_PERCENT = 60
 /**
- * How far the heap may grow while new buffers, rather than objects, are what triggers full collections. V8 starts one
- * at 64 MiB of new buffers in any case.
+ * How much the heap may grow between full garbage collections while these are triggered by Buffer allocations rather
+ * than by objects. V8 starts a full collection after 64 MiB of new Buffers in any case.
  */
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
 /**
@@ -19,11 +19,14 @@ const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
  * lower threshold would give false positives: with Node.js 24, a semi-space reaches 7 MiB despite its limit.
  */
 const DOUBLED_BYTES_MIN = 1.9 * SEMI_SPACE_BYTES
-/** With a doubled young generation, the heap may grow by this many times the semi-space size. */
+/**
+ * Once V8's young generation has doubled in size, the heap may grow between full collections by this many times the
+ * semi-space size.
+ */
 const GROWTH_PER_SEMI_SPACE = 4
 /**
- * A full collection is attributed to buffers if it comes within this many ms of the previous one, and old objects have
- * grown by under a tenth.
+ * A full garbage collection is assumed to be triggered by Buffer allocations if it comes within this many ms of the
+ * previous one, and the old generation has grown by less than a tenth.
  */
 const SOON_MS = 5000
 const OBJECTS_GROWTH_FACTOR = 1.1
@@ -38,7 +41,10 @@ export class HeapGrowthTuner {
   #collectedMs = -Infinity
   /** The peak size of the old generation since the last full collection, in bytes. */
   #peakBytes = 0
-  /** How many full collections in a row were attributed to buffers. */
+  /**
+   * How many full garbage collections in a row seem to have been triggered by the allocation of buffers, not by growth
+   * of the JavaScript heap.
+   */
   #forBuffersCount = 0
 
   /**

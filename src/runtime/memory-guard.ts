@@ -5,8 +5,8 @@ import { MIB } from '../base/index.js'
 import type { MemoryGauge } from '../ports/index.js'
 
 /**
- * A worst-case allocation rate, higher than any seen on a node. The next check is timed for when this rate would use up
- * the remaining headroom.
+ * A worst-case allocation rate, higher than any seen on a node. The next memory check is scheduled for the time at
+ * which this rate would reach the memory limit.
  */
 const ALLOCATED_BYTES_PER_MS_MAX = MIB
 const CHECK_MS_MIN = 4
@@ -56,7 +56,10 @@ export class MemoryGuard implements MemoryGauge {
   readonly #heap: Heap
   readonly #budgetBytes: number
   readonly #liveBytesMax: number
-  /** The time since the last full collection, in ms, counted as the sum of the pauses between checks. */
+  /**
+   * The time since the last full garbage collection, in ms. It is not measured, but added up from the intervals between
+   * the memory checks.
+   */
   #pausedMs = 0
   /** An estimate of the live data: the lowest usage seen since the last full collection. */
   #liveBytes = 0

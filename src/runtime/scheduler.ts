@@ -28,7 +28,7 @@ export class LoopScheduler implements Scheduler {
   #deadlineMs = Infinity
   #stopped = false
   #isHeld = false
-  /** Whether a turn was requested while turns were held. */
+  /** Whether an iteration of the node's main loop was requested while the loop was suspended by `hold`. */
   #isTurnDue = false
 
   constructor(turn: () => void, acceptedCount: () => number) {
@@ -37,8 +37,8 @@ export class LoopScheduler implements Scheduler {
   }
 
   /**
-   * Suspends or resumes turns. While they are held, no turn runs, as if the process were paused. On release, a single
-   * turn replaces all those that were requested in the meantime.
+   * Suspends (`isHeld`) or resumes the node's main loop. While it is suspended, no iteration runs, as if the process
+   * were paused. On resumption, a single iteration replaces all those that were requested in the meantime.
    */
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld
@@ -69,8 +69,8 @@ export class LoopScheduler implements Scheduler {
   }
 
   /**
-   * Requests a turn at the time `deadlineMs` (by the clock `nowMs`), or never if it is Infinity. The deadline is
-   * cleared when its turn is requested.
+   * Schedules a turn of the node's main loop for the time `deadlineMs` (on the clock `nowMs`), or none if it is
+   * Infinity. This replaces any earlier deadline, and fires only once.
    */
   wakeAt(deadlineMs: number): void {
     this.#deadlineMs = deadlineMs

@@ -9,17 +9,20 @@ import { MIB } from '../base/index.js'
  * (`docs/internals/measurements.md`, "Memory settings").
  */
 export const SEMI_SPACE_BYTES = 4 * MIB
-/** The size up to which the semi-spaces may double while young collections are costly. */
+/**
+ * The maximum size of each semi-space (half of V8's young generation). They are doubled up to this size while
+ * young-generation garbage collections take much time (see `COSTLY`).
+ */
 export const BUSY_SEMI_SPACE_BYTES = 16 * MIB
 /**
- * Young collections are costly if they take this share of the time, and each moves this many bytes to the old
- * generation. With 64 writes in progress they move under 200 KiB, and with a thousand (deep pipelines) over 500 KiB
- * (`docs/internals/measurements.md`, "Memory for deep pipelines").
+ * Young-generation garbage collections count as costly if they take at least `share` of the time, and each moves at
+ * least `promotedBytes` to the old generation. With 64 writes in progress they move under 200 KiB, and with a thousand
+ * (deep pipelines) over 500 KiB (`docs/internals/measurements.md`, "Memory for deep pipelines").
  */
 const COSTLY = { share: 0.02, promotedBytes: 384 * 1024 }
 /**
- * Young collections are evaluated over periods of this many ms, and must be costly for several periods in a row. So a
- * short burst costs no memory.
+ * The cost of young-generation garbage collections is measured over periods of this many ms. The young generation grows
+ * only after several costly periods in a row, so a short burst does not increase memory use.
  */
 const PERIOD_MS = 1000
 const COSTLY_PERIODS_MIN = 3
@@ -31,7 +34,9 @@ export interface CollectionStats {
   readonly nowMs: number
   /** The duration of each young collection, in ms. */
   readonly pausesMs: readonly number[]
-  /** The size of one semi-space of the young generation, and the bytes used in the old generation. */
+  /**
+   * The size of one semi-space of V8's young generation, in bytes. `oldBytes` is the memory used in the old generation.
+   */
   readonly youngBytes: number
   readonly oldBytes: number
 }

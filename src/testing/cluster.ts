@@ -44,7 +44,7 @@ const NODE_COUNT_MAX = 16
  * one so that a transaction across partitions fails as it would in production.
  */
 const PARTITIONS_DEFAULT = 2
-/** The same default as in `open`. */
+/** The default number of replicas per partition, the same as in the library's `open` function. */
 const REPLICAS_DEFAULT = 3
 const TIMEOUT_MS_DEFAULT = 60_000
 const CHECK_EVERY_MS = 20
@@ -56,7 +56,7 @@ export interface ClusterOptions extends Omit<
 > {
   /** How many nodes, 1 to 16. They are named `node0`, `node1` and so on. Default 3. */
   readonly nodes?: number | undefined
-  /** A power of two up to 1,024. Default 2. */
+  /** The number of partitions: a power of two up to 1,024. Default 2. */
   readonly partitions?: number | undefined
   /**
    * Set to 0 to give each node a free port for HTTP and Redis clients; see `urls`. By default, the nodes open no client

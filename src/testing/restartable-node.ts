@@ -12,7 +12,7 @@ export class RestartableNode implements Backend {
   readonly #closed = new AbortController()
   #thread: NodeThread
   #state: 'running' | 'cut' | 'killed' = 'running'
-  /** The newest restart, and what aborts it. `done` never rejects. */
+  /** The most recent restart: `controller` aborts it, and `done` resolves when it has ended. `done` never rejects. */
   #restart: { readonly controller: AbortController; readonly done: Promise<unknown> } | undefined
 
   static async start(options: OpenOptions): Promise<RestartableNode> {

@@ -1,7 +1,8 @@
 import { posix } from 'node:path'
 
 /**
- * A cited document, perhaps followed by quoted headings in it, such as `docs/internals/measurements.md`, "A paused reader".
+ * A cited document, perhaps followed by quoted headings in it, such as `docs/internals/measurements.md`, "A paused
+ * reader".
  */
 const CITATION = /(?<![\w./-])([\w./-]+\.md)\b`?((?:,? (?:and )?"[^"]+")*)/g
 
@@ -33,8 +34,9 @@ export function findWrongCitations(texts: ReadonlyMap<string, string>): string[]
 const SOURCE_FILE = /`([\w.][\w./-]*\.(?:tsx?|proto))`/g
 
 /**
- * All source files that the texts name but that do not exist, one line for each. A name is a path from the text's
- * directory, or the end of a path.
+ * Returns one message for each source file that is mentioned in backticks but does not exist. A mention may be a path
+ * relative to the mentioning file, or a suffix of a path.
+ * @param texts the contents of the project's files, by path
  */
 export function findMissingSources(texts: ReadonlyMap<string, string>): string[] {
   const endings = new Set(

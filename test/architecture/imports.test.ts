@@ -49,7 +49,10 @@ const CLEAN: Readonly<Record<string, string>> = {
   'test/core/kv/state.test.ts': "import { z } from '../../../src/core/kv/state.js'\nimport fc from 'fast-check'"
 }
 
-/** Each entry replaces or adds a file in the clean tree, which then violates one rule. */
+/**
+ * Test cases. Each replaces or adds one file in a source tree without violations (`CLEAN`), which then violates one
+ * import rule.
+ */
 const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule: Violation['rule']; line?: number }> = [
   {
     name: 'base importing a core',

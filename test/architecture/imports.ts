@@ -132,8 +132,8 @@ function checkPackage(path: string, text: string, line: number, rules: ModuleRul
 }
 
 /**
- * Finds names that give access to the clock, randomness, timers, promises or the process, unless they are properties or
- * keys.
+ * Reports uses of global names that give access to the clock, randomness, timers, promises or the process. Property
+ * names and object keys that are spelled the same do not count.
  */
 function checkPurity(uses: readonly NameUse[], exceptions: readonly string[], report: Report): void {
   for (const { text, line, property } of uses) {

@@ -1,10 +1,10 @@
 /** The allowed imports of one module: a folder of `src`, or a folder inside one of its `GROUPS`. */
 export interface ModuleRules {
-  /** Other modules that it may import, through their public files. */
+  /** The other modules that this module may import, through their public files only. */
   readonly modules: readonly string[]
   /** Packages by name; `node:` stands for all modules of the runtime, `node:x` for one of them. */
   readonly packages: readonly string[]
-  /** Individual files that it may import, although their modules are not in `modules`. */
+  /** Individual files that this module may import, although the modules that contain them are not in `modules`. */
   readonly files?: readonly string[]
   /**
    * Whether the module must be deterministic: no clock, randomness, timers, promises or process, so that a run can be
@@ -13,7 +13,7 @@ export interface ModuleRules {
   readonly pure: boolean
 }
 
-/** Folders of `src` that have no files, only modules of one kind. */
+/** Folders of `src` that only group related modules, and have no files of their own. */
 const GROUPS = ['core', 'disk', 'net', 'server', 'client']
 const CORES = [
   'core/membership',
@@ -159,7 +159,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   // The library's public interface also runs in browsers, so it may import only files that have no imports themselves.
   'client/database': { modules: [], files: PORTABLE_FILES, packages: [], pure: false },
-  // a client speaks only HTTP, and knows nothing of a node's internals. Of node:http it imports only types
+  // The client speaks only HTTP, and knows nothing of a node's internals. From node:http it imports only types.
   'client/http': {
     modules: ['client/database'],
     files: [...PORTABLE_FILES, 'src/core/placement/key-bucket.ts'],

@@ -25,7 +25,10 @@ const TOLERANCES = [
  */
 const SIGNIFICANCE = 0.02
 
-/** The probability of at least `lostCount` heads in `roundCount` tosses of a coin. */
+/**
+ * A one-sided sign test: the probability of losing at least `lostCount` of `roundCount` benchmark rounds by chance, if
+ * winning and losing are equally likely.
+ */
 function signTest(lostCount: number, roundCount: number): number {
   let [sum, term] = [0, 0.5 ** roundCount]
   for (let heads = roundCount; heads >= lostCount; heads--) {

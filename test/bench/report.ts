@@ -9,7 +9,10 @@ const MISSING = '–'
 const formatNumber = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
 const valuesOf = (samples: readonly Sample[], metric: Metric): number[] => samples.flatMap((each) => each[metric] ?? [])
 
-/** One ratio for each round. The machine's speed drifts, so only samples of the same round are comparable. */
+/**
+ * The ratio of `first` to `other` in this metric, for each repetition (round) of the benchmark. The machine's speed
+ * drifts, so only samples of the same round are comparable.
+ */
 export const pairRatios = (first: readonly Sample[], other: readonly Sample[], metric: Metric): number[] =>
   first.map((each, round) => (each[metric] ?? NaN) / (other[round]?.[metric] ?? NaN)).filter(Number.isFinite)
 
@@ -37,7 +40,7 @@ const formatRate = (row: Row, samples: readonly Sample[]): string =>
     ? `${formatNumber(median(samples.map(({ perSecond }) => 1000 / perSecond)))} ms`
     : formatMedian(samples, 'perSecond', '/s')
 
-/** Formats the largest deviation of any round from the median, as `± N %`. */
+/** Formats the spread of a benchmark's repeated measurements: the largest deviation from their median, as `± N %`. */
 function formatSpread({ workload }: Row, samples: readonly Sample[]): string {
   const values = samples.map(({ perSecond }) => (workload.isFault ? 1 / perSecond : perSecond))
   return `± ${Math.round(100 * Math.max(...values.map((value) => Math.abs(value / median(values) - 1))))} %`

@@ -20,8 +20,8 @@ export interface Load {
 export interface Workload {
   readonly title: string
   /**
-   * Set for a workload that injects a fault. The fault destroys the system, so each round starts a new one. It counts
-   * as one operation, and is shown as a duration.
+   * Set for a workload that injects a fault. The fault destroys the benchmarked system, so each round starts a new one.
+   * A round counts as one operation, and its result is shown as a duration.
    */
   readonly isFault?: true
   /**
@@ -37,7 +37,10 @@ export interface SystemLauncher {
   start(): Promise<System>
 }
 
-/** One round of one system. CPU times are per operation; memory is that of the largest server after the round. */
+/**
+ * One measurement of a workload on one of the compared systems. CPU times are per operation. Memory is that of the
+ * largest server process after the measurement.
+ */
 export interface Sample extends Run {
   readonly serverCpuUs?: number
   readonly clientCpuUs?: number
@@ -178,7 +181,8 @@ export class BenchmarkRunner {
           const sample = await sampler.sample(seconds)
           if (sample !== undefined) taken.set(index, sample)
         }
-        // Only complete rounds are kept, because ratios pair the samples by position.
+        // Record the samples only once every system has been measured in this round, because systems are compared by
+        // pairing the samples with the same index.
         for (const [index, sample] of taken) {
           samples[index]?.push(sample)
           if ((sample.failures ?? 0) > 0)

@@ -9,7 +9,10 @@ import type { Workload } from './runner.js'
 
 type Prepare = Workload['prepare']
 
-/** A set or get workload over HTTP if the system has it, otherwise through the Redis protocol. */
+/**
+ * Builds a non-pipelined set or get workload. It uses HTTP if the benchmarked system supports that, and otherwise the
+ * Redis protocol.
+ */
 const plain =
   (operation: 'set' | 'get', connections: number, valueBytes = VALUE_BYTES): Prepare =>
   ({ http, redisPorts }) => {

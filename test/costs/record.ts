@@ -1,4 +1,7 @@
-/** `npm run suite -- record-costs`: rewrites the recorded costs, and prints those that had left their bounds. */
+/**
+ * `npm run suite -- record-costs`: measures the costs again and rewrites the recorded table. Prints the costs that
+ * differed from the old table by more than the allowed margin.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { measureCosts } from './measure.js'
 import { compareCosts, formatTable, parseTable, RECORDED_PATH } from './table.js'

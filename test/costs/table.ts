@@ -47,7 +47,10 @@ export function parseTable(text: string): CostTable {
   )
 }
 
-/** Describes each cost that is out of its bounds, and each row that only one table has. */
+/**
+ * Returns a message for each measured cost that differs too much from the recorded one, and for each row that is in
+ * only one of the two tables.
+ */
 export const compareCosts = (measured: CostTable, recorded: CostTable): string[] =>
   [...new Set([...measured.keys(), ...recorded.keys()])].flatMap((name) => {
     const [now, before] = [measured.get(name), recorded.get(name)]

@@ -16,8 +16,8 @@ import { factsOf } from './states.js'
 
 const SURVEY_MS = 100
 /**
- * The time limit for a survey by a new node, which is not yet connected to all members. The request that opens a
- * connection arrives before the handshake. It is ignored, and retried after 250 ms.
+ * The time limit for a new node to query the other members, in ms. The node is not yet connected to all of them. A
+ * request that opens a connection arrives before the handshake, so it is ignored, and retried after 250 ms.
  */
 const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
 

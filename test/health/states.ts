@@ -13,7 +13,8 @@ const group = (voters: readonly string[]): GroupState => ({
 })
 
 /**
- * A healthy cluster, seen by n0. Partition `p` is on the members from `p` on, and the cluster map on the first ones.
+ * The state of a healthy cluster, as node n0 sees it. Partition `p` has its replicas on consecutive members, starting
+ * with member `p`. The cluster map has its replicas on the first members.
  */
 export function healthyState(memberCount: number, partitionCount: number): ClusterState {
   const names = Array.from({ length: memberCount }, (_, at) => `n${at}`)

@@ -4,7 +4,7 @@ import type { World } from '../../sim/world/world.js'
 import { expect } from '../harness.js'
 import { factsOf } from './states.js'
 
-/** The overview that `gokeydb check` gets through a simulated node. */
+/** Returns the cluster overview that `gokeydb check` would get from the simulated node `name`. */
 export async function checkAt(world: World, name: string, elections = new ElectionTracker()): Promise<Overview> {
   const { driver } = world.node(name)
   expect.ok(driver)

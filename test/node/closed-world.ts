@@ -56,7 +56,9 @@ export const members = (world: World, at = 'a'): string =>
 
 let nonMemberCount = 0
 
-/** Connects a peer that knows the secret, and sends its handshake. */
+/**
+ * Connects a simulated non-member peer that knows the cluster secret to the node `at`, and sends the peer's handshake.
+ */
 export async function connect(world: World, at: string, peer: PeerId, hello: Partial<Hello>): Promise<NonMemberPeer> {
   const nonMember = new NonMemberPeer(world, at, { peer, address: nonMemberAddressAt(++nonMemberCount) })
   await world.until(() => nonMember.hello !== undefined, 2000)

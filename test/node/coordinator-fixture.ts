@@ -24,7 +24,7 @@ export class CoordinatorFixture {
   isMapOutdated = false
   partitionBytes = 2 ** 30
   keyCount = 0
-  /** Sizes that differ from `partitionBytes`, by partition. */
+  /** The simulated sizes of single partitions, by partition id. All other partitions have the size `partitionBytes`. */
   readonly sizesBytes = new Map<number, number>()
   readonly goneSince = new Map<number, number>()
   /** Members that have not responded lately. */

@@ -151,7 +151,8 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
 
   const late = leaver === undefined && names.length > 4 && random.below(3) === 0 ? pick(random, names) : undefined
   if (late !== undefined) {
-    // `late` is down while a new member joins, so its replicas and its map fall behind those of the others
+    // The node `late` is down while a new member joins, so its replicas and its cluster map fall behind those of the
+    // others.
     world.crash(late, 'nothing')
     await addMember(
       world,
@@ -196,7 +197,7 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
   world.node(other).driver?.recover(away, { timeoutMs: 30_000 }, () => {})
   let rejection = await recover(world, requested, away)
   if (/again.* in a minute|after a minute: try again/.test(JSON.stringify(rejection))) {
-    // the response says to try again after a minute
+    // The recovery was rejected with the advice to try again after a minute.
     await world.run(60_000)
     rejection = await recover(world, requested, away)
   }
@@ -207,7 +208,7 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
     JSON.stringify(rejection)
   )
   if (random.below(2) === 0) {
-    // a node restarts just after the recovery
+    // In half of the runs, crash and restart one of the remaining nodes just after the recovery.
     await world.run(random.below(200))
     const name = pick(random, staying)
     world.crash(name, 'nothing')
@@ -223,7 +224,7 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
     )
 
   if (isCutOff || random.below(2) === 0) {
-    // the nodes that were declared lost return
+    // Bring back the nodes that were declared lost.
     const running = lost.find((name) => world.node(name).isUp)
     if (running !== undefined && random.below(2) === 0) await requestScaling(world, running, 2 ** random.below(5))
     world.network.heal()

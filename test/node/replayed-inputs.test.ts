@@ -35,8 +35,8 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
       get: (key) => read(() => disk.get(key)),
       freeBytes: (pendingBytes) => read(() => disk.freeBytes(pendingBytes)),
       freeSpace: (pendingBytes) => read(() => disk.freeSpace(pendingBytes)),
-      // Not wrapped: a view is opened only when the transport reads the frames of a snapshot, which a replay does not
-      // do.
+      // This call does not go through `read`: a disk view is opened only when the transport reads the frames of a
+      // snapshot, which does not happen during a replay.
       readView: () => disk.readView()
     },
     transport: {
@@ -116,7 +116,10 @@ class InputRecorder {
       )
   }
 
-  /** Runs the steps on a new node that has no disk and no network. @returns the effects that this node emits */
+  /**
+   * Replays recorded inputs on a new node that has no disk and no network.
+   * @returns the effects (outputs) that the node emits
+   */
   replay(steps = this.steps): string[] {
     expect.ok(this.#start)
     const [options, boot, ports, nowMs] = this.#start

@@ -315,7 +315,8 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
     )
     for (const i of [0, 7, 299])
       expect.is(text(await world.get('c', `k${i}`, { consistency: 'local' })), `${value}${i}`)
-    // c can become master with the snapshot's contents, including sessions and counters.
+    // Check that c can become master with only the state that it got from the snapshot, including its deduplication
+    // sessions and revision counter.
     world.crash('a')
     world.crash('b')
     world.start('b')

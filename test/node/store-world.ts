@@ -38,7 +38,10 @@ export function transact(
   })
 }
 
-/** A key's value as text, or `missing`, or else the whole result. */
+/**
+ * Reads a key through the node `at`. Returns its value as text. If there is no value, returns the kind of result (such
+ * as `missing`), or the whole response as JSON if the read failed.
+ */
 export async function valueAt(world: World, at: string, key: string, given: Given = {}): Promise<string> {
   const response = await transact(world, at, [{ op: 'get', key: Buffer.from(key) }], given)
   const result = response.kind === 'committed' ? response.results?.[0] : undefined

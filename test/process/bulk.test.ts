@@ -130,12 +130,14 @@ class PingLatencyProbe {
     await until('every ping gets a response', () => this.#sent.size === 0, TIMEOUT_MS)
   }
 
-  /** Whether every peer has responded often enough. */
+  /** Whether every peer has responded to at least `RESPONSES` pings, which is enough for the measurement. */
   get isDone(): boolean {
     return [...this.#waited.values()].every(({ length }) => length >= RESPONSES)
   }
 
-  /** Bytes of bulk data that arrived before each response of one peer. */
+  /**
+   * For each ping to this peer: how many bytes of bulk data arrived between sending the ping and getting its response.
+   */
   waited({ peer }: TestNode): readonly number[] {
     return this.#waited.get(peer) ?? []
   }

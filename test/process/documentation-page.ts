@@ -35,7 +35,10 @@ export class DocumentationPage {
     }
   }
 
-  /** Returns the steps of a section, and removes them from `unread`. */
+  /**
+   * Returns the command examples under a heading of the page, and marks them as used, so that `unread` no longer lists
+   * them.
+   */
   steps(heading: string): readonly Step[] {
     const steps = this.#sections.get(heading)
     if (steps === undefined)

@@ -94,8 +94,8 @@ export class FileCrashInjector {
   }
 
   /**
-   * Ends the simulation: files can be changed again, and contain what a new process would find after this kind of
-   * death.
+   * Ends the crash simulation. File operations work again, and the files contain what a new process would find after a
+   * crash of the kind `death`.
    */
   async end(death: CrashKind): Promise<void> {
     Object.assign(files, this.#original)

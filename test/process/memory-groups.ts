@@ -32,7 +32,7 @@ class ControlGroup {
     }
   }
 
-  /** Moves a running process into the group. */
+  /** Moves a running process into this cgroup. */
   add(pid: number): void {
     writeFileSync(join(this.#directory, 'cgroup.procs'), String(pid))
   }

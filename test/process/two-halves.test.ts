@@ -149,7 +149,8 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
         async () => (await cluster.see(LEFT, LEFT, /^unknown$/)) && (await cluster.see(RIGHT, RIGHT, /^unknown$/)),
         60_000
       )
-      // One node of each half is restarted: the new process has never seen the nodes of the other half.
+      // Restart one node in each half of the split cluster. The new processes have never seen the nodes of the other
+      // half.
       await Promise.all(['n3', 'n7'].map((name) => cluster.node(name).kill()))
       await cluster.start(['n3', 'n7'])
       await eventually(

@@ -68,8 +68,8 @@ interface Codec<Value> {
   encode(value: Value): Buffer
   decode(bytes: Uint8Array): Value
   /**
-   * Converts a value for protobufjs, to cross-check a hand-written codec. If absent, protobufjs' decoding of the bytes
-   * is used.
+   * Converts a value to a plain object for protobufjs, against which the hand-written codec is cross-checked. If
+   * absent, the object is obtained by decoding the encoded bytes with protobufjs.
    */
   plain?(value: Value): Plain
 }

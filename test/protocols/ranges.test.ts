@@ -77,8 +77,8 @@ function changed(plain: Plain, changes: Readonly<Record<string, unknown>>): Plai
 type Changes = Readonly<Record<string, unknown>>
 
 /**
- * Returns checks for one message: the decoder has to reject each change passed to `rejected`, and to accept each change
- * passed to `legal`.
+ * Returns two assertions for the decoder of one message type. Each takes a valid message and a list of changes to its
+ * fields. `rejected` asserts that the decoder rejects every changed message, and `legal` that it accepts every one.
  */
 function table(protocol: string, message: string, decode: (bytes: Uint8Array) => unknown) {
   const type = schemaType(protocol, message)

@@ -54,7 +54,8 @@ export function logRunPlain(entries: readonly LogEntry[]): Plain {
 const replicationFrame = schemaType('replication', 'ReplicationFrame')
 
 /**
- * A replication frame for protobufjs. Appends are converted without their hand-written codec, to cross-check it.
+ * Converts messages to the plain object with which protobufjs represents a replication frame. Appends are converted
+ * without their hand-written codec, to cross-check it.
  * @param compact whether an entry omits its term if the entry before has the same one, as the encoder does
  */
 export function replicationPlain(messages: ReadonlyArray<ReplicationMessage | NodeHeartbeat>, compact: boolean): Plain {

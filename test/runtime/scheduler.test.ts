@@ -22,7 +22,7 @@ interface Counting {
   readonly scheduler: ReturnType<typeof createScheduler>
   /** The time of each call of the scheduler's callback (a turn) so far, in ms. */
   readonly turnsMs: readonly number[]
-  /** Waits for the turn with number `count`, counted from 1. Resolves with its time. */
+  /** Waits until the scheduler has called its callback `count` times. Resolves with the time of that call. */
   until(count: number): Promise<number>
 }
 

@@ -43,8 +43,8 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
   }
 
   /**
-   * As in `ready`, but the third entry has split the partition. All nodes have committed an entry in the new partition,
-   * `RIGHT`.
+   * A scripted cluster in which the third log entry has split the partition. All nodes have committed an entry in the
+   * new partition, `RIGHT`.
    */
   function split(): ScriptedCluster {
     const script = ready()

@@ -13,7 +13,10 @@ const OPERATIONS = 64
 suite('the parts of the checker', ({ test }) => {
   test('configurations are distinguished if their hashes collide, and are still found after the table has grown', () => {
     const configurations = new VisitedConfigurationSet(OPERATIONS, 256 * 1024 * 1024)
-    /** Adds random sets of operations, the same ones at each call. @returns how often each result was given */
+    /**
+     * Adds random sets of operations to `configurations`, the same sets at each call.
+     * @returns how often `add` returned each of its results
+     */
     const walk = (): Record<string, number> => {
       const random = new Prng('configurations')
       const results: Record<string, number> = {}

@@ -13,8 +13,8 @@ suite('a membership layer that lies', ({ test }) => {
         lyingScenario(`M25 ${seed}`, { durationUs: 5_000_000 }),
         { seed: `M25 ${seed}` }
       )
-      // checked: at most one master per term, quorums consist of the cluster map's voters, no acknowledged
-      // write is lost, linearizability
+      // No violations means: at most one master per term, quorums consist of the cluster map's voters, no acknowledged
+      // write is lost, and the history is linearizable.
       expect.equal(violations, [], `seed M25 ${seed}`)
       expect.ok((faults.get('rumour') ?? 0) > 40, `seed M25 ${seed} lied ${faults.get('rumour')} times`)
       expect.ok(acknowledged > 0, `seed M25 ${seed}`)

@@ -159,7 +159,8 @@ export const slice = (
 }
 
 /**
- * The records that a member writes for the new partition (the right half) after a split, except for the state record.
+ * The disk records that a member writes for the new partition (the right half) after a split: the Raft hard state and
+ * the start of the log. The replica's state record is not included.
  */
 export function splitRecords(
   partition: number,

@@ -7,17 +7,22 @@ import type { Request } from './requests.js'
 import { ResponseReader } from './response-reader.js'
 import { nameOf } from './steady-load.js'
 
-/** The maximum number of retries in flight. A request is retried if its first, pipelined attempt did not succeed. */
+/**
+ * The maximum number of retried requests in flight. A request is retried if its first, pipelined attempt did not
+ * succeed.
+ */
 const WIDTH = 64
-/** How often one request is retried before the run fails. */
+/** The maximum number of retries of one request. After that, the test run fails. */
 const TRIES_MAX = 10
 /** Connections to each node for pipelined requests, and the maximum number of requests in flight on each connection. */
 const CONNECTIONS = 2
 const PIPELINED_MAX = 32
 
-/** The requests that are sent over several connections, and a callback for their responses. */
+/**
+ * Supplies the keys to process over several connections, builds the request for each key, and receives the responses.
+ */
 interface KeyRequests {
-  /** The next key; undefined: there are no more. */
+  /** Returns the number of the next key to send a request for, or undefined if none are left. */
   take(): number | undefined
   requestOf(key: number): Request
   onResponse(key: number, status: number, body: string): void

@@ -161,7 +161,7 @@ export class Cluster {
     return this.urls.map((url) => Number(new URL(url).port))
   }
 
-  /** The latest process of each node, in the order of their first starts. */
+  /** The latest process of each node, in the order in which the nodes were first started. */
   get processes(): NodeProcess[] {
     return [...this.#processes.values()]
   }

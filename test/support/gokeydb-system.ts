@@ -15,7 +15,7 @@ export interface Layout {
   readonly placement: 'automatic' | 'one-master'
   /** Whether clients connect to the master of database 1, or to the next node, which forwards their requests. */
   readonly via: 'master' | 'other'
-  /** The executable, if it is not this checkout's. */
+  /** The path of the GoKeyDB executable to run. Default: the one in this checkout. */
   readonly main?: string
   /** Further flags for every node. */
   readonly flags?: readonly string[]
@@ -77,8 +77,8 @@ async function waitForMasters(url: string, { nodes, partitions, placement }: Lay
     if (placed.length < partitions) throw new Error(`${placed.length} of ${partitions} are; is the machine overloaded?`)
     return true
   }
-  // The timeout is long: a node that stalled while all were starting becomes a master only after up to a minute without
-  // stalls.
+  // The timeout is long, because a node that stalled while the cluster was starting has to run without stalls for up to
+  // a minute before it becomes a master.
   await eventually('all partitions are placed', isSettled, 300_000, 100 * nodes)
   return masters
 }

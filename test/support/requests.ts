@@ -20,11 +20,14 @@ export interface Request {
 
 /** The default size of a value. */
 export const VALUE_BYTES = 100
-/** The maximum total size of the values that are prepared in memory for each system. */
+/** The maximum total size, in bytes, of the values that a benchmark prepares in memory for each system under test. */
 const DATA_BYTES_MAX = 32 * 1024 ** 2
 const KEY_COUNT_MAX = 10_000
 
-/** The number of keys for values of this size. */
+/**
+ * How many distinct keys a load uses with values of this size: as many as fit in `DATA_BYTES_MAX`, up to
+ * `KEY_COUNT_MAX`.
+ */
 export const keyCountOf = (valueBytes: number): number =>
   Math.min(KEY_COUNT_MAX, Math.floor(DATA_BYTES_MAX / valueBytes))
 

@@ -15,7 +15,7 @@ export interface System {
   readonly http?: Readonly<Record<'set' | 'get', RequestTemplate>>
   /** The ports of all servers for the Redis protocol, that of `url` first. */
   readonly redisPorts?: readonly [number, ...number[]]
-  /** The executable of a GoKeyDB build. */
+  /** The path of the GoKeyDB build's executable. */
   readonly main?: string
   stop(): Promise<void>
 }

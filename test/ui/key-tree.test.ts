@@ -10,7 +10,10 @@ const bytes = (latin1: string): Bytes => latin1 as Bytes
 const numbered = (prefix: string, count: number, end = ''): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(6, '0')}${end}`)
 
-/** A fake store whose scans return one turn after they have read, so that changes can overtake them. */
+/**
+ * A `KeyTree` on a fake store. A scan returns its result only some time after it has read the keys, so that change
+ * events can arrive before an outdated result.
+ */
 class KeyTreeFixture {
   readonly keys: Set<string>
   readonly tree: KeyTree

@@ -9,7 +9,7 @@ import type { Workload, WorkloadRequest } from '../workload.js'
 const ANOMALOUS = [1, 4, 8, 12, 16, 20, 24, 28, 32]
 const DURATIONS_MS = [128, 512, 2048, 8192, 16_384, 32_768]
 /**
- * The shortest of `DURATIONS_MS` for which a blocked member is declared dead before it recovers. Declaring it dead
+ * The shortest of `DURATIONS_MS` for which a stalled member is declared dead before it recovers. Declaring it dead
  * takes a probe plus the suspicion timeout, which is 10.54 s with Lifeguard's multiplier α = 5.
  */
 const DETECTABLE_MS = 16_384

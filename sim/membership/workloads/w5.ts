@@ -26,8 +26,8 @@ const PERIODS = 40
 /** How many probe periods the simulation continues after `PERIODS`, so that the last crashes can still be detected. */
 const PERIODS_AFTER = 20
 /**
- * Number of processes that `measureHintedWaits` kills, one after another. Their connections close, which gives the other
- * members a hint of the crash.
+ * Number of processes that `measureHintedWaits` kills, one after another. Their connections close, which gives the
+ * other members a hint of the crash.
  */
 const HINTED = 5
 const HINTED_SIZE_MAX = 128
@@ -69,8 +69,8 @@ function measureWaits(
 }
 
 /**
- * Kills members one after another, and measures the wait until each is probed. A killed process's connections close,
- * which triggers a probe.
+ * Kills members one after another, and measures the time until each is first pinged. A killed process's connections
+ * close, and this hint makes its peers probe it early.
  */
 function measureHintedWaits(
   mode: Mode,
@@ -92,7 +92,7 @@ function measureHintedWaits(
   return { waits: found, virtualS: world.nowMs / 1000 }
 }
 
-/** How soon a crashed member is probed. */
+/** Workload W5: measures how soon after its crash a member is first probed. */
 export const w5: Workload = {
   id: 'W5',
   title: 'first detection: one crash',

@@ -17,7 +17,10 @@ const mutant = (id: string, about: string, breaks: string, file: string, find: s
   replace
 })
 
-/** Defines a mutant that the cluster simulation must detect, with `--segments`. */
+/**
+ * Defines a mutant (a planted bug) in the segment log that the cluster simulation must detect when run with
+ * `--segments`.
+ */
 const inCluster = (id: string, about: string, breaks: string, file: string, find: string, replace: string): Mutant => ({
   id,
   area: 'storage',

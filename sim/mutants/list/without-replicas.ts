@@ -2,7 +2,10 @@ import type { Mutant } from '../mutant.js'
 
 const KIND = { area: 'sessions', scenarioKind: 'no-replicas' } as const
 
-/** Bugs in how members without replicas are kept out of the cluster's state, and how their sessions are forgotten. */
+/**
+ * Bugs in how members without replicas are kept out of the cluster's state, and in how partitions drop these members'
+ * write deduplication state. They are planted to test whether the simulator finds them.
+ */
 export const withoutReplicasMutants: readonly Mutant[] = [
   {
     ...KIND,

@@ -167,7 +167,7 @@ function drawRole({ surface, model, view, colours, rows }: NodesScene, role: Rol
   )
 }
 
-/** The minimum distance between two marks of the same kind on a band (a replica's row within a lane), in px. */
+/** The minimum distance, in px, between two event markers of the same kind in a replica's row of the timeline. */
 const MARK_PX = 2.5
 /** Appends, acknowledgements and commits are only drawn if at most this many are visible. */
 const ENTRY_MARKS_MAX = 6000

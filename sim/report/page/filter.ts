@@ -40,7 +40,10 @@ export class EventFilter {
     })
   }
 
-  /** Whether a text contains all words of the search text. For messages, `apply` has already determined this. */
+  /**
+   * Whether `text` contains all words of the filter's search text, ignoring case. Not needed for network messages,
+   * because `apply` has already matched those.
+   */
   hasText(text: string): boolean {
     const words = wordsOf(this.text)
     if (words.length === 0) return true

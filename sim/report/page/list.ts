@@ -20,7 +20,10 @@ export class EventList {
   readonly #count = element('list-count')
   #events = new Float64Array(0)
   #selected = -1
-  /** How far the list scrolls per row, in px. */
+  /**
+   * The scroll distance per row, in px. It is less than a row's height if the list would otherwise exceed
+   * `SCROLL_PX_MAX`.
+   */
   #step = ROW_PX
   readonly #draw = oncePerFrame(() => {
     this.#fill()

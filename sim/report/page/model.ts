@@ -28,7 +28,7 @@ export class ReportModel {
   readonly sentUs: Float64Array
   /** The delivery time, or the sending time of a lost message. */
   readonly arrivedUs: Float64Array
-  /** All events, sorted by time. */
+  /** All events of the run, sorted by time. Each is packed into one number: its kind, and its index among that kind. */
   readonly events: Float64Array<ArrayBuffer>
   readonly operationByNumber: ReadonlyMap<number, number>
   /**
@@ -37,8 +37,8 @@ export class ReportModel {
    */
   readonly placeInOrder: Int32Array
   /**
-   * Indexes into `data.operations`: for each key that is not linearizable, the first operation that cannot be placed
-   * (`KeyVerdict.blocked`).
+   * Indexes into `data.operations`: for each key that is not linearizable, the first operation that fits nowhere in a
+   * valid order (`KeyVerdict.blocked`).
    */
   readonly blocked: ReadonlySet<number>
 

@@ -31,7 +31,8 @@ const TEXTS_ACROSS = 8
 const PAD = 6
 const LANE_GAP = 12
 /**
- * Pairs of [maximum total number of bands, band height in px]: the more bands there are, the thinner they are drawn.
+ * The height of a replica's row in the timeline, as pairs of [maximum total number of rows, height in px]. The more
+ * rows there are, the thinner they are drawn.
  */
 const BAND_HEIGHTS: ReadonlyArray<readonly [number, number]> = [
   [24, 13],
@@ -99,7 +100,10 @@ export interface KeyRow {
 
 export interface KeyRows {
   readonly rows: readonly KeyRow[]
-  /** For each operation: its line within its key's row. */
+  /**
+   * For each client operation: the line on which it is drawn within its key's row of the timeline. Simultaneous
+   * operations get different lines.
+   */
   readonly line: Int32Array
   /** For each operation: the time until which it is drawn, µs. */
   readonly untilUs: Float64Array
@@ -110,7 +114,7 @@ export const OPERATION_LINE = 15
 const KEY_GAP = 5
 /** Maximum number of lines for one key; further simultaneous operations share the last line. */
 const LINES_MAX = 20
-/** Drawn length of an operation without a response, µs. */
+/** An operation that never got a response is drawn as if it had lasted this many µs. */
 const OPEN_US = 300_000
 
 /**

@@ -1,6 +1,6 @@
 import type { TimeViewport } from './view.js'
 
-/** Width of the margin for names, to the left of the time axis, in px. */
+/** The width of the left margin, in px. It holds the row labels, and the time axis begins after it. */
 export const GUTTER = 96
 export const FONT = '11px ui-sans-serif, system-ui, sans-serif'
 export const FONT_BOLD = '600 11px ui-sans-serif, system-ui, sans-serif'
@@ -13,7 +13,7 @@ export interface Hit {
   readonly x1: number
   readonly y1: number
   readonly isLine: boolean
-  /** The event's id, or -1 if the element has only a text and no event. */
+  /** The id of the simulation event that the element shows, or -1 if the element has only a text and no event. */
   readonly id: number
   readonly text: string
 }
@@ -94,7 +94,7 @@ export class CanvasSurface {
     this.hits.push({ x0, y0, x1, y1, isLine: false, id, text })
   }
 
-  /** Makes a drawn line react to the pointer. */
+  /** Registers a line on the canvas for hit testing, so that the pointer can select the element `id`. */
   addLine(x0: number, y0: number, x1: number, y1: number, id: number): void {
     this.hits.push({ x0, y0, x1, y1, isLine: true, id, text: '' })
   }

@@ -1,4 +1,4 @@
-/** Checks the exports of backups against the model. */
+/** Checks the keys that simulated backups have read against the reference model of the store. */
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import type { Content } from '../model/commands.js'
 import { appendPart } from '../model/parts.js'
@@ -45,7 +45,8 @@ export function checkExport(
   const timelines = model.timelines.all
     .filter(({ bucket }) => bucket >= first && bucket <= position.last)
     .sort((a, b) => a.bucket - b.bucket || a.database - b.database || (a.key < b.key ? -1 : 1))
-  // Values that the export reports as lost are accepted here: the run has already checked that they were destroyed.
+  // Keys that the export reports as lost are accepted here: the simulator has already checked that injected damage
+  // really destroyed their values.
   const lost = lostNames(keys)
   const expected = timelines.flatMap((timeline) => {
     const item = visible(timeline.at(position.step))

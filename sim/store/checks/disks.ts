@@ -1,6 +1,6 @@
 /**
- * Compares what replicas have on their disks with the model at their applied indexes. Replicas that equal the model
- * also equal each other.
+ * Compares each replica's data on disk with the state that the simulator's reference model has at the replica's applied
+ * log index. Replicas that equal the model also equal each other.
  */
 import { DecodeError, toPartitionId } from '../../../src/base/index.js'
 import type { Slice } from '../../../src/base/index.js'
@@ -92,7 +92,10 @@ export class DiskStateChecker {
     return sample === undefined ? undefined : `${sample.node} still has cleared keys of partition ${sample.partition}`
   }
 
-  /** Finds a node whose disk still has tree records of deleted collections. */
+  /**
+   * Finds a node whose disk still has B-tree records of deleted Redis collections. Returns a description, or undefined
+   * if there is none.
+   */
   garbage(nodes: readonly VirtualNode[]): string | undefined {
     const sample = nodes
       .flatMap((node) => readReplicas(node, 0, () => false))
@@ -139,8 +142,8 @@ function difference(
     const { database = Number.parseInt(name), generation = 0, keyCount = 0, sizeBytes = 0 } = counted.get(name) ?? {}
     const keys = groups.get(name) ?? []
     const size = keys.reduce((sum, { key, item }) => sum + key.length + item.value.length, 0)
-    // Skip database 0 until its first clear (generation 0), because it stores no counts of its own until then. The
-    // invariant `key-count` covers it.
+    // Skip database 0 while it has never been cleared (generation 0), because no separate counts are stored for it
+    // until then. The invariant `key-count` checks it instead.
     if (database + generation > 0 && (keyCount !== keys.length || sizeBytes !== size))
       return `it counts ${keyCount} keys of ${sizeBytes} bytes in database/bucket ${name}, but there are ${keys.length} of ${size}`
   }

@@ -17,7 +17,10 @@ import type { Placed } from './writes.js'
 const hasTimedOut = ({ request, response }: ProgramCall): boolean =>
   !isMarked(request.steps) && response?.kind === 'ran' && response.replies[0] === '*-1\r\n'
 
-/** Whether the call leaves no log entry: it is a read, or has timed out. */
+/**
+ * Whether a client's call of Redis commands leaves no Raft log entry: it is a read, or a blocking command that has
+ * timed out.
+ */
 export const isUnlogged = (call: ProgramCall): boolean => call.request.isRead || hasTimedOut(call)
 
 function fits({ response, returnedUs }: ProgramCall, { loggedUs, revision, output }: AppliedProgram): boolean {
@@ -72,7 +75,9 @@ export function checkPrograms(
   }
 }
 
-/** Checks that a step guarded by `WATCH` ran only if its key had not changed since the read. */
+/**
+ * Checks that a transaction guarded by `WATCH` ran only if its watched key had not changed since the client read it.
+ */
 export function checkWatched({ model, report, totals }: CheckContext): void {
   for (const {
     calls: [call],
@@ -93,8 +98,8 @@ export function checkWatched({ model, report, totals }: CheckContext): void {
 }
 
 /**
- * Checks that a read, or a blocking command that timed out, matches one model step between call and response, at the
- * response's revision.
+ * Checks a Redis call that left no Raft log entry: a read, or a blocking command that timed out. Its reply and its
+ * revision must match a state that the model had between the call and its response.
  */
 export function checkUnlogged({ model, floors, report, totals, isOverdue }: CheckContext, call: ProgramCall): void {
   const { request, response, calledUs, returnedUs } = call
@@ -126,8 +131,8 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
   }
   const isLate = (): boolean =>
     isMarked(request.steps) && seen.some((item) => !item?.isExpired && isOverdue('read', item?.expiresAtMs, calledUs))
-  // Prefer a matching model state with no key that should already have expired: the same reply may match the states
-  // before and after the expiry.
+  // Several model states may explain the reply, some before and some after a key's expiry. Prefer one in which the read
+  // sees no key that should already have expired.
   const inTime = steps.find((step) => explains(step) && !isLate())
   const found = inTime ?? steps.find(explains)
   if (found === undefined)

@@ -8,7 +8,8 @@ export class ReadFloorTracker {
   readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()
 
   /**
-   * Records that a response at `atUs` showed the bucket's state after model step `step`. `atUs` must never decrease.
+   * Records that a response at `atUs` showed the bucket's state as of position `step` in the replayed log, so later
+   * reads must not see an older state. `atUs` must never decrease.
    */
   raise(bucket: number, step: number, atUs: number): void {
     const seen = this.#byBucket.get(bucket)
@@ -16,7 +17,10 @@ export class ReadFloorTracker {
     else if (step > (seen.at(-1)?.step ?? 0)) seen.push({ atUs, step })
   }
 
-  /** The newest state of the bucket, as a model step number, that any response showed before `atUs`. */
+  /**
+   * The newest state of the bucket that any response showed before `atUs`. A state is identified by its position (step)
+   * in the reference model's replay of the log.
+   */
   before(bucket: number, atUs: number): number {
     return this.#byBucket.get(bucket)?.findLast((seen) => seen.atUs < atUs)?.step ?? 0
   }

@@ -1,6 +1,6 @@
 /**
- * Checks transactions that only read: all their keys must be as they were after a single step of the model between call
- * and response.
+ * Checks read-only transactions: all keys that one reads must match a single state of the simulator's reference model,
+ * at some point between the call and its response.
  */
 import { describeCall } from '../clients.js'
 import type { TransactionCall } from '../clients.js'
@@ -49,7 +49,8 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
     ...item,
     isExpired: item.expiresAtMs !== undefined && missing.has(key)
   })
-  // A local read may also omit keys that have expired by its node's clock, but not yet by the log's time.
+  // A local read (one that may be stale) may also omit keys that have expired by its node's clock, although the time
+  // recorded in the Raft log has not reached their expiry yet.
   const hiddenLocally = (item: Item, key: string): Item => (item.isExpired ? item : expiredIfMissing(item, key))
   const step = steps.find((each) => (isLocal ? explains(each, hiddenLocally) : explains(each)))
   if (step === undefined) {

@@ -97,8 +97,9 @@ export function checkScan({ model, floors, report, totals }: CheckContext, { req
 }
 
 /**
- * Checks that a count lies between the sums of each bucket's minimum and maximum during the call. The count of a single
- * bucket must match one of its states. Expired keys that are not removed yet may be left out.
+ * Checks the result of a call that counts keys. Each bucket's key count may vary during the call, so the result must
+ * lie between the sum of the buckets' minimums and the sum of their maximums. With a single bucket, it must equal a
+ * count that the bucket had. Expired keys that are not removed yet may be left out.
  */
 export function checkCount({ model, floors, report, totals }: CheckContext, call: CountCall): void {
   const { request: database, response, calledUs, returnedUs } = call

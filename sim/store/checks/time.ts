@@ -1,4 +1,4 @@
-/** Checks the logged time against the true time, which only the simulator knows. */
+/** Checks the timestamps in the partitions' Raft logs against the true time, which only the simulator knows. */
 import type { Scenario } from '../../scenario/index.js'
 import { describeCall } from '../clients.js'
 import type { RecordingStoreClient } from '../clients.js'
@@ -13,14 +13,17 @@ import type { CheckContext, Report } from './check-context.js'
 export const READ_LATE_MS_MAX = 50
 export const SCAN_LATE_MS_MAX = 2000
 
-/** The tolerated error with exact clocks, in ms. Covers rounding, and clock changes that a node treats as noise. */
+/**
+ * How far a node's estimate of the time may be off, in ms, in a simulation without clock faults. This covers rounding,
+ * and small clock changes that a node ignores.
+ */
 const EXACT_ERROR_MS = 5
 /**
  * The maximum error of a time read from other nodes' clocks, in ms: half the longest accepted round trip, plus the 250
  * ms by which agreeing clocks may differ (`cluster-time.ts`).
  */
 const READING_ERROR_MS = 1000 + 250
-/** A node does not notice a jump of its monotonic clock up to this many ms. */
+/** The largest jump of a node's monotonic clock, in ms, that the node does not detect. */
 const UNNOTICED_JUMP_MS = 250
 /**
  * The time allowed for nodes to reconnect after the faults end, in µs. Until then, a node may still extrapolate its
@@ -65,9 +68,9 @@ export class ExpiryTimeChecker {
   }
 
   /**
-   * Whether a request must no longer see a key, because it has expired. A successful read makes the master log the
-   * current time, which expires keys. A scan does not, and nothing expires without a master, so scans are checked for
-   * overdue keys only in a healthy cluster.
+   * Whether a key expired so long ago that returning it to this request is a violation. A successful read makes the
+   * master write the current time to the Raft log, which expires keys. A scan does not, and nothing expires without a
+   * master. So a scan is held to this rule only for keys that expired after all faults had ended.
    */
   readonly isOverdue: CheckContext['isOverdue'] = (request, expiresAtMs, calledUs) => {
     if (expiresAtMs === undefined || (request === 'scan' && expiresAtMs < trueWallMs(this.#calmUs))) return false

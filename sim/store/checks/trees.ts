@@ -16,7 +16,10 @@ const ID_BYTES = 10
 /** The collection trees of one database in one bucket. */
 interface Forest {
   readonly roots: Array<{ readonly key: string; readonly bytes: Buffer; readonly content: Content | undefined }>
-  /** The tree records, by id. The walk removes each record that it reaches. */
+  /**
+   * The stored B-tree records of collections, by id. The check traverses the trees, and removes each record that it
+   * reaches from this map.
+   */
   readonly records: Map<string, Buffer>
   treeBytes: number
 }

@@ -25,7 +25,7 @@ interface Lane {
   readonly changes: Change[]
 }
 
-/** A watcher's position in the expected changes. */
+/** How far a simulated watcher has got in the sequence of changes that it is expected to receive. */
 interface Progress {
   /**
    * For each lane (the changes of one bucket and database), the possible indexes of the next change to deliver. There
@@ -33,8 +33,8 @@ interface Progress {
    */
   readonly places: Map<Lane, readonly number[]>
   /**
-   * For `latestOnly` watches, the model step of each key's last delivered change. A clear is recorded under the empty
-   * key of its database and bucket.
+   * For `latestOnly` watches: the last change delivered for each key, as its position in the reference model's sequence
+   * of changes. The clearing of a database is recorded under the empty key of that database and bucket.
    */
   readonly latest: Map<string, number>
 }
@@ -48,8 +48,9 @@ const byKey = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 const laneName = (database: number, bucket: number): string => `${database} ${bucket}`
 
 /**
- * The buckets to check for a watch target even if they have no keys. A prefix in database 0 without a hash tag covers
- * all buckets, so every 64th is sampled to check that clears are delivered.
+ * The buckets to check for a watched key or prefix, even if they have no keys. A prefix in database 0 without a hash
+ * tag covers all buckets. Then only every 64th is returned, as a sample for checking that the watch reports when the
+ * database is cleared.
  */
 function bucketsOf({ database, kind, key }: WatchTarget): number[] {
   const isSpread = kind === 'prefix' && database === 0 && !/\{[^}]+\}/.test(textOf(key))
@@ -95,9 +96,15 @@ class WatchEventChecker {
   readonly #hasDamage: boolean
   readonly #lanes: ReadonlyMap<string, Lane>
   #progress: Progress = { places: new Map(), latest: new Map() }
-  /** The state built from the changes between a `reset` event and the next `current` event. */
+  /**
+   * The key-value state that a watch re-sends after a `reset` event, collected until the `current` event that completes
+   * it.
+   */
   #state: Map<string, KeyChange> | undefined
-  /** For each partition, the model step of the last change delivered on the watcher's current connection. */
+  /**
+   * For each partition, the position in the model's history (its step) of the last change delivered on the watcher's
+   * current connection.
+   */
   readonly #lastSteps = new Map<number, number>()
   #isBeginning = false
 
@@ -124,8 +131,8 @@ class WatchEventChecker {
 
   event(event: WatchEvent, atUs: number): string | undefined {
     if (this.#isBeginning && (event.kind === 'mark' || event.kind === 'ended')) {
-      // The watch's exact start is unknown, so allow any position up to now. All changes logged after this first `mark`
-      // event must be delivered.
+      // The watch started at "now", and the exact point is unknown. So accept any starting point up to the time of this
+      // first event. All changes that enter the Raft log after it must be delivered.
       for (const lane of this.#lanes.values())
         this.#progress.places.set(lane, [
           ...Array(lane.changes.filter(({ loggedUs }) => loggedUs <= atUs).length + 1).keys()
@@ -152,8 +159,8 @@ class WatchEventChecker {
   }
 
   /**
-   * The lanes (per-bucket lists of expected changes) that a change belongs to: one for a key, and all in its buckets
-   * for a clear.
+   * The lists of expected changes (lanes; one for each database and bucket) that a change belongs to. A change of a key
+   * belongs to one list, and a clear to those of all its buckets.
    */
   #lanesFor({ database, key, kind, buckets }: KeyChange): Lane[] {
     if (kind !== 'cleared')
@@ -182,8 +189,8 @@ class WatchEventChecker {
   }
 
   /**
-   * Checks the state that a watcher got after a reset. In each bucket, it must result from the changes up to some
-   * point, including at least those already delivered.
+   * Checks the full set of keys that a watcher received after its watch was reset. In each bucket, these keys must
+   * equal the bucket's true state at some point, no earlier than the last change already delivered to the watcher.
    */
   #current(state: ReadonlyMap<string, KeyChange>, atUs: number): string | undefined {
     this.#state = undefined
@@ -256,8 +263,8 @@ class WatchEventChecker {
   }
 
   /**
-   * Called when a partition's change at model step `step` was delivered. That proves that the watch began before this
-   * step, so later positions are no longer candidates for the watch's unknown start.
+   * Called when a watcher has received the change at position `step` of a partition's replayed log. The checker does
+   * not know exactly where the watch began, and tracks several candidates. This delivery rules out those after `step`.
    * @returns an undelivered change that should have come first
    */
   #passed(partition: number, step: number): Change | undefined {
@@ -272,7 +279,11 @@ class WatchEventChecker {
     return undefined
   }
 
-  /** Matches a delivered change with the lane's next expected one. @returns that change, or what is wrong */
+  /**
+   * Matches a change that a watch delivered with the next expected one in `lane`, the changes of one bucket and
+   * database.
+   * @returns the expected change, or a description of the mismatch
+   */
   #take(lane: Lane, given: KeyChange, atUs: number): Change | string {
     const { withPrevious, latestOnly } = this.#request
     const { changes } = lane

@@ -1,6 +1,6 @@
 /**
- * Pairs the commands in the logs with the clients' calls. Every response must be the model's result, and no command may
- * be left without a caller.
+ * Matches the write commands in the Raft logs with the simulated clients' calls. Every response must equal the result
+ * of the simulator's reference model, and every logged command must belong to some call.
  */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
@@ -20,12 +20,15 @@ import type { CheckContext } from './check-context.js'
  */
 export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
 
-/** Whether a client was told the model's result. */
+/**
+ * Whether the response that a client got for a transaction equals the result that the simulator's reference model
+ * computed for it.
+ */
 function matchesResult({ response }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
   if (response === undefined) return false
   if (response.kind === 'failed') return result.kind === 'rejected' && result.reason === response.detail.code
-  // Compare the complete result, even after a retry: a session caches 64 KiB of results, more than the workloads ever
-  // have in flight.
+  // Compare the complete result, even after a retry. A partition keeps 64 KiB of results per node for retries, more
+  // than the workloads ever have in flight, so no result is truncated.
   const told = canonical({ ...response, ageMsMax: undefined })
   return told === canonical(result) || (isShort && told === canonical(result).replace('created:true', 'created:false'))
 }
@@ -61,8 +64,9 @@ export function checkWrites(checkContext: CheckContext, clients: RecordingStoreC
     commands.delete(name)
   }
   for (const command of [...commands.values()].flat()) {
-    // A logged plain set or delete (`isShort`) needs no matching call here. The simulator's other clients
-    // (`../../run/client-workload.ts`) send such writes too, and their responses are checked for linearizability.
+    // A plain set or delete in the Raft log (`isShort`) is no violation even if none of the clients checked here has
+    // sent it. The simulator's other clients (`../../run/client-workload.ts`) send such writes too, and their responses
+    // are checked for linearizability.
     if (command.isShort) continue
     report('store-results', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
   }
@@ -153,8 +157,9 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
 }
 
 /**
- * Whether a logged block of deletions can belong to this call: it deletes only keys with the call's prefix, and before
- * the response if the outcome is known. For the outcome "unchanged", it must have deleted nothing.
+ * Whether a bulk deletion in the Raft log can have been caused by `call`, a client's request to delete all keys with a
+ * prefix. It must delete only keys with that prefix and, if the call's outcome is known, be logged before the response.
+ * If the outcome is "unchanged", it must have deleted nothing.
  */
 function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: AppliedDeletions): boolean {
   const { request } = call

@@ -1,4 +1,7 @@
-/** Splits the effects of a batch, so that the model can check each call as a program of its own. */
+/**
+ * Several clients' Redis calls can be batched into one Raft log entry. This file splits the logged results and changes
+ * by call, so that the reference model can check each call separately.
+ */
 import { toRevision } from '../../../src/base/index.js'
 import { decodeProgramOutput, encodeProgramOutput, SKIPPED_CALL } from '../../../protocols/kv/index.js'
 import type { Effects, KeyEffect } from '../../../protocols/kv/index.js'
@@ -7,8 +10,8 @@ import { markIn } from './programs.js'
 import type { LoggedCall } from './programs.js'
 
 /**
- * Splits the logged effects of a batch of Redis calls into one part per call, to be evaluated in order. An unbatched
- * program gives one part.
+ * Splits the logged result and key changes of a batch of Redis calls into one `LoggedCall` per call, to be evaluated in
+ * order. If `effects` is not from a batch, the list has one element.
  */
 export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength: number } {
   const { replies, revisionOffsets } = decodeProgramOutput(effects.result.output!)
@@ -26,15 +29,16 @@ export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength
     return {
       result: { ...effects.result, revision: toRevision(effects.result.revision - offset), output },
       takeKeys(written) {
-        // The last call takes all remaining effects, so that no effect goes unchecked.
+        // The batch's last call is assigned all logged key changes that no earlier call has claimed, so that none goes
+        // unchecked.
         if (at === offsets.length - 1) return [...pending]
         const seen = new Set<string>()
         return [...pending].filter((effect) => {
           const key = textOf(effect.key)
           if (effect.offset !== offset || seen.has(key)) return false
           seen.add(key)
-          // An effect that only extends an expiry has the previous call's revision, so it is matched to its call by the
-          // expiry time.
+          // Match the batch's logged key changes (effects) to its calls. A change that only extends an expiry has the
+          // same revision as the previous call, so it is matched by its expiry time instead.
           const isOwn =
             !effect.keepsRevision || (written.has(key) && written.get(key)?.expiresAtMs === effect.expiresAtMs)
           return isOwn && pending.delete(effect)
@@ -46,9 +50,9 @@ export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength
 }
 
 /**
- * In a batch, several changes of one key are logged as a single effect. This splits that effect into one per change.
- * Only the final root node of the collection's tree is logged, and it is assigned to the first change. That is
- * harmless, because clients never see root nodes.
+ * When a batch of commands changes one key several times, the log has a single combined change (effect). This splits it
+ * into one effect per change. For a collection, only the final root node of its B+tree is logged, and it is assigned to
+ * the first change. That is harmless, because clients never see root nodes.
  */
 function splitEffect(effect: KeyEffect): Array<KeyEffect & { readonly offset: number }> {
   const unchanged = { keptStart: Infinity, keptEnd: 0, bytes: new Uint8Array() }

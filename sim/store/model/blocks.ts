@@ -17,7 +17,10 @@ export interface LoggedBlock extends Moment {
   readonly isApplied: boolean
 }
 
-/** A logged block (bulk write) by which a node deletes keys with a prefix. It has no idempotency slot. */
+/**
+ * A bulk write (block) in the Raft log with which a node deletes keys that have a given prefix. Unlike clients' blocks,
+ * it has no id for deduplication.
+ */
 export interface AppliedDeletions extends Moment {
   readonly peer: string
   readonly keys: readonly SavedKey[]
@@ -30,11 +33,14 @@ export interface AppliedDeletions extends Moment {
  */
 export const blockName = ({ slot, sequence }: Pick<Block, 'slot' | 'sequence'>): string => `${textOf(slot)} ${sequence}`
 
-/** The partition's state before a block (a bulk write) is applied. */
+/** What the model needs to know of a partition's state just before it applies a block (a bulk write). */
 interface Before {
   readonly find: (database: number, key: string) => Item | undefined
   readonly revision: number
-  /** The partition's time according to its log. `aheadMs` is how far that is ahead of the true time. */
+  /**
+   * The partition's time, which its master writes into the Raft log. `aheadMs` is how far that is ahead of the
+   * simulation's true time.
+   */
   readonly timeMs: number
   readonly aheadMs: number
 }

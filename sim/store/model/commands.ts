@@ -46,7 +46,7 @@ export function parseReply(text: string): Reply {
 
 class WrongTypeError extends Error {}
 
-/** Typed access to a command's first key. */
+/** Gives a modelled Redis command access to its first key, and checks that the key holds the expected type. */
 class TypedKeyAccessor {
   readonly keys: Keys
   readonly name: string
@@ -273,7 +273,7 @@ function runScript(keys: Keys, commands: readonly Words[], told: Reply | undefin
   return commands.at(-1)?.[0] === RAISE ? '-ERR' : replies
 }
 
-/** Executes a command on the model. Supports only the options that the workload uses. */
+/** Executes a Redis command on the reference model. Supports only the options that the simulated clients use. */
 export function runCommand(keys: Keys, words: Words, told: Reply | undefined): Reply {
   const scripted = unpackScript(words)
   if (scripted !== undefined) return runScript(keys, scripted, told)

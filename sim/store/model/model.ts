@@ -57,7 +57,7 @@ export interface AppliedClear extends Moment {
   readonly peer: string
   readonly partition: number
   readonly database: number | 'all'
-  /** The databases that had keys in the cleared buckets. The clear changes no others. */
+  /** The databases that had keys in the cleared buckets. The clear leaves all other databases unchanged. */
   readonly emptied: readonly number[]
   readonly first: number
   readonly last: number
@@ -93,9 +93,12 @@ export class StoreModel {
   readonly deletions: AppliedDeletions[] = []
   readonly clears: AppliedClear[] = []
   readonly programs: AppliedProgram[] = []
-  /** Violations: logged effects that differ from the model's result for their program. */
+  /**
+   * The cases in which the changes logged for a program (a sequence of Redis commands) differ from those that the model
+   * computes.
+   */
   readonly programViolations: Array<{ readonly loggedUs: number; readonly text: string }> = []
-  /** The changes of single keys. */
+  /** The changes of single keys that the model has derived from the committed logs. */
   readonly changes: Change[] = []
   /** Every logged timestamp that advanced a partition's time. */
   readonly times: Array<{ readonly loggedUs: number; readonly partition: number; readonly timeMs: number }> = []
@@ -187,8 +190,8 @@ export class StoreModel {
   }
 
   /**
-   * Replays a split or a step of a merge. Ignores a command that has an older map epoch than the previous one, or does
-   * not fit the partition.
+   * Replays a command that changes a partition's buckets: a split, or a step of a merge. Ignores a command that has an
+   * older cluster map epoch than the previous one, or does not match the partition's buckets.
    */
   #reslice(partition: PartitionModel, command: SliceCommand): boolean {
     if (command.mapEpoch < partition.mapEpoch) return true
@@ -255,8 +258,8 @@ export class StoreModel {
       })
       for (const { sequence, write, beganMs = Infinity } of origin.commands) {
         const name = `${origin.peer} ${origin.generation} ${sequence}`
-        // The logged effects (resulting writes) of a Redis program are never deduplicated, because later effects build
-        // on them.
+        // An `effects` command holds the writes that resulted from running Redis commands on the master. It is never
+        // deduplicated, because later effects build on it.
         if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects, aheadMs)
         else if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
         else if (
@@ -301,8 +304,8 @@ export class StoreModel {
         : { kind: 'rejected', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
     if (result.kind === 'rejected' && result.reason === 'superseded')
       this.#totals.add('slots: late duplicates rejected')
-    // Remember the result for retries. The store may keep an idempotency slot's record up to a minute longer than the
-    // model does, but no simulation runs long enough for that to matter.
+    // Remember the result for retries. The real store may remember it for up to a minute longer than this model does,
+    // but no simulation runs long enough for that to matter.
     if (name !== undefined && !isRepetition)
       this.#firstResults.set(name, {
         request: canonical(transaction),
@@ -359,9 +362,9 @@ export class StoreModel {
   }
 
   /**
-   * Whether logged effects come from a block (bulk write) that restores collections. Such effects are recognised by two
-   * facts: they are in a restore's target database, where no client runs Redis commands, and they have replies, unlike
-   * the master's internal writes.
+   * Whether a logged set of key changes (`Effects`) comes from a bulk write (block) that restores collections from a
+   * backup. It does if it is in a restore's target database, where no client runs Redis commands, and has replies,
+   * unlike the master's internal writes.
    */
   #isOfBlock({ database, result }: Effects): boolean {
     return (
@@ -371,14 +374,14 @@ export class StoreModel {
   }
 
   /**
-   * Replays the logged effects of a block (bulk write) that restores collections. Effects that write no idempotency
-   * record come from a duplicate block, and must change nothing.
+   * Replays the logged writes (`effects`) of a block (bulk write) that restores collections. If they include no
+   * idempotency record, they come from a duplicate block, and must change nothing.
    */
   #blockEffects(partition: PartitionModel, peer: string, effects: Effects, aheadMs: number): void {
     const { bucket, database, slot } = effects
     const { revision } = effects.result
     const moment = this.#step(partition)
-    // An idempotency slot's stored value begins with the block's sequence number.
+    // The idempotency record of a bulk write (`slot`) begins with that write's sequence number.
     const name = slot && blockName({ slot: slot.name, sequence: Buffer.from(slot.value).readDoubleBE() })
     const block = this.#blockCalls.find(({ request }) => blockName(request) === name)?.request
     const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
@@ -419,8 +422,8 @@ export class StoreModel {
       this.deletions.push({ ...moment, peer, keys: decodeSavedKeys(block.keys), deletedCount: result.deleted })
       return true
     }
-    // The store may keep the idempotency slot a minute past `untilMs`. The model ignores that, because no duplicate
-    // arrives during that minute.
+    // The real store may remember this result for retries until a minute past `untilMs`. The model ignores that,
+    // because no duplicate arrives during that minute.
     this.#blockSlots.set(slot, { sequence: block.sequence, result, untilMs: timeMs + IDEMPOTENCY_MS })
     this.#totals.add('blocks: in a log that is ahead of the clocks', aheadMs > 1000 ? 1 : 0)
     return true

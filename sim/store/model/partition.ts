@@ -38,7 +38,7 @@ export class PartitionModel implements Position {
   loggedUs = 0
   /** While the partition is sealed (frozen for a merge): the cluster map epoch in which the merge began. */
   sealed: number | undefined
-  /** The highest cluster map epoch under which this partition has applied a split or a merge step. */
+  /** The highest cluster map version (epoch) named by a split or merge log entry that this partition has applied. */
   mapEpoch = 0
   readonly positions = new Map<number, Position>()
   readonly #sessions = new Map<string, Session>()
@@ -62,7 +62,7 @@ export class PartitionModel implements Position {
   }
 
   /**
-   * Merges `session` into the deduplication session that the partition keeps for `peer`.
+   * Updates the state with which the partition deduplicates `peer`'s writes, from the `session` that came with a write.
    * @returns the lowest sequence number of the sending process that may still take effect in this partition
    */
   admit(peer: string, session: Session): number {
@@ -95,8 +95,8 @@ export class PartitionModel implements Position {
   }
 
   /**
-   * Merges in `other`'s counters, times and sessions, keeping the maximum of each. `loggedUs` is excluded, because the
-   * log of a sealed partition may still grow after a merge has absorbed it.
+   * Takes over the counters, times and client sessions of `other`, keeping the maximum of each. `loggedUs` is left out,
+   * because the log of a partition may still grow after it has been merged into its neighbour.
    */
   inherit(other: PartitionModel): void {
     this.step = Math.max(this.step, other.step)

@@ -12,7 +12,10 @@ import type { Item } from './timelines.js'
 const UNFINISHED_PREFIX = 'gokeydb:unfinished:'
 const UNFINISHED_MS = 600_000
 
-/** Returns the collection restored so far, extended by the elements of one more part. */
+/**
+ * A backup saves a large Redis collection in several parts. Returns the collection restored so far (`earlier`),
+ * extended by the elements of the next part (`saved`).
+ */
 export function appendPart(earlier: Content | undefined, saved: SavedKey): Content {
   const { value, part } = saved as Required<SavedKey>
   const { type, isLast } = part
@@ -32,7 +35,10 @@ interface Before {
 }
 
 export class CollectionRestoreModel {
-  /** The temporary keys that the store chose for partly restored collections, by idempotency slot and key. */
+  /**
+   * A large collection is restored in parts, under a temporary key that the store chooses. This maps the restore's
+   * idempotency slot and the collection's real key to that temporary key.
+   */
   readonly #unfinishedNames = new Map<string, string>()
 
   /**

@@ -14,30 +14,41 @@ import { LIST_KEYS } from './scripts.js'
 import { visible } from './timelines.js'
 import type { Item, Moment } from './timelines.js'
 
-/** A program (batch of Redis commands) that was committed to a Raft log and executed at least one step. */
+/**
+ * A program (batch of Redis commands) that was committed to a Raft log, and of which at least one command or
+ * transaction was executed.
+ */
 export interface AppliedProgram extends Moment {
   readonly bucket: number
   readonly revision: number
   readonly output: ProgramOutput
-  /** The client calls that may have produced this program. Only blocking commands can match more than one. */
+  /**
+   * The client requests that may have produced this logged program (sequence of Redis commands). Only blocking commands
+   * can match more than one request.
+   */
   readonly calls: readonly ProgramCall[]
 }
 
 type Find = (key: string) => Item | undefined
 type Written = Map<string, Content | undefined>
 
-/** The logged outcome of one client call: a whole program, or that call's share of a batch. */
+/**
+ * What the Raft log records as the outcome of one client request. That is a whole program (sequence of Redis commands),
+ * or only the request's part of it if several requests were batched into one program.
+ */
 export interface LoggedCall extends Pick<Effects, 'result'> {
   /**
-   * Returns this call's logged effects on keys. In a batch of calls, each effect is returned for only one call.
-   * @param written the writes that the model predicts for the call
+   * Returns the key changes that the Raft log has for this Redis call. If several calls were logged as one batch, each
+   * change is returned for only one of them.
+   * @param written the writes that the reference model predicts for the call
    */
   takeKeys(written: Written): Effects['keys']
 }
 
 /**
- * A marker that identifies a program in the log: an unknown command, which the error reply quotes. Every program except
- * a blocking command begins with one.
+ * A made-up command name that identifies a batch of Redis commands (a program) in the Raft log: its "unknown command"
+ * error reply is logged, and quotes the name. Every simulated batch starts with such a command, except for blocking
+ * commands.
  */
 export const markOf = (name: string): string => `mark:${name}`
 export const markIn = (reply = ''): string | undefined => /^-ERR unknown command '(mark:.*)'/.exec(reply)?.[1]
@@ -117,7 +128,7 @@ export function compare(
   return { written, violation }
 }
 
-/** The partition's state before a program's effects are applied. */
+/** The partition's state before the changes of a program (sequence of Redis commands) are applied. */
 interface Before {
   readonly find: Find
   readonly revision: number
@@ -143,8 +154,9 @@ export function evaluateEffects(
   const output = decodeProgramOutput(result.output!)
   const [first] = output.replies
   const mark = markIn(first)
-  // Runs each client call that could have produced this logged program on the model. A program without replies has no
-  // candidates: it is a garbage collection, or a blocking command that found no element.
+  // Replay on the model each client call that could have produced this log entry's program (sequence of Redis
+  // commands). A program without replies matches no call: it is a garbage collection, or a blocking command that found
+  // no element.
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
     .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))
@@ -159,8 +171,8 @@ export function evaluateEffects(
 }
 
 /**
- * Returns the keys' state after a program's logged effects. `violation` says how the effects differ from the writes
- * that the model predicted (`written`).
+ * Applies the key changes (effects) that were logged for a batch of Redis commands, and returns the keys' new state.
+ * `violation` says how those changes differ from the writes that the model predicted (`written`).
  */
 export function matchEffects(
   { keys, result }: Pick<Effects, 'keys' | 'result'>,

@@ -1,4 +1,7 @@
-/** The one Lua script that the workloads send. Its arguments are commands, so the model needs no interpreter. */
+/**
+ * The only Lua script that simulated clients send. It just runs the Redis commands in its arguments, so the simulator's
+ * reference model can predict its result without a Lua interpreter.
+ */
 import type { Script, Words } from '../../../protocols/kv/index.js'
 
 /** A pseudo-command: the script raises an error, and keeps its earlier writes. */

@@ -5,7 +5,7 @@
 import { nameOf } from '../text.js'
 import type { Content } from './commands.js'
 
-/** A key as it is stored. */
+/** The value and metadata of one key in the simulator's reference model. */
 export interface Item {
   /** The stored value. For a collection, the bytes of its tree's root node. */
   readonly value: string
@@ -20,10 +20,16 @@ export interface Item {
   readonly isExpired: boolean
 }
 
-/** A point in the model's replay of the Raft logs. Within one bucket, `step` increases in log order. */
+/**
+ * A point in the reference model's replay of the Raft logs. `step` numbers the replayed changes, and within one bucket
+ * increases in log order.
+ */
 export interface Moment {
   readonly step: number
-  /** When the step's log entry was first passed to a disk, in virtual µs. No client can see its effect earlier. */
+  /**
+   * When the Raft log entry of this change was first passed to a disk, in virtual µs. No client can see its effect
+   * earlier.
+   */
   readonly loggedUs: number
 }
 
@@ -69,12 +75,18 @@ export class KeyTimeline {
     return this.versions.findLastIndex((version) => version.step <= step)
   }
 
-  /** The key's stored state after model step `step`, or undefined if it was not stored then. */
+  /**
+   * The key's stored state at position `step` of the reference model's replay of the Raft logs, or undefined if it was
+   * not stored then.
+   */
   at(step: number): Item | undefined {
     return this.versions[this.#indexAt(step)]?.item
   }
 
-  /** The key's version as of `step`, and all later versions that were logged by `untilUs`. */
+  /**
+   * The key's version at position `step` of the model's replay of the Raft logs, and all later versions that were
+   * logged by the time `untilUs`.
+   */
   from(step: number, untilUs: number): Version[] {
     return this.versions
       .slice(this.#indexAt(step))

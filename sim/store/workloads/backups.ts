@@ -1,6 +1,6 @@
 /**
- * The workload `backups`: clients read exports of partitions slowly, each page through another node, while the other
- * workloads change the keys.
+ * The workload `backups`: clients slowly read backup exports of partitions, each page through a different node, while
+ * the other workloads change the keys.
  */
 import { BUCKET_COUNT, toBucket } from '../../../src/base/index.js'
 import type { Bucket } from '../../../src/base/index.js'
@@ -17,13 +17,18 @@ export interface ReadExport {
   readonly bucket: number
   readonly held: ExportResponse & { readonly kind: 'held' }
   readonly keys: readonly SavedKey[]
-  /** Set if the export verifies a restore: the restored keys, and when the restore began, in virtual µs. */
+  /**
+   * Set if this backup was read in order to verify a restore: the keys that were restored, and when the restore began,
+   * in virtual µs.
+   */
   readonly restored?: { readonly keys: readonly SavedKey[]; readonly beganUs: number }
 }
 
 export const savedName = ({ database, key }: SavedKey): string => nameOf(database, textOf(key))
 
-/** The names of the keys whose value, or one of whose parts, is lost. */
+/**
+ * The names of the keys in a backup whose value is lost, wholly or (for a collection saved in several parts) in part.
+ */
 export const lostNames = (keys: readonly SavedKey[]): Set<string> =>
   new Set(keys.filter(({ value }) => value === undefined).map(savedName))
 

@@ -1,6 +1,6 @@
 /**
  * The workload `blocks`: clients write blocks (bulk writes) over the keys of the other workloads, and into empty
- * buckets. They retry a block through other nodes, or abandon it and use its idempotency slot for the next one.
+ * buckets. They retry a block through other nodes, or abandon it and reuse its idempotency key (slot) for the next one.
  * Duplicates of old blocks arrive late.
  */
 import type { KvErrorDetail } from '../../../src/base/index.js'
@@ -22,14 +22,20 @@ const CLIENT_COUNT = 3
 const DAY_MS = 86_400_000
 /** Expiry times, in ms from now. Keys expire before they arrive, within seconds, or after the run. */
 const EXPIRIES_MS = [-1000, 2, 100, 400, 1200, DAY_MS, DAY_MS]
-/** Block deadlines, in ms from now. Most are met, some are missed, and the last is too far ahead to be accepted. */
+/**
+ * The deadlines from which a block (bulk write) draws its own, in ms from now. Most are met, some are missed, and the
+ * last is too far ahead to be accepted.
+ */
 const DEADLINES_MS = [1, 50, 500, ...Array.from({ length: 12 }, () => DEADLINE_MS_MAX / 2), 3 * DEADLINE_MS_MAX]
 /**
- * Value sizes just above, and far above, the threshold from which a value is stored only in the log files and not in
- * the database.
+ * Value sizes just above, and far above, the threshold from which a value is stored only in the segment log's files and
+ * not in LevelDB.
  */
 const LARGE_VALUE_BYTES = [4100, 4100, 9000, 70_000]
-/** The size of a wall clock jump, in ms. Exceeds the retention time of an idempotency slot. */
+/**
+ * The size of a simulated wall clock jump, in ms. It is longer than the store keeps an idempotency record, so that such
+ * records expire.
+ */
 const LEAP_MS = 12 * 60_000
 const SET_BACK_MS = 60_000
 const LATE_DUPLICATE_COUNT = 4
@@ -58,7 +64,7 @@ function neighbourTag(): string {
   for (let number = 0; ; number++) if (bucketFor(0, `{n${number}}`) === bucketFor(1, '')) return `{n${number}}`
 }
 
-/** Groups of keys that share a bucket, so that one block (bulk write) may combine them. */
+/** The workload's keys, grouped by bucket. The keys of one group may be sent in the same bulk write (block). */
 const sharedBuckets = (): Place[][] => [
   ...groupBy(
     [
@@ -119,8 +125,8 @@ class BlockWriter extends SimulatedClient {
   }
 
   /**
-   * Draws the next block for this client's idempotency slot: often in the bucket of the last one, and sometimes in an
-   * empty one.
+   * Draws this client's next random block (bulk write). It often goes to the same bucket as the previous one, and
+   * sometimes to an empty bucket.
    */
   draw(deadlineMs: number, drawExpiryMs: () => number): Block {
     const { random } = this
@@ -180,7 +186,7 @@ class BlockWriter extends SimulatedClient {
 
   /**
    * Retries a block (bulk write) through different nodes until it has a result, or fails permanently because of its
-   * idempotency slot or its deadline.
+   * idempotency key or its deadline. Then calls `over`.
    */
   writeWithRetry(block: Block, over: () => void, avoided?: string): void {
     this.#send(
@@ -217,9 +223,10 @@ export class BlockWorkload {
   }
 
   /**
-   * In a third of the runs, resends applied blocks (bulk writes) after their idempotency slots have expired, as a
-   * long-frozen node would. All wall clocks jump forward for this, which is cheaper than waiting. Sometimes they are
-   * then set back, and more blocks are written while the log's time is ahead of them.
+   * Tests deduplication of very late retries. In a third of the runs, resends bulk writes (blocks) after their
+   * deduplication records have expired, as a long-frozen node would. All wall clocks jump forward for this, which is
+   * cheaper than waiting. Sometimes the clocks are then set back, and more blocks are written while the Raft log's
+   * timestamps are ahead of the clocks.
    * @returns whether all blocks got a response within `limitMs`
    */
   async deliverOldDuplicates(limitMs: number): Promise<boolean> {

@@ -27,7 +27,10 @@ interface Space {
   readonly tag: string | undefined
 }
 
-/** The key spaces of this workload. Their hash tags map to different halves of the bucket range. */
+/**
+ * The groups of keys that this workload uses, each a database and an optional Redis hash tag. The two tags map to
+ * different halves of the bucket range.
+ */
 export const SPACES: readonly Space[] = [
   { database: 0, tag: 'c1' },
   { database: 0, tag: 'c3' },
@@ -81,7 +84,7 @@ const READ_ALL: Readonly<Record<CollectionType, (key: string) => Words>> = {
 export class CollectionWorkload extends SimulatedClient {
   /** The blocked commands, with the functions that cancel them. */
   readonly #blocked = new Map<ProgramCall, () => void>()
-  /** The elements that were sent to each key, so that later commands can name them. */
+  /** The elements that were sent to each key, so that later commands can refer to existing elements. */
   readonly #sent = new Map<string, string[]>()
   /** The stream entry ids that clients have seen in replies. */
   readonly #ids = ['0-0']
@@ -177,7 +180,10 @@ export class CollectionWorkload extends SimulatedClient {
     })
   }
 
-  /** Imitates the Redis front end when a program step stops at `KEYS`: scans the keys, then resends the step. */
+  /**
+   * Imitates what the Redis front end does when the master stops a transaction or script at `KEYS`: lists the keys with
+   * a scan, and resends the request with that result.
+   */
   #list(space: Space, step: ProgramStep, mark: string): void {
     if (this.stage.isClosing) return
     const request = {
@@ -372,8 +378,8 @@ export class CollectionWorkload extends SimulatedClient {
     const commands = Array.from({ length: this.pick([1, 1, 2, 4]) }, () =>
       this.#commands(space, isRead || random.chance(1, 5))
     ).flat()
-    // Sometimes add a key with another hash tag. That stops the program in the middle of this step, after the step has
-    // already made changes.
+    // Sometimes add a command on a key with another hash tag. Execution then stops in the middle of this transaction or
+    // script, after its earlier commands have already made changes.
     if (space.database === 0 && random.chance(1, 12)) commands.push(['llen', '{other}list'])
     if (space.database > 0 && random.chance(1, 5)) commands.splice(random.between(0, commands.length), 0, LIST_KEYS)
     if (random.chance(1, 3)) {
@@ -392,8 +398,8 @@ export class CollectionWorkload extends SimulatedClient {
   }
 
   /**
-   * Sends a program, or often two at once, so that they share a program batch or one arrives before the other is
-   * applied.
+   * Sends a random program (sequence of Redis commands). Often sends two at once, so that the node batches them
+   * together, or so that one arrives before the other is applied.
    */
   #sendProgram(): void {
     const space = this.pick(this.#spaces)
@@ -431,8 +437,8 @@ export class CollectionWorkload extends SimulatedClient {
   }
 
   /**
-   * Draws one program step for a burst of concurrent writes. Most steps use the same few keys, so that the node merges
-   * their changes when it batches them.
+   * Generates one random Redis command or transaction for a burst of concurrent writes. Most use the same few keys, so
+   * that the node merges their changes when it batches them.
    */
   #burstStep(space: Space): ProgramStep {
     const [list, spare] = [keyOf(space, 'list'), keyOf(space, 'spare')]
@@ -497,7 +503,7 @@ export class CollectionWorkload extends SimulatedClient {
     })
     this.#blocked.set(call, cancel)
     if (isLast || this.random.chance(3, 4)) return
-    // The cancellation often races with the arrival of an element.
+    // Cancel the blocking command later, often just as an element is pushed, so that the two race.
     this.after(this.pick([1000, 200_000]), () => {
       if (!this.#blocked.has(call) || this.stage.isClosing) return
       if (this.random.chance(1, 2)) this.#produce(space, 1)

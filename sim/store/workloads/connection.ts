@@ -14,8 +14,9 @@ export class CheckedConnection implements Requester {
   isRevoked = false
   #wasPermitted = false
   /**
-   * Whether the node has routed this call (detected by its calling `invalidation`) since it last called `hasLeft` to
-   * check that the connection is open. Routing twice without that check is a violation.
+   * Whether the node has routed this request since it last checked that the client is still connected. The node calls
+   * `invalidation` when it routes, and `hasLeft` for that check. Routing twice without a check in between is a
+   * violation.
    */
   #wasRouted = false
   #violation: string | undefined
@@ -34,8 +35,9 @@ export class CheckedConnection implements Requester {
   }
 
   /**
-   * Checks a write without scripts against this connection's state. Returns a violation if the write ran without
-   * permission, got another connection's error, or was routed wrongly.
+   * Checks the result of a Redis write (not a script) that was sent on this simulated connection. Describes the
+   * violation if the write ran without permission, got an error that belongs to another connection, or was routed
+   * wrongly. Otherwise returns undefined.
    */
   findViolation(result: ProgramResponse): string | undefined {
     if (result.kind === 'ran') return this.#wasPermitted ? this.#violation : 'it was executed without permission'

@@ -49,9 +49,9 @@ const NOTICE_MS = 1500
 
 export class QueueWorkload extends SimulatedClient {
   /**
-   * The blocking pops, oldest first. Omits those sent through members without replicas, which the simulation pauses and
-   * isolates, or through a node that does not know the master of one of its replicas (as in an election or just after
-   * its start).
+   * The blocking pops (such as `BLPOP`) that were sent, oldest first. Pops that may be delayed on their way are left
+   * out: those sent through members without replicas, which the simulation pauses and isolates, and those sent through
+   * a node that does not know the master of one of its replicas (as in an election or just after its start).
    */
   readonly pops: ProgramCall[] = []
   readonly isOrderly: boolean

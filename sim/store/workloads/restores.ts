@@ -1,6 +1,7 @@
 /**
- * The workload `restores`: a client backs up a partition, restores it by blocks into a database of its own, and reads
- * that back, all during the faults. It also writes collections of several parts, so that every run has some.
+ * The workload `restores`. While faults are injected, a client backs up a partition, restores the backup block by block
+ * into a separate database, and reads the keys back. The client also writes collections that are large enough to be
+ * backed up in several parts, so that every simulation covers this case.
  */
 import { toBucket } from '../../../src/base/index.js'
 import { compareSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
@@ -26,7 +27,10 @@ const TARGET_DATABASE = 22
 const ROUNDS_PER_SECOND = 2
 const BLOCK_KEY_COUNT = 32
 const RETRY_AFTER_US = 50_000
-/** Collection sizes around two limits: 128 elements (small-table encoding) and 512 (one part of a backup). */
+/**
+ * The element counts of test collections. They lie on both sides of two limits: 128, up to which a hash table uses its
+ * compact encoding, and 512, the elements in one part of a collection in a backup.
+ */
 const COUNTS = [3, 3, 130, 520, 1030]
 
 const ADDING = {
@@ -38,8 +42,8 @@ const ADDING = {
 } satisfies Record<string, (texts: string[]) => Words[]>
 
 /**
- * Groups a backup's keys into blocks (bulk writes). Strings and collections of one part share blocks. Each part of a
- * longer collection is a block of its own.
+ * Groups a backup's keys into blocks (bulk writes). Small strings share blocks, and so do small collections. A large
+ * value, and each part of a collection that is saved in several parts, gets its own block.
  */
 function cutBlocks(keys: readonly SavedKey[]): SavedKey[][] {
   const inChunks = (some: readonly SavedKey[], size: number): SavedKey[][] =>
@@ -58,7 +62,10 @@ export class RestoreClient extends SimulatedClient {
   #sequence = 0
   #addedCount = 0
 
-  /** The client's exports are added to `readExports`, so that they are checked like all others. */
+  /**
+   * @param readExports the exports that this simulated client reads are added to this list, so that they are checked
+   * like all others
+   */
   constructor(stage: WorkloadContext, readExports: ReadExport[], broken: (text: string) => void) {
     super(stage, 'restore')
     this.#readExports = readExports
@@ -104,7 +111,7 @@ export class RestoreClient extends SimulatedClient {
     })
   }
 
-  /** Retries until an export is read to its end. */
+  /** Exports a bucket's keys, and passes the result to `over`. Starts again after any failure. */
   #export(bucket: number, over: (exported: ReadExport) => void): void {
     backUp(this, { bucket: toBucket(bucket), pausesUs: [100, 20_000] }, this.#broken, (exported) => {
       if (exported === undefined) this.after(RETRY_AFTER_US, () => this.#export(bucket, over))
@@ -112,7 +119,10 @@ export class RestoreClient extends SimulatedClient {
     })
   }
 
-  /** Writes the blocks (bulk writes) in sequence under one idempotency slot. Some are duplicated, at once or later. */
+  /**
+   * Writes each list of keys as one block (bulk write), one after another, all with the same idempotency key and rising
+   * sequence numbers. Some are sent twice, at once or later.
+   */
   #restore([keys, ...rest]: readonly SavedKey[][], over: () => void): void {
     if (keys === undefined) return over()
     const { world, clients } = this.stage

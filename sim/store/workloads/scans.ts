@@ -29,7 +29,10 @@ const STANDING_COUNT = 32
 /** A scan with more pages than this is considered stuck. */
 const PAGE_COUNT_MAX = 3000
 
-/** Reads a scan to its end, and retries the pages that fail. Calls `over` then, or after `PAGE_COUNT_MAX` pages. */
+/**
+ * Reads all pages of a scan, and retries the pages that fail. Calls `over` after the last page, or after
+ * `PAGE_COUNT_MAX` pages.
+ */
 export function readScan(
   actor: SimulatedClient,
   request: ScanRequest,

@@ -50,7 +50,10 @@ export class SimulatedClient {
     return `${this.name}.${this.#uniqueCount++}`
   }
 
-  /** Like `unique`, but long if the scenario pads values. */
+  /**
+   * A value that occurs only once in the run. If the scenario enables padding, the value may be made long by
+   * repetition.
+   */
   uniqueValue(): string {
     return padValue(this.unique(), this.stage.paddedOneIn)
   }
@@ -83,8 +86,8 @@ export class SimulatedClient {
   }
 
   /**
-   * Calls `round` repeatedly, like `keepSending`, but in a closed loop: the pause before the next call begins only when
-   * `round` calls `again`.
+   * Calls `round` repeatedly in a closed loop: the pause before the next call begins only when `round` calls `again`.
+   * @param share the call rate, as a fraction of the scenario's `operationsPerSecond`
    */
   loop(share: number, round: (again: () => void) => void): void {
     const { stage } = this

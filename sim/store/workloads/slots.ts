@@ -1,6 +1,7 @@
 /**
- * The workload `slots`: each client increments counters through one idempotency slot. It retries an increment through
- * other nodes, or abandons it and reuses the slot. Duplicates of old increments arrive late.
+ * The workload `slots`: each client increments counters using one idempotency slot, an idempotency key that it reuses
+ * for one write after another. It retries an increment through other nodes, or abandons it and reuses the slot.
+ * Duplicates of old increments arrive late.
  */
 import type { Transaction } from '../../../protocols/kv/index.js'
 import type { TransactionCall } from '../clients.js'

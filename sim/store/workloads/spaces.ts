@@ -7,7 +7,7 @@ import { bytesOf } from '../text.js'
 /** A group of keys that are in one bucket, so that one transaction may use any of them together. */
 export interface Space {
   readonly database: number
-  /** The common prefix of the space's keys. */
+  /** The prefix that all of these test keys share. */
   readonly prefix: string
   readonly keys: readonly Buffer[]
 }

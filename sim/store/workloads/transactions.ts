@@ -95,8 +95,9 @@ class TransactionClient extends SimulatedClient {
       return transaction
     }
     const key = textOf(keys[0]!)
-    // Adds a check on a unique, absent marker key, which must be in the same bucket as `key`. If `key` has no hash tag,
-    // the whole key becomes the marker's tag.
+    // Make the transaction distinguishable from an identical earlier one, by adding a check that a unique dummy key is
+    // absent. The dummy key must be in the same bucket as `key`. So if `key` has no hash tag, all of `key` becomes the
+    // dummy's hash tag.
     const mark = bytesOf(`${key.includes('{') || transaction.database > 0 ? key : `{${key}}`}#${this.unique()}`)
     return { ...transaction, checks: [...transaction.checks, { kind: 'absent', key: mark }] }
   }

@@ -12,13 +12,16 @@ import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
 /** One action of a watcher, or one event that it received. */
 export type WatchRecord = { readonly atUs: number; readonly through: string } &
-  /** The watcher opened a connection. `after` is the index of the record whose position the watch resumes from. */
+  /**
+   * `opened`: the watcher opened a connection, and `after` is the index of the earlier record from whose position it
+   * resumes. `event`: the watcher received an event.
+   */
   (
     | { readonly kind: 'opened'; readonly after: number | 'now' | 'start' }
     | { readonly kind: 'event'; readonly event: WatchEvent }
   )
 
-/** The request of a watcher, and the records of all its connections. */
+/** The history of one simulated watch: its request, and what happened on all of its connections. */
 export interface WatchHistory {
   readonly name: string
   readonly request: WatchRequest
@@ -42,7 +45,7 @@ export class StoreWatcher extends SimulatedClient implements WatchHistory {
    * whether each connection starts a new watch instead of resuming (`isForgetful`).
    */
   protected habits = { staysUs: [200_000, 1_000_000, 4_000_000], pausesUs: [5000, 50_000, 500_000], isForgetful: false }
-  /** The positions that the watcher has received, each with the index of its record. */
+  /** The resume positions that the watcher has received, each with its index in the watcher's recorded history. */
   readonly #positions: Array<{ readonly position: string; readonly at: number | 'start' }> = []
   readonly #broken: (text: string) => void
   #connection: Connection | undefined

@@ -161,7 +161,7 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
   if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
     return [...own, ...(await diagnoseRunningNode(reached, machine))]
   // A node responded, but it does not use this data directory (for example, `gokeydb local` started it). If the user
-  // named no node (`isUnnamed`), diagnose that one by its address, without disk checks.
+  // named no node (`isUnnamed`), diagnose the responding node by its address, without disk checks.
   if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDeniedError))
     return diagnoseAddress(ownUrl(settings), undefined, machine)
   const [ports, reach, clock] = await Promise.all([
@@ -181,7 +181,8 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
       ),
       clock
     ]
-  // Only a warning if no node responded: after a crash and a reboot, the stored process id may belong to any process.
+  // If no node responded, this finding is only a warning: after a crash and a reboot, the process id that is stored in
+  // the data directory may belong to an unrelated process.
   const inUse = (reached instanceof Error ? warning : critical)(
     'directory_in_use',
     `Process ${holder} seems to use ${settings.dataDirectory}, but does not respond at this node's port.`,

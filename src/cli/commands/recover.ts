@@ -97,7 +97,7 @@ export async function recoverCluster(url: string, lost: readonly string[], io: L
   throw new Error('some partitions still have no master; "gokeydb members" shows what to do')
 }
 
-/** The recoveries of all partitions, by partition id. */
+/** Extracts from the cluster map's JSON each partition's record of a recovery from quorum loss, by partition id. */
 function parseRecoveries(map: unknown): ReadonlyMap<unknown, Recovery> {
   const partitions: unknown = isObject(map) ? map['partitions'] : undefined
   return new Map(

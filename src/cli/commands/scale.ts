@@ -175,7 +175,7 @@ class ScalePlanRunner {
   }
 
   /**
-   * Requests a change of the plan.
+   * Sends a request that changes the cluster's scaling plan.
    * @param isDone returns whether a plan shows that the change has taken effect. It is called after a rejection,
    * because the rejected request may be a retry: an earlier attempt may have succeeded, and only its response was lost
    */

@@ -10,7 +10,10 @@ import { Terminal } from '../output/terminal.js'
 import { countText, jsonText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
-/** How often the members are polled, and how often progress is printed without a terminal, in ms. */
+/**
+ * How often the members are polled for the scrub's progress, in ms. `LINE_EVERY_MS` is how often progress is printed if
+ * the output is not a terminal.
+ */
 const POLL_INTERVAL_MS = 250
 const LINE_EVERY_MS = 10_000
 /**

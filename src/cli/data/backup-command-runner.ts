@@ -16,7 +16,10 @@ import type { ArgumentReader } from '../parsing/argument-reader.js'
 import type { Context } from '../parsing/command.js'
 import type { Flags } from '../parsing/flag.js'
 
-/** How often the progress is shown, in ms: redrawn at a terminal, and as a line of its own in a log. */
+/**
+ * How often the progress is redrawn at a terminal, in ms. The next constant is how often it is printed as a new line if
+ * the output is not a terminal.
+ */
 const REDRAW_EVERY_MS = 100
 const LINE_EVERY_MS = 10_000
 /** No rate is shown before this many ms, because it would be unreliable. */

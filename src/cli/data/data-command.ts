@@ -30,7 +30,7 @@ export const ESCAPED_FLAG: Flag = {
   help: 'keys and values in arguments have escapes, as in tables: \\xNN for any byte, \\n, \\r, \\t and \\\\'
 }
 
-/** The parsed command line of a data command. */
+/** The parsed command line of a CLI command that reads or writes keys. */
 export interface DataLine<Action> {
   /** The nodes to contact. Empty for the cluster on this machine. */
   readonly urls: readonly string[]
@@ -44,7 +44,7 @@ export interface DataLine<Action> {
 interface DataCommand<Action, FlagName extends string> extends CommandInfo {
   /** The command's flags besides `--url`, `--data`, `--db` and `--timeout`. */
   readonly flags: Flags<FlagName>
-  /** False for a command without `--db`. */
+  /** False if the command does not take the flag `--db`. */
   readonly hasDatabase?: false
   readonly wordCountMax: number
   parse(args: ArgumentReader<FlagName>): Action

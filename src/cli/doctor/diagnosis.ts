@@ -20,7 +20,7 @@ export interface Diagnosis {
 
 type Maker = (code: string, what: string, next?: string) => Diagnosis
 
-/** Returns a diagnosis factory for each severity, for one area. */
+/** Returns one function per severity, each of which creates a `Diagnosis` of that severity about `area`. */
 export function createDiagnosisFactories(area: Area): Readonly<Record<Diagnosis['severity'], Maker>> {
   const maker =
     (severity: Diagnosis['severity']): Maker =>

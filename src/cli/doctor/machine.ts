@@ -1,7 +1,10 @@
 import type { ClientCredentials } from '../requests/node-client.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 
-/** The result of `examineLog` in `src/disk/level`, which documents the fields. */
+/**
+ * What `gokeydb doctor` has found out about the segment files of a node's write-ahead log. `examineLog` in
+ * `src/disk/level` documents the fields.
+ */
 export interface LogFacts {
   readonly fileCount: number
   readonly damaged: readonly string[]
@@ -56,7 +59,10 @@ export interface Machine {
   ): Promise<Array<'accepted' | 'wrong_secret' | 'unresponsive'>>
   /** Resolves a multiaddr that contains a DNS name. */
   resolveName(multiaddr: string): Promise<Resolved>
-  /** What a node with these settings would find on the LAN. The doctor does not announce itself. */
+  /**
+   * Searches the LAN by mDNS for the peers that a node with these settings would find. Unlike a node, `gokeydb doctor`
+   * does not announce itself.
+   */
   searchLan(settings: StartSettings): Promise<Resolved>
   /** The address from which mDNS is sent, or why it cannot be. */
   lanRoute(): Promise<{ readonly from: string } | { readonly error: string }>
@@ -68,7 +74,8 @@ export interface Machine {
    */
   getCredentials(withKey: boolean): Promise<ClientCredentials>
   /**
-   * Returns a function that creates credentials signed with a data directory's node key. Rejects if there is no key.
+   * Returns a function that creates client credentials by signing with the node key in `directory`. The promise rejects
+   * if there is no key.
    */
   keyProofs(directory: string): Promise<() => string>
 }

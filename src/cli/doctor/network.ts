@@ -187,7 +187,7 @@ export async function diagnoseReachability(settings: StartSettings, machine: Mac
   return found
 }
 
-/** Resolves `--join` and `--mdns` to addresses. `found` reports the result of each lookup. */
+/** Resolves the options `--join` and `--mdns` to peer addresses. `found` has a diagnosis for each lookup. */
 async function resolveSources(
   settings: StartSettings,
   machine: Machine

@@ -172,8 +172,8 @@ async function diagnoseReachability(
         `${name} exchanges messages with ${responding.length} of ${countText(others.length, 'other member')}.`
       )
     )
-  // Dials each live member. Nodes use a connection in both directions, so they do not notice a port that is blocked one
-  // way.
+  // Dial each live member. The nodes themselves would not notice a port that is blocked in one direction, because one
+  // connection, in either direction, carries the traffic both ways.
   const dialled = await Promise.all(
     members
       .filter(({ health }) => health === 'alive')

@@ -4,12 +4,12 @@ import type { LocalNode } from './resolve-local.js'
 import type { Supervisor } from './supervisor.js'
 
 /**
- * Reads the key in a node's data directory, and returns a function that signs a credential with that key, usable in
- * place of an administrator's token.
+ * Reads the node's private key from its data directory, and returns a function that signs a credential with that key,
+ * usable in place of an administrator's token.
  */
 export type KeyProofs = (directory: string) => Promise<() => string>
 
-/** The adapters that `local` needs. */
+/** The platform services that the command `gokeydb local` needs, such as a clock. */
 export interface LocalHost {
   /** The memory that the container allows for all nodes together, or Infinity. */
   readonly containerBytes: number
@@ -23,7 +23,10 @@ export interface LocalHost {
   readonly holderOf: (directory: string) => Promise<number | undefined>
 }
 
-/** How long a proof of a node's key is reused as a credential. A node accepts it for a minute. */
+/**
+ * The fault lab authenticates to a node with a credential that proves possession of that node's key. It reuses one
+ * credential for this many ms. A node accepts it for a minute.
+ */
 const PROOF_REUSED_MS = 20_000
 
 interface LocalCluster {

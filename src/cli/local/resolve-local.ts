@@ -26,7 +26,7 @@ export type LocalResult =
       readonly nodes: readonly LocalNode[]
       readonly layout: Layout
       readonly warning: string | undefined
-      /** Without `--config`: the file to write before the nodes start. */
+      /** The generated config file, to be written before the nodes start. Set only if `--config` was not given. */
       readonly file?: LocalFile
     }
   | { readonly ok: false; readonly errors: readonly ConfigError[] }

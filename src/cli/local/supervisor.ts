@@ -271,7 +271,10 @@ export class Supervisor implements Processes {
     else if (this.#stopping || this.#runs.every(({ lab }) => lab === undefined)) this.#finish()
   }
 
-  /** Follows which process has the directory of a stopped node, until the supervisor starts that node again. */
+  /**
+   * Keeps polling which other process, if any, has locked a stopped node's data directory, until the supervisor starts
+   * that node again.
+   */
   #watchHolder(run: Run): void {
     const timer = this.#io.after(HOLDER_EVERY_MS, () => {
       void this.#io.holderOf(run.node.dataDirectory).then((holder) => {

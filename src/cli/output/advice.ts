@@ -1,6 +1,6 @@
 import type { Member } from '../requests/responses.js'
 
-/** The fields of a member that the advice needs. */
+/** The fields of a cluster member that the CLI needs to suggest remedies to the operator. */
 export type AdvisedMember = Pick<Member, 'name' | 'health' | 'peer'> & Partial<Member>
 
 /** The fields of `GET /status` that the advice uses. */
@@ -13,7 +13,9 @@ export interface AdvisedStatus {
   readonly clusterVersion?: { readonly current: number; readonly advice?: string | null }
   readonly time?: { readonly warning?: string | null }
   readonly storage?: { readonly freeSpace?: string }
-  /** `count` is 0 if the node belongs to no cluster yet. */
+  /**
+   * The number of partitions, and how many of them have no master. `count` is 0 if the node belongs to no cluster yet.
+   */
   readonly partitions?: { readonly count: number; readonly masterless?: number }
 }
 
@@ -51,8 +53,8 @@ export function buildAdvice(
     ({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)
   ) // including leaving members: one of them may have the only replica of a partition
   const masterless = partitions?.masterless ?? 0
-  // Whether this new node already reports a failure tolerance above 0, but the coordinator has not yet confirmed that
-  // no replicas are missing. The advice is then to wait.
+  // Whether this newly joined node already reports that the cluster tolerates a failure, but the coordinator has not
+  // yet confirmed that no replicas are missing. The advice is then to wait.
   const isAwaitingReplicas =
     (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('redundancy: this node is new'))
   // If this node has the wrong cluster secret, the members that it reports as missing are running and probably have a

@@ -6,7 +6,7 @@ import { barText, countText, formatDuration, formatSize, formatTable } from './t
 /** A scaling plan in `GET /v1/cluster/plan`; fields that do not apply are null. */
 export type Plan = Json<PlanReport>
 
-/** Whether a response has the fields that identify it as a plan. */
+/** Whether a response body has the fields that identify it as a scaling plan. */
 export const isPlan = (body: unknown): body is Plan =>
   isObject(body) &&
   typeof body['state'] === 'string' &&
@@ -43,8 +43,8 @@ export function formatProgress(plan: Plan): string {
 }
 
 /**
- * Says what a stalled plan is waiting for, and when it will be cancelled if it stays stalled. Returns an empty string
- * if the plan is not stalled.
+ * Says what a stalled plan (a change to the cluster's partitions) is waiting for, and when it will be cancelled if it
+ * stays stalled. Returns an empty string if the plan is not stalled.
  */
 export function formatWait({ waitingFor, stages }: Plan): string {
   if (waitingFor === '') return ''
@@ -53,8 +53,8 @@ export function formatWait({ waitingFor, stages }: Plan): string {
 }
 
 /**
- * A progress bar for one line of a terminal, followed by what the plan is waiting for if it is stalled, and otherwise
- * by its progress.
+ * A one-line progress bar for a resharding plan. It is followed by what the plan is waiting for if it is stalled, and
+ * otherwise by the plan's progress as text.
  */
 export function progressBar(plan: Plan): string {
   const wait = formatWait(plan)
@@ -102,8 +102,8 @@ const stateText = (partitions: number): string =>
 const because = (reason: string): string => (reason === '' ? '' : `: ${reason}`)
 
 /**
- * Renders a line for each restarted stage, followed by a table of the remaining steps. Returns an empty string if there
- * are neither.
+ * Renders the progress of a scaling plan: a line for each stage that had to be restarted, then a table of the remaining
+ * steps. Returns an empty string if there are neither.
  */
 export function stepsTable({ left, stages }: Plan): string {
   const retries = stages

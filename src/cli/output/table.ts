@@ -9,7 +9,7 @@ const WIDTH_MAX = 40
  */
 const VALUE_WIDTH_MIN = 24
 
-/** A text, or a stored value, which is escaped, and cut to fit the line. */
+/** A table cell. A string is plain text. A Buffer is a stored value, which is escaped and truncated to fit the line. */
 export type Cell = string | Buffer
 
 /** A table whose rows are printed in batches, as they arrive. A column is as wide as its widest cell so far. */
@@ -49,7 +49,10 @@ export class Table {
       })
   }
 
-  /** Truncates stored values to the width that the text cells leave. */
+  /**
+   * Formats a row's cells. Cells that hold a stored value are truncated, to share the line width that the plain text
+   * cells leave free.
+   */
   #withValuesCut(row: readonly Cell[]): string[] {
     const taken = row.reduce(
       (sum, cell, column) =>

@@ -24,7 +24,7 @@ export interface SplitLine {
 export class ArgumentReader<FlagName extends string = string> {
   readonly errors: ConfigError[] = []
   readonly command: string
-  /** `usage: gokeydb …`, for the end of a message. */
+  /** The command's usage line (`usage: gokeydb …`), to be appended to error messages. */
   readonly usage: string
   /** The positional arguments after the command's name. */
   readonly words: readonly string[]
@@ -87,7 +87,10 @@ export class ArgumentReader<FlagName extends string = string> {
     )
   }
 
-  /** The bytes of a key or value. @param source how the message names it if it is wrong */
+  /**
+   * Converts a command-line argument that is a key or a value to bytes.
+   * @param source the argument's name, for error messages
+   */
   bytes(source: string, text: string): Buffer {
     // Rejects an argument that was not valid UTF-8. Node.js has already replaced the invalid bytes with U+FFFD, so
     // storing it would silently damage the data.

@@ -23,7 +23,10 @@ export interface CommandInfo {
   readonly notes?: string
   /** The subcommands or other fixed words that may follow the command's name. */
   readonly words?: readonly string[]
-  /** What else shells complete: the name of a file as an argument, or another command line after `--`. */
+  /**
+   * What shell completion offers besides flags and fixed words: a file name as an argument, or another command line
+   * after `--`.
+   */
   readonly completes?: 'file' | 'command'
   /** The exit code for bad usage, if it is not 2. */
   readonly usageExitCode?: number
@@ -75,7 +78,10 @@ export const allFlags = (commands: CommandTable): ReadonlyMap<string, Flag> =>
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT = 'start'
 
-/** The adapters that commands need, which only `src/app` may create. */
+/**
+ * The access to the process and the machine that CLI commands need. It is passed in, because only `src/app` may create
+ * these adapters.
+ */
 export interface Host extends LocalHost {
   readonly version: string
   /** The file that Node.js runs, `dist/src/main.js`. */

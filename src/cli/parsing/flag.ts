@@ -18,7 +18,9 @@ export interface Flag {
   readonly key?: SettingKey
   /** For a flag that takes no value: the value that it assigns to the configuration key `key`. */
   readonly sets?: string
-  /** The environment variable that corresponds to the flag. Only set for flags without a `key`. */
+  /**
+   * The environment variable that corresponds to the flag. Only set for flags that do not map to a configuration `key`.
+   */
   readonly variable?: string
   /** Whether the flag may be given several times. Only set for flags without a `key`. */
   readonly repeatable?: true

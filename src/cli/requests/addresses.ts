@@ -81,10 +81,10 @@ export function readUrls(args: ArgumentReader): string[] {
 }
 
 /**
- * The nodes of a command with `[HOST:PORT]`: that argument, or else `--url`, `GOKEYDB_URL`, or this machine. At least
- * one.
- * @param words the words from the address on
- * @param tooMany the message for each further word
+ * The URLs of the nodes to contact, for a command with an optional `[HOST:PORT]` argument: that argument, or else
+ * `--url`, `GOKEYDB_URL`, or this machine. There is at least one.
+ * @param words the positional arguments, starting with the address
+ * @param tooMany the error message for each argument after the address
  */
 export function readNodes(
   args: ArgumentReader,

@@ -45,8 +45,8 @@ export class ClusterClient {
     this.#given = new NodeClient(url, command, flags, io)
     this.#nodes = new NodePool({ urls: [url], token, certificate, discover: true, rewriteUrl })
     this.#io = io
-    // Without credentials, only a node on this machine accepts the command. So a 401 or 403 from another node is
-    // retried until the local node is back.
+    // Without credentials, only a node on this machine accepts the command. So if the client fails over to another node
+    // and gets 401 or 403, it keeps retrying until the local node is back.
     const hasCredentials = token !== undefined || (url.startsWith('https:') && certificate !== undefined)
     this.#retriedStatuses = hasCredentials ? TEMPORARY_STATUSES : [...TEMPORARY_STATUSES, 401, 403]
   }

@@ -16,10 +16,10 @@ export interface Options {
   readonly config: string | undefined
   readonly node: GivenValue | undefined
   readonly name: GivenValue | undefined
-  /** How many nodes `local` is to run. */
+  /** The number of nodes that `gokeydb local` is to run. */
   readonly nodeCount: GivenValue | undefined
   readonly logLevel: GivenValue | undefined
-  /** The value is `1` if `--leave` was given, because this flag takes no value. */
+  /** The setting given by the flag `--leave`. The flag takes no value, so it is recorded as `1`. */
   readonly leave: GivenValue | undefined
   readonly insecure: GivenValue | undefined
   /** The text that `gokeydb join` was given. */
@@ -185,7 +185,7 @@ export const overridableKeys: ReadonlyArray<{
   readonly list: boolean
 }> = Object.entries(OVERRIDABLE_KEYS).map(([key, form]) => ({ key, variable: variableOf(key), list: form === 'list' }))
 
-/** The options in the flags of `START_FLAGS`, and in the environment. */
+/** Reads the start options from the command-line flags (`START_FLAGS`) and the environment. */
 export function readOptions(args: ArgumentReader): Options {
   const table: Flags = START_FLAGS
   const one = (name: string): GivenValue | undefined => {

@@ -214,8 +214,8 @@ export class ShutdownController {
   }
 
   /**
-   * Stops the node without leaving. The request to leave need not be cancelled, because it expires when the process
-   * ends.
+   * Stops the node without leaving the cluster, so that it stays a member. Its pending request to leave need not be
+   * cancelled, because that expires when the process ends.
    */
   #stayMember(reason: string): void {
     if (this.#isDraining) return

@@ -1,6 +1,6 @@
 /**
- * Opens, spools and replaces files. Backups have all data in the clear, so every file here is readable by its owner
- * only.
+ * Opens, spools and replaces backup files. Backups contain all data unencrypted, so every file created here is readable
+ * by its owner only.
  */
 import { randomUUID } from 'node:crypto'
 import { open, readlink, realpath, rename, stat, unlink } from 'node:fs/promises'

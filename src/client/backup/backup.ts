@@ -159,8 +159,8 @@ async function rejectForeign({ header }: Job, files: BackupFileManager, path: st
 }
 
 /**
- * Finds the complete sections in the file of an interrupted backup, which a resumed backup keeps. Undefined if there
- * are none, or if the file has an older format.
+ * Finds the sections (one per partition) that an interrupted backup has written completely, so that a resumed backup
+ * can keep them. Undefined if there are none, or if the file has an older format.
  */
 async function findKept(
   { header, observer }: Job,
@@ -198,7 +198,9 @@ async function write(
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
   const { lost = new LostKeyList() } = before
   let committedLostCount = lost.count
-  /** Collections that turned out to be lost after their first parts were written. */
+  /**
+   * Collections that turned out to be lost to data damage after their first parts had been written to the backup file.
+   */
   const broken: KeyName[] = []
   const withoutBroken = (saved: SavedKey): SavedKey[] =>
     !broken.some((name) => isSameKey(name, saved))
@@ -207,9 +209,9 @@ async function write(
         ? [{ ...saved, value: undefined, expiresAtMs: undefined }]
         : []
   /**
-   * Passes the pages through, and writes the names of keys with lost values to the backup file. A full backup drops
-   * these keys from the stream. An incremental one keeps them there, so that their values in earlier backups stay
-   * valid.
+   * Yields the pages of exported keys, and records in the backup file each key whose value was lost to data damage. A
+   * full backup omits such keys from the pages. An incremental one keeps them, so that their values in earlier backups
+   * stay valid.
    */
   async function* withLostNoted(live: Pages): Pages {
     const brokenCount = broken.length
@@ -242,8 +244,9 @@ async function write(
       first: before.first,
       saved: () => readChainPages(chain),
       held: async () => {
-        // Aborts if a restore has begun since the backup's initial check, as it may have changed this partition. This
-        // must happen before the partition is saved, or `--resume` would keep that data.
+        // Abort the backup if a restore has begun since the backup started, because the restore may have changed this
+        // partition. Check this before the partition is written to the backup file. Otherwise `--resume` would keep the
+        // partly restored data.
         if ((await readRestoreMark(cluster)) !== undefined) throw incompleteRestoreError()
       },
       visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {

@@ -1,4 +1,6 @@
-/** `POST /v1/blocks`, retried until each block has its result (`DESIGN.md`, "Writing blocks"). */
+/**
+ * Sends bulk writes (blocks) to `POST /v1/blocks`, and retries until each has a result (`DESIGN.md`, "Writing blocks").
+ */
 import { randomUUID } from 'node:crypto'
 import {
   BLOCK_DEADLINE_MS_MAX,
@@ -22,8 +24,8 @@ import type { BlockOutcome } from './rejected-blocks.js'
  */
 const DEADLINE_MS = 2 * 60_000
 /**
- * The cluster can deduplicate a block (bulk write) for at least this many ms past the block's deadline, because it
- * keeps an idempotency slot's record for twice `BLOCK_DEADLINE_MS_MAX`.
+ * The cluster can deduplicate a retried block (bulk write) for at least this many ms past the block's deadline, because
+ * it keeps the block's idempotency record for twice `BLOCK_DEADLINE_MS_MAX`.
  */
 const RECORD_BEYOND_DEADLINE_MS = BLOCK_DEADLINE_MS_MAX
 const ROUNDS_PER_BLOCK_MAX = 8
@@ -32,7 +34,10 @@ const ROUNDS_PER_BLOCK_MAX = 8
 export interface UnsentBlock {
   readonly bucket: number
   readonly keys: Buffer
-  /** Whether this block only deletes the parts of an unfinished collection (see `discardBlock`). */
+  /**
+   * Whether this block (bulk write) only deletes what has been restored so far of an unfinished collection (see
+   * `discardBlock`).
+   */
   readonly isDiscard?: boolean
 }
 
@@ -50,7 +55,10 @@ type Result = BlockCounts | BlockRejection
 
 interface PendingBlock extends UnsentBlock, Omit<SentBlock, 'keys'> {
   deadlineMs: number
-  /** Whether an attempt to send the block with its current deadline may have been applied. */
+  /**
+   * Whether the cluster may already have applied this block (bulk write): an attempt to send it with the current
+   * `deadlineMs` had an unknown outcome.
+   */
   isInDoubt: boolean
 }
 
@@ -64,15 +72,18 @@ function parseResults(body: Uint8Array, count: number): { timeMs: number; blocks
 const notOurs = (): BackupError => new BackupError('the response is not from a GoKeyDB node; check the address')
 
 /**
- * Sends blocks (bulk writes) and retries them. The cluster deduplicates the retries by the idempotency slots of this
- * sender's session.
+ * Sends bulk writes (blocks) and retries them. Each block carries an id from this sender's session and a sequence
+ * number, by which the cluster deduplicates retries.
  */
 export class BlockSender {
   readonly #cluster: Cluster
   readonly #mode: SentBlock['mode']
   readonly #signal: AbortSignal
   readonly #session = randomUUID()
-  /** For each bucket, the idempotency slots whose blocks have no result yet. */
+  /**
+   * For each bucket, the idempotency slots in use: those whose block (bulk write) has no result yet. A slot is a number
+   * under which the cluster remembers a write, to recognize retries.
+   */
   readonly #busySlots = new Map<number, Set<number>>()
   #sequence = 0
   /**
@@ -92,7 +103,7 @@ export class BlockSender {
     return Math.round(nowMs() + (this.#offsetMs ?? 0))
   }
 
-  /** Fetches the cluster's time, unless it is known. */
+  /** Prepares for sending: learns the cluster's clock time from an empty request, unless it is already known. */
   async begin(): Promise<void> {
     if (this.#offsetMs === undefined) await this.#post([])
   }
@@ -133,7 +144,10 @@ export class BlockSender {
     })
   }
 
-  /** Retries blocks until each has a result. @returns false if any was resent or had an unknown outcome */
+  /**
+   * Retries the bulk writes (blocks) until each has a result.
+   * @returns false if any was resent or had an unknown outcome
+   */
   async #deliver(
     blocks: readonly PendingBlock[],
     onResult: (block: PendingBlock, result: Result) => void
@@ -155,7 +169,10 @@ export class BlockSender {
     throw new BackupError('blocks keep arriving after their deadlines; check the clocks of the nodes')
   }
 
-  /** Reserves the bucket's lowest free idempotency slot, because the cluster stores a record per slot used. */
+  /**
+   * Reserves an idempotency slot in the bucket: a number under which the cluster remembers a write, to recognize
+   * retries. Takes the lowest free one, because the cluster stores a record per slot used.
+   */
   #takeSlot(bucket: number): number {
     const busy = this.#busySlots.get(bucket) ?? new Set()
     let slot = 0

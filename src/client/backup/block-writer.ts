@@ -30,7 +30,7 @@ const BUFFERED_BYTES = { min: 6 * MIB, max: 12 * MIB } as const
 /** Buffered keys are flushed if no request has begun for this many ms, as with a slow source. */
 const IDLE_MS_MAX = 2000
 /**
- * Blocks are added to a request until it reaches one of these limits, which keeps its body below
+ * Blocks (bulk writes) are added to an HTTP request until it reaches one of these limits, which keeps its body below
  * `BLOCKS_BODY_BYTES_MAX`.
  */
 const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
@@ -40,13 +40,14 @@ const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
  */
 const RUNNING_COUNT_MAX = 6
 /**
- * The minimum and the initial value of the adaptive load limit, whose unit is one full-size request in flight. As the
- * limit falls, requests first shrink (down to `min` of the full size), and then fewer are sent at once.
+ * The writer adapts how much data it has in flight, measured in full-size requests. `first` is the initial limit, and
+ * `min` the lowest. As the limit falls, requests first shrink (down to `min` of the full size), and then fewer are sent
+ * at once.
  */
 const LOAD = { min: 1 / 8, first: 1.5 } as const
 /**
- * A request slower than this many ms halves the load limit (`LOAD`), so that the writer backs off well before requests
- * hit the 5 s timeout and must be retried.
+ * A request slower than this many ms halves the writer's adaptive limit on data in flight (`LOAD`), so that the writer
+ * backs off well before requests hit the 5 s timeout and must be retried.
  */
 const SLOW_MS_MIN = 1500
 /**
@@ -67,8 +68,8 @@ const hasCollections = (keys: Buffer): boolean => countKeys(keys, ({ part }) => 
 export type NewKey = Omit<SavedKey, 'bucket'>
 
 /**
- * Key counts by outcome. After `end`, the four add up to all added keys, except for deletions that found nothing, and
- * rejected keys.
+ * How many keys a `BlockWriter` has written, kept, skipped as expired, or deleted. After its `end`, the four counts
+ * cover all added keys, except for rejected keys and deletions that found nothing.
  */
 export interface BlockTotals {
   readonly writtenCount: number
@@ -83,11 +84,15 @@ export interface BlockTotals {
 }
 
 export interface BlockWriterOptions {
-  /** Whether existing keys are overwritten, and of two equal keys the later wins. Otherwise the first wins. */
+  /**
+   * Whether existing keys are overwritten. If the same key is added twice, the later value then wins. Otherwise the
+   * first one wins.
+   */
   readonly replace: boolean
   /**
-   * Called once for each collection that the cluster rejects, after its last part was added. Its key stays as it was,
-   * and the writer continues. Without this callback, a rejection fails the writer.
+   * Called once for each collection that the cluster rejects, after the last part of that collection was added to the
+   * writer. The key stays as it was in the cluster, and the writer continues. Without this callback, a rejection fails
+   * the writer.
    */
   readonly onRejected?: ((name: KeyName, reason: string) => void) | undefined
 }
@@ -103,7 +108,7 @@ function throwRejected(name: KeyName, reason: string): never {
 interface BucketBuffer {
   bytes: Buffer
   sizeBytes: number
-  /** The number of this bucket's blocks (bulk writes) that have no result yet. */
+  /** The number of blocks (bulk writes) for this bucket that have no result from the cluster yet. */
   openCount: number
   /**
    * The multi-part collection that is being added. `discard` is the block that deletes its parts if it is never
@@ -164,10 +169,10 @@ export class BlockWriter {
 
   /**
    * Copies keys into the buffer, waiting while it is full. Keys may come in any order, ideally a few hundred per call.
-   * A collection's parts must come in order, not interleaved with another's. If its last part never comes, its earlier
-   * parts are discarded and the key is unchanged.
+   * A large Redis collection comes in parts, which must be in order and not interleaved with another collection's. If
+   * its last part never comes, its earlier parts are discarded and the key is unchanged.
    * @param keys within the limits of the store (`protocols/kv/limits.ts`)
-   * @throws {BackupError} if a block has failed, with the cluster's error as its cause. Nothing is sent after that
+   * @throws {BackupError} if a bulk write has failed, with the cluster's error as its cause. Nothing is sent after that
    */
   async add(keys: readonly NewKey[]): Promise<void> {
     await this.#begin()
@@ -202,7 +207,7 @@ export class BlockWriter {
 
   /**
    * Adds one part of a large collection, after waiting until its bucket has no block (bulk write) in flight. The wait
-   * ensures that the parts are applied in order, and all use the same idempotency slot.
+   * ensures that the parts are applied in order, and all use the same idempotency key (slot).
    */
   async #addPart(saved: SavedKey): Promise<void> {
     const gathered = this.#buckets[saved.bucket]!
@@ -324,8 +329,9 @@ export class BlockWriter {
   }
 
   /**
-   * Flushes the next bucket in round-robin order, if a flush is forced (`#dueCount`) or the bucket buffers at least the
-   * average amount. Skips the bucket while its earlier blocks are pending, since they may have the same keys.
+   * Sends the buffered keys of the next bucket in round-robin order, if a flush is forced (`#dueCount`) or the bucket
+   * buffers at least the average amount. Skips the bucket while its earlier bulk writes are pending, since they may
+   * have the same keys.
    */
   #flushNextBucket(): void {
     const gathered = this.#buckets[this.#nextBucket]!
@@ -344,7 +350,10 @@ export class BlockWriter {
     this.#cut(this.#sortAndDeduplicate(bytes.subarray(0, sizeBytes)))
   }
 
-  /** Sorts and deduplicates keys. Dropped duplicates are counted as the cluster would count them. */
+  /**
+   * Sorts the encoded keys, and removes duplicates. Removed duplicates still enter the restore's statistics, as they
+   * would if the cluster had applied them.
+   */
   #sortAndDeduplicate(bytes: Buffer): Buffer {
     const places: Place[] = []
     for (let at = new SavedKeyCursor(bytes), start = 0; at.next(); start = at.end) {
@@ -413,8 +422,8 @@ export class BlockWriter {
     const [beganMs, load] = [nowMs(), this.#load]
     try {
       const wasSmooth = await this.#sender.send(request, (bucket, outcome) => this.#onApplied(bucket, outcome))
-      // Raises the load limit after a fast request without retries, and otherwise halves it. Concurrent slow requests
-      // halve it only once.
+      // Raise the limit on requests in flight after a fast request without retries, and otherwise halve it. Concurrent
+      // slow requests halve it only once.
       this.#load =
         wasSmooth && nowMs() < beganMs + SLOW_MS_MIN
           ? Math.min(RUNNING_COUNT_MAX, this.#load + this.#requestShare / 2)

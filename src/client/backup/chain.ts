@@ -12,7 +12,7 @@ import type { Pages } from './pages.js'
 import type { ProgressObserver } from './progress.js'
 import { BackupReader } from './reader.js'
 
-/** A file that was read to its end, and is intact. */
+/** A backup file that has been read to its end and found intact. */
 export interface Backup extends OpenFile {
   readonly header: Header
   readonly sections: readonly Section[]
@@ -134,7 +134,10 @@ function checkLink(before: Backup, { name, header: { base, clusterId } }: Backup
   )
 }
 
-/** The keys that the cluster had at the time of the chain's last backup. */
+/**
+ * Streams the keys that the cluster had at the time of the last backup in `chain`: a full backup, followed by its
+ * incremental ones.
+ */
 export function readChainPages(chain: Chain): Pages {
   const [full = noPages(), ...changes] = chain.map((backup) => new BackupReader(backup, { wasChecked: true }).pages())
   return changes.length === 0 ? full : encodePages(withChanges(decodePages(full), changes.map(decodePages)))

@@ -21,19 +21,22 @@ export const isMark = ({ database, key }: SavedKey): boolean =>
  * export at another replica is quicker.
  */
 const PAGE_TIMEOUT_MS = 15_000
-/** The timeout for releasing an export. It is short, because an unreleased export expires anyway. */
+/**
+ * The timeout in ms for releasing an export (a partition snapshot that a node holds open). It is short, because an
+ * unreleased export expires anyway.
+ */
 const RELEASE_TIMEOUT_MS = 3000
 /**
- * If a partition's time is ahead of the queried node's clock by less than this, the difference is ignored as ordinary
- * clock skew.
+ * A partition's time, which its master writes into the log, may be ahead of the queried node's clock. A lead of less
+ * than this many ms is ignored as ordinary clock skew.
  */
 const AHEAD_MS_MIN = 5000
 
 export type Cluster = Pick<NodePool, 'request'>
 
 /**
- * An open export (a snapshot of a partition on one replica): the response to `POST /v1/exports`, but with the time of
- * the members' clocks as `timeMs`.
+ * An open export (a snapshot of a partition on one replica). It is the response to `POST /v1/exports`, except that
+ * `timeMs` is the time by the members' wall clocks instead of the partition's own clock.
  */
 export interface HeldExport extends SectionBegin {
   readonly id: string
@@ -58,7 +61,10 @@ export interface KeySelection {
   readonly prefix?: Uint8Array | undefined
 }
 
-/** The selected keys of an export in the buckets `first` to `last`, after those of the page that gave `cursor`. */
+/**
+ * Which keys to read from an export (a partition's data, frozen for a backup): the selected keys in the buckets `first`
+ * to `last`. With `cursor`, reading continues after the page that returned it.
+ */
 export interface ExportRange extends KeySelection {
   readonly first: number
   readonly last: number
@@ -155,7 +161,7 @@ export interface Survey {
   readonly timeMs: number
   /** The number of keys. Those that have just expired may still be counted. */
   readonly keyCount: number
-  /** The text of `RESTORE_MARK`, if a restore is running or was interrupted. */
+  /** The value of the marker key `RESTORE_MARK`, which exists only if a restore is running or was interrupted. */
   readonly unfinishedRestore: string | undefined
 }
 

@@ -13,7 +13,10 @@ export const FORMAT_VERSION = 2
 /** The first bytes of a backup file: the magic bytes and the format version. The first block's checksum covers them. */
 export const PREAMBLE = Buffer.concat([MAGIC, Buffer.of(FORMAT_VERSION)])
 
-/** A block is type(1) ‖ size(4) ‖ CRC-32 of both(4) ‖ content ‖ checksum(32). */
+/**
+ * The size of a block's header in a backup file: 1 byte for the type, 4 for the size, and 4 for the CRC-32 of both. The
+ * header is followed by the content and a 32-byte checksum.
+ */
 export const BLOCK_HEAD_BYTES = 9
 export const CHECKSUM_BYTES = 32
 export const BLOCK_CONTENT_BYTES_MAX = 4 * 1024 * 1024
@@ -29,7 +32,10 @@ export interface Header {
   readonly base?: { readonly checksum: string; readonly file: string }
 }
 
-/** Begins a section: the buckets `first` to `last`, as they were after the entry `index` of a partition's log. */
+/**
+ * The header of a section of a backup file. The section has the keys of the buckets `first` to `last`, as they were
+ * after the entry `index` of the partition's Raft log.
+ */
 export interface SectionBegin {
   readonly partition: number
   readonly first: number
@@ -59,8 +65,8 @@ export const computeChecksum = (before: Uint8Array, head: Uint8Array, content: U
   createHash('sha256').update(before).update(head).update(content).digest()
 
 /**
- * Encodes a block's head. It has a CRC of its own, so that a damaged size is reported as such, and not as a file that
- * ends too early.
+ * Encodes the header of a block in a backup file. The header has its own CRC, so that a corrupt size field is reported
+ * as corruption, and not as a truncated file.
  */
 export function encodeHead(type: number, sizeBytes: number): Buffer {
   const head = Buffer.alloc(BLOCK_HEAD_BYTES, type)

@@ -95,7 +95,8 @@ export async function* changesBetween(
  */
 export function withChanges(full: Keys, changes: readonly Keys[]): Keys {
   if (changes.length === 0) return full
-  // The changes are merged first, so that the keys of the full backup are compared only once.
+  // Merge the incremental backups with each other first, so that the keys of the full backup pass through only one
+  // merge.
   const all = changes.reduce((older, newer) => mergeStreams(older, newer, (old, next) => next ?? old))
   return mergeStreams(full, all, (old, change) =>
     change === undefined ? old : change.value === undefined ? undefined : change

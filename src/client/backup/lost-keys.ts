@@ -14,8 +14,8 @@ export const isSameKey = (one: KeyName, other: KeyName): boolean =>
   one.database === other.database && Buffer.compare(one.key, other.key) === 0
 
 /**
- * Whether an exported key is lost: it has no value if no replica has an intact copy. No further part of a collection
- * follows a lost one.
+ * Whether an exported key's value is lost, which means that no replica has an intact copy. If a collection is exported
+ * in several parts, no further part follows a lost one.
  */
 export const isLost = ({ value }: SavedKey): boolean => value === undefined
 

@@ -14,10 +14,11 @@ import { walk } from './walk.js'
 const ANY_PART = { type: 'list', isLast: true } as const
 
 /**
- * Gives `take` the selected keys in batches, in the order of `compareSavedKeys`, and waits for each call before the
- * next. A key that exists throughout comes exactly once, also if nodes fail. If a node fails in the middle of a
- * collection, the collection is delivered again from its first part. A lost key or part has no value. Keys and values
- * are views of pages of about 512 KiB. Reports its progress as the step `exporting`.
+ * Reads the selected keys from the cluster, and passes them to `take` in batches, in the order of `compareSavedKeys`.
+ * Each call is awaited before the next. A key that exists throughout is delivered exactly once, even if nodes fail. A
+ * large collection comes in parts, and starts again from its first part if a node fails in the middle. A key or part
+ * that the cluster has lost has no value. Keys and values are views into shared buffers of about 512 KiB. Progress is
+ * reported as the step `exporting`.
  * @throws {BackupError | GoKeyDbError} and what `take` throws
  */
 export async function readKeys(
@@ -53,8 +54,8 @@ export async function readKeys(
           taken = keys.at(-1)!
           await take(keys)
           doneCount += keys.filter(beginsKey).length
-          // No count exists for a prefix, so the total is extrapolated: the keys of database 0 are spread evenly over
-          // the buckets.
+          // The number of keys with a given prefix is not known, so the progress total is extrapolated from the buckets
+          // read so far. That works because the keys of database 0 are spread evenly over the buckets.
           const guess =
             prefix.length > 0 && only === undefined ? (doneCount * BUCKET_COUNT) / (taken.bucket + 1) : Infinity
           observer.progress('exporting', doneCount, Math.round(Math.min(countMax, guess)), 'keys')

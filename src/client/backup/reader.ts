@@ -99,9 +99,15 @@ export class BackupReader {
   header: Header | undefined
   /** The sections of the file (one per partition) that have been read completely. */
   readonly sections: Section[] = []
-  /** The lost keys that were read so far. `pages` does not return them. */
+  /**
+   * The keys, as far as the file has been read, that the backup lists as lost because their values were damaged in the
+   * cluster. `pages` does not return them.
+   */
   readonly lost = new LostKeyList()
-  /** The number of lost keys in the sections that were read completely (`sections`). */
+  /**
+   * The number of keys marked as lost (the cluster no longer had their values) in the sections of the file that were
+   * read completely.
+   */
   sectionsLostCount = 0
   lastSectionEnd = START
   /** The version of the file's format, once its header is read. */
@@ -119,7 +125,7 @@ export class BackupReader {
     this.#wasChecked = wasChecked
   }
 
-  /** The position between two blocks up to which the file has been read. */
+  /** How far the backup file has been read: the offset after the last complete block, and that block's checksum. */
   get mark(): Mark {
     return this.#mark
   }

@@ -4,8 +4,8 @@ import type { BlockCounts, BlockRejection, Element, Part, SavedKey } from '../..
 import { isSameKey } from './lost-keys.js'
 
 /**
- * Writes under the idempotency slot of a rejected block (bulk write). Retries need that slot, because all parts of a
- * collection must use the same one.
+ * Sends further bulk writes (blocks) under the same deduplication id (slot) as a block that the cluster has rejected.
+ * Retries need that id, because all parts of a large collection must be written under the same one.
  */
 export interface BlockSlot {
   write(keys: readonly SavedKey[]): Promise<BlockCounts | BlockRejection>
@@ -75,7 +75,7 @@ function halveBlock(keys: readonly SavedKey[]): SavedKey[][] | undefined {
   const blockOf = (elements: readonly Element[], part: Part): SavedKey[] => [
     { ...saved, value: Buffer.from(elements.map(encodeElement).join(''), 'latin1'), part }
   ]
-  // The second half can always have the part number 1, because the cluster only distinguishes a collection's first part
-  // (0) from later ones.
+  // A large collection is written in numbered parts. The second half can always be part 1, because the cluster only
+  // distinguishes a collection's first part (0) from later ones.
   return [blockOf(first, { ...saved.part, isLast: false }), blockOf(second, { ...saved.part, number: 1 })]
 }

@@ -32,7 +32,10 @@ export interface RestoreResult {
   readonly keyCount: number
   /** The number of keys that were skipped because they have expired. */
   readonly endedCount: number
-  /** The keys that the cluster has rejected, by `keyName`. They stay as they were. The observer got a note for each. */
+  /**
+   * The keys whose writes the cluster has rejected, as `keyName` formats them. They keep their previous values. Each
+   * one was also reported to the `ProgressObserver`.
+   */
   readonly rejected: ReadonlySet<string>
 }
 
@@ -94,8 +97,8 @@ async function writeBlocks(
 }
 
 /**
- * Sets or deletes the key that marks a restore as in progress. Uses a block (a deduplicated bulk write), so that a
- * delayed duplicate cannot recreate the key.
+ * Sets the key that marks a restore as in progress to `text`, or deletes it if `text` is undefined. Uses the bulk write
+ * API, which deduplicates requests, so that a delayed duplicate cannot recreate the key.
  */
 async function changeMark(cluster: Cluster, text: string | undefined): Promise<void> {
   const [key, value] = [Buffer.from(RESTORE_MARK.key), text === undefined ? undefined : Buffer.from(text)]
@@ -106,9 +109,9 @@ const hasExpired = ({ expiresAtMs = Infinity }: Pick<SavedKey, 'expiresAtMs'>, t
   expiresAtMs <= timeMs
 
 /**
- * Deletes, by name, the keys that `load` will not write, except `RESTORE_MARK`. Clearing the databases would be
- * quicker, but a frozen node could execute the clear when it resumes, long after the restore, and delete the restored
- * keys.
+ * Deletes, one by one, the cluster's keys that the restore (`load`) will not write, except the marker key
+ * `RESTORE_MARK`. Clearing the databases would be quicker, but a frozen node could execute the clear when it resumes,
+ * long after the restore, and delete the restored keys.
  */
 async function deleteOthers(
   cluster: Cluster,

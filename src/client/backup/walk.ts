@@ -1,4 +1,7 @@
-/** Reads a cluster's exports concurrently, and yields their pages in order (`DESIGN.md`, "Concurrent reads"). */
+/**
+ * Reads the exports of a cluster's partitions (their data, frozen for a backup) concurrently, and yields their pages in
+ * order (`DESIGN.md`, "Concurrent reads").
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BUCKET_COUNT } from '../../base/index.js'
 import { GoKeyDbError, isTemporary, backoffMs } from '../database/index.js'
@@ -45,8 +48,8 @@ export interface Walk {
   /** Opens a stream of the backup's keys. Called again if reading a partition has to restart. */
   saved?(): Pages
   /**
-   * Called as soon as an export (partition snapshot) is opened, which may be long before its `visit`. If it throws, the
-   * walk ends at that export.
+   * Called as soon as a partition snapshot (export) is opened, which may be long before `visit` is called for it. If it
+   * throws, reading the cluster stops at that snapshot.
    */
   held?(): Promise<void>
   /**
@@ -128,8 +131,8 @@ class ExportPrefetcher {
   }
 
   /**
-   * Reads an export as several bucket ranges. Each page holds the cursor of the next, so only different bucket ranges
-   * can be read concurrently.
+   * Reads an export (a replica's data, frozen for a backup) as several bucket ranges, and yields the pages of each.
+   * Only separate ranges can be read concurrently, because within a range each page holds the cursor of the next.
    */
   async *#readRanges(exported: HeldExport, last: number): AsyncGenerator<Pages> {
     const bucketCount = exported.last - exported.first + 1
@@ -150,8 +153,8 @@ class ExportPrefetcher {
 }
 
 /**
- * Visits the cluster's exports in order. Requests name buckets, never partitions, so splits and merges cannot skip a
- * key or read one twice.
+ * Reads the cluster's keys for a backup, from one partition snapshot (export) after another, in bucket order. Requests
+ * name buckets, never partitions, so splits and merges cannot skip a key or read one twice.
  */
 export async function walk(
   cluster: Cluster,

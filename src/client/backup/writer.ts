@@ -67,8 +67,8 @@ export class BackupWriter {
   }
 
   /**
-   * Writes the keys to the file immediately, as one or more blocks. No key is buffered for a later block, because keys
-   * are subarrays of much larger pages, which they would keep in memory.
+   * Writes the keys to the backup file immediately, as one or more blocks. No key is buffered for a later block,
+   * because keys are subarrays of much larger buffers, which they would keep in memory.
    */
   async keys(keys: readonly SavedKey[], type: 'keys' | 'lost' = 'keys'): Promise<void> {
     for (const block of groupBySize(keys, BLOCK_BYTES_TARGET))

@@ -107,7 +107,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     return this.#add(key, (checked) => ({ op: 'expire', key: checked, expiry: parseTtl('ttl', ttl) }), wasFound)
   }
 
-  /** Removes a key's expiry. The result is whether it exists. */
+  /** Adds an operation that removes a key's expiry. The operation's result is whether the key exists. */
   persist(key: KeyInput): Atomic<Value, Input, Key, [...Results, boolean]> {
     return this.#add(key, (checked) => ({ op: 'persist', key: checked }), wasFound)
   }

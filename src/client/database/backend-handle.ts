@@ -44,7 +44,10 @@ export class BackendHandle {
     }
   }
 
-  /** Makes a request, which ends at once if its signal aborts. @param outcome the outcome to report on abort */
+  /**
+   * Sends a request, which rejects at once if its signal aborts.
+   * @param outcome what the abort error says about the request's effect, such as `unknown` for a write
+   */
   request<Result>({ signal }: RequestOptions, outcome: Outcome, send: () => Promise<Result>): Promise<Result> {
     if (signal?.aborted === true) return Promise.reject(abortError(signal, 'unchanged'))
     return abortable(send(), signal, (aborted) => abortError(aborted, outcome))

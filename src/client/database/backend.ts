@@ -55,7 +55,7 @@ export const isWrite = ({ operations }: Transaction): boolean => operations.some
 export interface OperationResult {
   /** For `get`, the value. For `add`, the sum in decimal. */
   readonly value?: Bytes | undefined
-  /** Set instead of `value` if `get` finds a collection. */
+  /** The type of the Redis collection, set instead of `value` if `get` finds that the key holds one. */
   readonly type?: CollectionType | undefined
   /** The key's revision, for `get`, `set`, `expire` and `persist`. */
   readonly revision?: number | undefined
@@ -65,7 +65,10 @@ export interface OperationResult {
 }
 
 export type TransactionResponse =
-  /** `results` is undefined if the transaction was retried, and the cluster has not kept its first result. */
+  /**
+   * The transaction was committed. `results` is undefined if this was a retry, and the cluster has not kept the results
+   * of the original attempt.
+   */
   | { readonly kind: 'committed'; readonly revision: number; readonly results: readonly OperationResult[] | undefined }
   /** The check with this index failed. `revision` is that of its key, or 0 if the key is absent. */
   | { readonly kind: 'conflict'; readonly check: number; readonly revision: number }
@@ -133,8 +136,8 @@ export interface StoredChange extends StoredEntry {
 }
 
 /**
- * An event of a watch, like `WatchEvent` in `src/ports/store-api.ts`. A watch without `since` begins with a `mark`
- * event.
+ * An event of a watch, like `WatchEvent` in `src/ports/store-api.ts`. A `mark` event carries only a position from which
+ * the watch can be resumed. A watch without the option `since` begins with one.
  */
 export type StoreEvent =
   | { readonly kind: 'changes'; readonly changes: readonly StoredChange[]; readonly position: string | undefined }

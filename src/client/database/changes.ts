@@ -34,7 +34,10 @@ export class WatchPositionTracker {
   #position: string | undefined
   /** Whether the watch is receiving a snapshot of the present state: between the events `reset` and `current`. */
   #isInState = false
-  /** The changes received on this connection since the last resume position (`#position`). */
+  /**
+   * Identifies the changes received since the last resume position (`#position`). A reconnect would deliver them again,
+   * so they are remembered in order to drop the duplicates.
+   */
   #recent: string[] = []
   /**
    * How many redeliveries of each change are expected after a reconnect. It is a count, because a transaction may
@@ -69,8 +72,9 @@ export class WatchPositionTracker {
     }
     const { position } = event
     const changes = event.kind === 'changes' ? event.changes.filter((each) => this.#isNew(each, position)) : undefined
-    // Advances only to a new position. The final event of a watch may repeat the previous position; the changes since
-    // then will be redelivered, so they must stay remembered for deduplication.
+    // Advancing the resume position forgets the recent changes that are kept for deduplication, so do it only if the
+    // position is new. A watch's final event may repeat the previous position. The changes since then will be
+    // redelivered, and must still be recognized as duplicates.
     if (position !== undefined && position !== this.#position) this.#reach(position)
     if (changes === undefined) return event
     return changes.length === 0 && position !== undefined

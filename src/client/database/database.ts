@@ -117,14 +117,14 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return new Database({ ...this.#view, database: checkDatabase(number) })
   }
 
-  /** A view whose values are bytes. */
+  /** Returns a handle to the same database that reads and writes values as raw bytes. */
   bytes(): Database<Uint8Array, Uint8Array | string, Key> {
     return new Database({ ...this.#view, encoding: BYTES })
   }
 
   /**
-   * A view that returns keys and channels as bytes instead of strings. Use it if they may not be valid UTF-8. As
-   * arguments, every view accepts keys as bytes.
+   * Returns a handle to the same database that returns keys and channels as bytes instead of strings. Use it if they
+   * may not be valid UTF-8. As arguments, keys can always be given as bytes.
    */
   byteKeys(): Database<Value, Input, Uint8Array> {
     return new Database({ ...this.#view, decodeKey: bytesOf })
@@ -424,8 +424,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   ): Promise<Result> {
     checkFunction('work', work)
     const lock = await this.acquire(key, options)
-    // A failed release request does not count as a lost lock, because the lock was still held according to the local
-    // clock.
+    // `release` resolves to false if the lock had been lost. If the release request itself fails, treat the lock as not
+    // lost, because it had not expired according to the local clock.
     const release = (): Promise<boolean> => lock.release().catch(() => true)
     let result: Result
     try {

@@ -1,4 +1,4 @@
-/** How a view turns its values into bytes and back. */
+/** Value encodings: how the client converts an application's values to bytes and back. */
 import { checkValue, describe, invalidArgument, isBytes, mustBe } from './arguments.js'
 import { bytesOf, quoteKey, textOf } from './bytes.js'
 import type { Bytes } from './bytes.js'
@@ -164,7 +164,8 @@ export function jsonEncoding<Value>(schema: Schema<unknown, Value> | undefined):
       }
       return andThen(encodeChecked(output, SCHEMA_ADVICE), (encoded) => {
         if (replaced === undefined) return encoded
-        // Decodes the stored value afresh for each use, because the caller and the schema may mutate objects.
+        // The stored value is decoded again for each use, because the caller and the schema may mutate the decoded
+        // objects.
         return andThen(parse(schema, decodeJson(replaced, ''), invalid), (read) => {
           const merged = keepUnknownFields(name, { stored: decodeJson(replaced, ''), read, next: output })
           return merged === output ? encoded : encodeChecked(merged, STRIPPED_ADVICE)

@@ -2,7 +2,7 @@
 import { GoKeyDbError, isTemporary } from './errors.js'
 import { backoffMs, sleep } from './time.js'
 
-/** Emitted each time a stream has to fail over to another node. */
+/** Emitted each time a watch or subscription has to fail over to another node. */
 export interface Interruption {
   readonly kind: 'interrupted'
   readonly reason: string
@@ -32,8 +32,9 @@ export async function* follow<Received, Event>(
       }
     } catch (error) {
       if (isOver()) return
-      // Reconnects at once if the credential expired mid-stream: a signature lasts a minute, and the next request has a
-      // new one. With an expired token, that request fails too.
+      // Reconnect at once if the credential expired mid-stream. A credential signed with a node key lasts only a
+      // minute, and the next request gets a new one. If instead a token has expired, that request fails too, and its
+      // error is thrown.
       if (hasReceived && error instanceof GoKeyDbError && error.code === 'unauthorized') continue
       if (!isTemporary(error) || !hasBegun) throw error
       reason = error.message

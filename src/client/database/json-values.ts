@@ -17,7 +17,7 @@ export const formatPath = (path: readonly PropertyKey[]): string =>
 
 const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null
 const hasToJson = (value: Fields): boolean => typeof value['toJSON'] === 'function'
-/** Whether JSON stores the value field by field. */
+/** Whether the value is a plain object without `toJSON`, so that JSON stores it field by field. */
 const isRecord = (value: unknown): value is Fields => isObject(value) && tagOf(value) === 'Object' && !hasToJson(value)
 const fieldOf = (value: Fields, name: string): unknown => (Object.hasOwn(value, name) ? value[name] : undefined)
 
@@ -85,8 +85,9 @@ export function keepUnknownFields(name: string, { stored, read, next }: Versions
     const element: unknown = read[index]
     const merged = keepUnknownFields(name, { stored: stored[index], read: element, next: element }, [...path, index])
     if (Object.is(merged, element)) continue
-    // The element must be unchanged in `next`, and must also match the stored element at this index, because the schema
-    // itself may have sorted or filtered the array.
+    // The stored element has fields that the schema does not know. They can be kept only if the element is unchanged in
+    // `next`, and also matches the stored element at this index, because the schema itself may have sorted or filtered
+    // the array.
     if (findDifference(next[index], element) !== undefined || !isSameElement(stored[index], element))
       throw invalidArgument(
         name,

@@ -59,7 +59,10 @@ export async function takeLease(request: LeaseRequest): Promise<Lease | number> 
   return response.kind === 'conflict' ? response.revision : new Lease(request, revision, sentMs)
 }
 
-/** A held key that renews itself until it is released, dropped or lost. */
+/**
+ * A key with a time to live that this client owns, as for a lock. The client keeps renewing the time to live until the
+ * lease is released, dropped or lost.
+ */
 export class Lease {
   readonly revision: number
   readonly #request: LeaseRequest

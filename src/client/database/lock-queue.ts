@@ -13,7 +13,10 @@ import { after, linkSignals, sleep } from './time.js'
 
 /** The size of the suffix that a waiter's key adds to the lock's key: `:waiting{HASH}:` and an id. */
 export const WAITER_SUFFIX_BYTES = 40
-/** A waiter polls after this many ms without an event, because the node that it watches may be frozen. */
+/**
+ * A client that waits for a lock polls after this many ms without a watch event, because the node that serves its watch
+ * may be frozen.
+ */
 const READ_AGAIN_MS_MAX = 5000
 
 export interface LockRequest extends LeaseRequest {
@@ -65,7 +68,10 @@ export async function acquireInOrder(request: LockRequest): Promise<Lease | unde
   }
 }
 
-/** Like `takeLease`, but rejects if the existing key is not a lock, because nobody would ever release it. */
+/**
+ * Tries once to acquire a lock by setting its key if absent. Returns the lease, or the revision of the existing key.
+ * Rejects if that key is not a lock, because nobody would ever release it.
+ */
 async function takeLock(request: LockRequest): Promise<Lease | number> {
   const taken = await takeLease(request)
   if (taken instanceof Lease) return taken
@@ -129,8 +135,8 @@ async function awaitChange(
     const request = { database, keys: [key], prefixes: [], withPrevious: false, latestOnly: true }
     for await (const { kind } of followChanges(backend, request, done.signal)) {
       if (kind === 'changes') done.abort()
-      // `news` wakes the polling loop below to read the key, which may have changed before the watch began or was
-      // reset.
+      // Aborting `news` ends the sleep of the polling loop below, so that it reads the key at once. The key may have
+      // changed before the watch began, or while it was being reset.
       else if (!hasBegun || kind === 'current') news.abort()
       hasBegun = true
     }

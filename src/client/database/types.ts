@@ -163,7 +163,10 @@ export type WatchEvent<Value = string, Key = string> = {
    */
   (
     | (Omit<Entry<Value, Key>, 'type'> & { readonly type: 'set'; readonly previous: Value | undefined })
-    /** A collection was created or changed. `previous` is undefined if the old value was a collection. */
+    /**
+     * A Redis collection (hash, list, set and so on) was created or changed. `previous` is the key's old value, and is
+     * undefined if that was a collection too.
+     */
     | (Omit<CollectionEntry<Key>, 'type'> & {
         readonly type: 'collection'
         readonly collectionType: CollectionType
@@ -179,7 +182,7 @@ export type WatchEvent<Value = string, Key = string> = {
       }
     /**
      * `reset`: discard your cached state, because the database was cleared, or the cluster no longer has the changes
-     * that you missed. The present state follows as `set` and `collection`, and is complete at `current`.
+     * that you missed. The present state follows as `set` and `collection` events. A `current` event marks its end.
      */
     | {
         readonly type: 'reset' | 'current'
@@ -203,8 +206,8 @@ export interface SubscribeOptions {
 /** An event of `db.subscribe`, distinguished by `type`. */
 export type SubscriptionEvent<Value = string, Key = string> =
   /**
-   * A message is delivered once for each channel and pattern that matches. `pattern` is undefined for the channel
-   * itself.
+   * A pub/sub message. It is delivered once for each subscribed channel and pattern that it matches. `pattern` is
+   * undefined if it matched a subscription to the channel itself.
    */
   | { readonly type: 'message'; readonly channel: Key; readonly pattern: Key | undefined; readonly value: Value }
   /** Earlier messages may have been missed: reload what depends on them. One failure may cause several gaps. */

@@ -25,7 +25,10 @@ import type { View } from './view.js'
  * database is closed.
  */
 export class Watch<Value = string, Key = string> implements AsyncIterable<WatchEvent<Value, Key>>, AsyncDisposable {
-  /** Resolves once every later write will be reported. A watch begins when it is made, but that takes a moment. */
+  /**
+   * Resolves once the watch is established, so that every later write will be reported. Creating the watch starts this,
+   * but it does not finish immediately.
+   */
   readonly ready: Promise<void>
   readonly #view: View<Value, Key>
   readonly #ended = new AbortController()

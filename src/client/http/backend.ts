@@ -36,7 +36,8 @@ import { ServerEventParser } from './server-events.js'
 import type { ServerEvent } from './server-events.js'
 
 /**
- * The deadline of `clear`: the longest that a node allows. A clear is not retried, and a prefix may have many pages.
+ * The deadline of `clear`, in ms: the longest that a node allows. A clear is not retried, and deleting all keys with a
+ * prefix may take many pages.
  */
 const CLEAR_DEADLINE_MS = 60_000
 /**
@@ -48,7 +49,7 @@ const SILENCE_FACTOR = 2.5
  * A node sends a `mark` event (a resume position that serves as a keep-alive) on each watch at least this often, in ms.
  */
 const MARK_MS_MAX = 10_000
-/** A subscription gets a keep-alive at least this often. */
+/** A node sends a keep-alive on a subscription's stream at least this often, in ms. */
 const KEEP_ALIVE_MS_MAX = 5000
 /** How long the receiving node may wait for the other nodes to confirm a new subscription, in ms. */
 const CONFIRM_MS_MAX = 2000

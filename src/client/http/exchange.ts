@@ -107,7 +107,7 @@ export class HttpExchange {
     throw unexpectedResponse(`HTTP ${status} from ${this.url}`, status < 500 ? 'unchanged' : 'unknown')
   }
 
-  /** Throws the error of a response whose status should have been 200. */
+  /** Reads the response and throws an error for its status. To be called if the status is not the expected 200. */
   async throwError(): Promise<never> {
     throw unexpectedResponse(`HTTP ${(await this.read()).status} from ${this.url}`, 'unknown')
   }

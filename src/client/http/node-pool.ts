@@ -25,18 +25,21 @@ import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
  */
 const SILENCE_FACTOR = 1.2
 /**
- * A request that times out also ends its node's streams, but only after at least this many ms. A shorter timeout does
- * not show that the node is frozen.
+ * If a request to a node times out after at least this many ms, the node counts as frozen, and the client also ends its
+ * open streams from that node. A shorter timeout does not show that the node is frozen.
  */
 const FROZEN_MS_MIN = 1000
 /**
- * A request that its caller aborts causes a failover only after this many ms. An earlier abort says nothing about the
- * node.
+ * If the caller aborts a request that has been waiting for at least this many ms, the client switches to another node.
+ * An earlier abort does not show that the node is slow.
  */
 const SLOW_MS_MIN = 50
 /** How long an unresponsive node is skipped, in ms. */
 const avoidances = exponentialDelays(2000, 60_000)
-/** How often requests refresh the member list, in ms. After a node failure, `LEARN_EVERY_MS_MIN` applies. */
+/**
+ * How often the client refreshes its list of cluster members while it sends requests, in ms. After a node failure, the
+ * shorter `LEARN_EVERY_MS_MIN` applies.
+ */
 const LEARN_EVERY_MS = 30_000
 const LEARN_EVERY_MS_MIN = 1000
 const MEMBERS = { method: 'GET', path: '/v1/members', effect: 'read', deadlineMs: 'none' } as const
@@ -50,7 +53,7 @@ export interface NodePoolOptions extends SenderOptions {
   readonly timeoutMs?: number | undefined
   /** Whether the addresses of the other members are learned. Default: false. */
   readonly discover?: boolean | undefined
-  /** Maps each learned address to the one that requests are sent to. */
+  /** Rewrites each member URL that `discover` finds. Requests are sent to the returned URL. */
   readonly rewriteUrl?: (url: string) => string
 }
 
@@ -77,7 +80,10 @@ export interface Request extends Outgoing {
 export interface Node {
   readonly url: string
   readonly avoidance: Backoff
-  /** The node's watches and subscriptions, which are ended when another request finds it frozen. */
+  /**
+   * The open watch and subscription streams to this node. They are ended if another request finds the node
+   * unresponsive.
+   */
   readonly streams: Set<HttpExchange>
   /**
    * When the member list was last fetched from this node. That also verifies that a discovered address belongs to this

@@ -42,10 +42,13 @@ const SWEEP_MS_MIN = 20
 const JSON_TYPE = { 'content-type': 'application/json' }
 
 interface Call {
-  /** The encoded transaction. Once a write has started, it includes the idempotency slot and sequence number. */
+  /**
+   * The transaction, encoded as JSON. Once a write has started, this includes its idempotency key (slot) and sequence
+   * number.
+   */
   json: string
   readonly length: number
-  /** The idempotency slots of the write's bucket. Undefined for a read. */
+  /** The pool of reusable idempotency keys (slots) for the bucket that this call writes to. Undefined for a read. */
   readonly slots: SlotPool | undefined
   readonly attempts: RetryTracker
   /**
@@ -63,16 +66,19 @@ interface Call {
   stopListening: (() => void) | undefined
   hasBegun: boolean
   /**
-   * The retry deadline on the wall clock, because the cluster's idempotency record can expire while this machine
-   * sleeps.
+   * The time after which the call must not be retried, on the wall clock. A monotonic clock would not do: it stops
+   * while this machine sleeps, but the cluster's record that deduplicates the retries still expires.
    */
   wallEndMs: number
   slot: number
-  /** The request in flight that carries this call. */
+  /** The batched HTTP request in flight that contains this call, if any. */
   flight: InFlightRequest | undefined
 }
 
-/** The idempotency slots of one bucket. They are reused last in, first out, so that the cluster keeps few records. */
+/**
+ * The idempotency slots of one bucket. A slot is a number under which the cluster remembers a write, so that a retry is
+ * not applied twice. Free slots are reused last in, first out, because the cluster stores a record per slot used.
+ */
 interface SlotPool {
   readonly free: number[]
   count: number
@@ -82,7 +88,7 @@ interface InFlightRequest {
   readonly url: string
   /** The number of calls in this HTTP request that still wait for their response. */
   openCount: number
-  /** Aborts when all calls of this request have been abandoned. */
+  /** Aborts this batched HTTP request once no caller waits for any of the calls in it. */
   readonly abandoned: AbortController
 }
 
@@ -109,8 +115,8 @@ export class RequestBatcher {
   #inFlightCount = 0
   #inFlightLength = 0
   /**
-   * When a call last completed, or else when the queue was first flushed; Infinity before that. An unsent call with the
-   * default timeout counts its timeout from this time.
+   * When the queue last made progress: when a call last completed, or else when the queue was first flushed. Infinity
+   * before that. For a call that is still queued, the default timeout runs from this time.
    */
   #movedAtMs = Infinity
   #isFlushDue = false
@@ -205,7 +211,8 @@ export class RequestBatcher {
   }
 
   /**
-   * Counts a call as in flight, and gives a write its idempotency slot.
+   * Counts a call as in flight. A write also gets a reusable idempotency key (a slot) and a sequence number, so that it
+   * can be retried safely.
    * @returns false if too much is in flight already
    */
   #begin(call: Call, wallNow: number): boolean {
@@ -274,7 +281,10 @@ export class RequestBatcher {
     }
   }
 
-  /** Resolves calls from these response lines. @returns the failed calls */
+  /**
+   * Resolves the batched calls for which these lines of the HTTP response have results.
+   * @returns the calls that failed
+   */
   #resolveCalls(
     lines: readonly string[],
     calls: readonly Call[],

@@ -10,8 +10,8 @@ import type { WriteOutcome } from './history-verifier.js'
  */
 const DEADLINE_MS = 2000
 /**
- * The client-side timeout of a request, in ms. When a frozen node is resumed, the client is therefore still waiting for
- * the requests that it sent to that node during the last `SILENCE_MS`.
+ * How long the client waits for a response before it gives up on a request, in ms. So if a frozen node is resumed, the
+ * client still accepts its responses to the requests of the last `SILENCE_MS`.
  */
 const SILENCE_MS = 3000
 

@@ -6,7 +6,10 @@ import type { CheckReport, LabNodeState } from './report.js'
 
 /** The interval at which the workload starts one write and one read: 40 of each per second. */
 const TICK_MS = 25
-/** A key that the check could not delete expires after this time. */
+/**
+ * The time to live of the keys that the consistency check writes, in ms, so that keys which it fails to delete do not
+ * stay.
+ */
 export const TTL_MS = 600_000
 /** A key that is this old is no longer verified, because it may expire before a read is served. */
 const VERIFIABLE_MS_MAX = TTL_MS - 60_000
@@ -78,7 +81,10 @@ export class ConsistencyCheckWorkload {
     return { state: this.#state, prefix: this.#prefix, ...this.#verifier.counts() }
   }
 
-  /** Stops writing, reads the last writes again, and deletes them. */
+  /**
+   * Ends the workload gracefully: stops writing, verifies the most recent writes by reading them back, and deletes
+   * their keys.
+   */
   finish(): void {
     if (this.#state !== 'running') return
     this.#state = 'finishing'
@@ -198,7 +204,11 @@ export class ConsistencyCheckWorkload {
     return due
   }
 
-  /** Re-reads earlier writes, then verifies and deletes those whose read succeeded. @returns how many were verified */
+  /**
+   * Reads the keys of earlier writes again. Each key whose read succeeds is checked against the write, and then
+   * deleted.
+   * @returns the number of keys that were checked
+   */
   async #readAgain(entries: readonly Entry[]): Promise<number> {
     const node = this.#nextHealthyNode()
     const responses = await this.#world.client.getMany(

@@ -16,11 +16,11 @@ import type { Layout } from './scenario.js'
  */
 export const OWN_FAULT_MS = 5000
 /**
- * If a node relays a request for a fault of itself, the fault is delayed by at most this long, so that the node can
- * deliver the response first.
+ * A request to inject a fault may arrive through the very node that the fault will hit. The fault is then delayed by at
+ * most this many ms, so that the node can deliver the response first.
  */
 export const DELIVERY_MS_MAX = 1000
-/** The consistency check stops when no client has called the lab for this long. */
+/** The lab's background consistency check stops when no client has sent a request to the lab for this many ms. */
 export const UNWATCHED_MS_MAX = 30_000
 /** Beyond this number, the oldest faults that have ended are forgotten. */
 export const FAULTS_MAX = 200
@@ -68,8 +68,8 @@ interface ActiveFault {
   readonly fault: Entry
   timer: Timer | undefined
   /**
-   * Set while the fault waits to be injected: the id of the lab call that requested it. The affected node relayed that
-   * call itself, and must first deliver the response to its client.
+   * Set while the fault waits to be injected: the id of the call that requested it. The client sent that call through
+   * the very node that the fault will hit, so the node must deliver the response first.
    */
   awaitedId: number | undefined
 }
@@ -77,8 +77,8 @@ interface ActiveFault {
 const rejected = (reason: string): KvErrorDetail => ({ code: 'change_rejected', reason })
 
 /**
- * The supervisor's side of the fault lab: it serves the calls that nodes relay, and remembers what was done
- * (`DESIGN.md`).
+ * The fault injection service (fault lab) in the supervisor process of `gokeydb local`. It executes the lab requests
+ * that nodes forward to it, and records the injected faults (`DESIGN.md`).
  */
 export class FaultLab {
   readonly #world: LabWorld
@@ -94,7 +94,7 @@ export class FaultLab {
     this.#startMs = world.nowMs()
   }
 
-  /** Takes a message from the ipc channel of the node `from`. */
+  /** Handles a message that the process of node `from` has sent over its IPC channel. */
   receive(from: string, message: unknown): void {
     if (!isLabMessage<ToSupervisor>(message)) return
     if (message.lab === 'call') {
@@ -180,8 +180,8 @@ export class FaultLab {
   }
 
   /**
-   * Starts a fault, or returns why it is rejected.
-   * @param ownId the id of the lab call that requests the fault, if the affected node relayed that call itself
+   * Injects a fault into a node, or returns why the fault is rejected.
+   * @param ownId the id of the request for this fault, if that request arrived through the affected node itself
    */
   #cause(
     { kind, node, forMs }: Extract<LabCall, { readonly do: 'fault' }>,
@@ -337,7 +337,7 @@ export class FaultLab {
     return kind === undefined ? this.#world.processes.stateOf(name) : STATE_BY_KIND[kind]
   }
 
-  /** Whether a client can reach the lab through this node, now or in a moment. */
+  /** Whether the node `name` can forward a client's calls to the fault lab, now or as soon as it has started. */
   #canRelay(name: string): boolean {
     const state = this.#stateOf(name)
     return state === 'running' || state === 'starting' || state === 'cut'

@@ -35,7 +35,10 @@ export class HistoryVerifier {
     this.#counts[outcome]++
   }
 
-  /** Verifies a read through `node`, right after the write was acknowledged. */
+  /**
+   * Checks that a read through `node`, made right after the write was acknowledged, returned (`found`) the written
+   * value.
+   */
   read({ key, value, node: writer }: Write, node: string, found: string | undefined): void {
     this.#counts.reads++
     if (found !== value)
@@ -46,8 +49,8 @@ export class HistoryVerifier {
   }
 
   /**
-   * Verifies the last read of a key, when the faults around its write are over. A write with an unknown outcome may or
-   * may not be there.
+   * Verifies the final read of a written key, made after the faults around the write are over. An acknowledged write
+   * must be found, a rejected one must not, and one with an unknown outcome may or may not be.
    */
   recordAudit({ key, value, node, outcome }: Write, found: string | undefined): void {
     if (outcome === 'acknowledged') {
@@ -59,7 +62,10 @@ export class HistoryVerifier {
     }
   }
 
-  /** Counts a write that will never be read back, unless its outcome is unknown anyway. */
+  /**
+   * Counts a write as unverified, because its key will never be read back. Writes with an unknown outcome are not
+   * counted, because they could not be verified anyway.
+   */
   recordUnverified({ outcome }: Write): void {
     if (outcome !== 'unknown') this.#counts.unverified++
   }

@@ -1,14 +1,17 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import type { FaultKind, LabReport } from './report.js'
 
-/** A client's request to the lab. */
+/** A client's request to the fault lab, which injects faults into a local cluster. */
 export type LabCall =
   | { readonly do: 'report' }
   | { readonly do: 'fault'; readonly kind: FaultKind; readonly node: string; readonly forMs: number | undefined }
   /** Without `node`, repairs all nodes. */
   | { readonly do: 'repair'; readonly node: string | undefined }
   | { readonly do: 'start-check' | 'stop-check' | 'clear' }
-  /** `partitions` is the current partition count, if the node knows it. */
+  /**
+   * Requests a simulator scenario that replays the lab's faults. `partitions` is the current partition count, if the
+   * node knows it.
+   */
   | { readonly do: 'scenario'; readonly partitions: number | undefined }
 
 export type LabResponse =
@@ -27,7 +30,7 @@ export type ToNode =
 
 export type ToSupervisor =
   | { readonly lab: 'call'; readonly id: number; readonly call: LabCall }
-  /** The response to a call that caused a fault has been written to the client's socket. */
+  /** The node has written the response to the fault injection request `id` to the client's socket. */
   | { readonly lab: 'delivered'; readonly id: number }
 
 /**

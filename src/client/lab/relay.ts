@@ -14,7 +14,7 @@ const OVERLOADED: LabResponse = {
   detail: { code: 'overloaded', reason: 'too many requests wait for "gokeydb local"', retryAfterSeconds: 1 }
 }
 
-/** A node's end of its ipc channel. */
+/** A node's end of the IPC channel to the supervisor process that injects faults. */
 export interface Channel {
   send(message: ToSupervisor): void
   onMessage(listener: (message: unknown) => void): void
@@ -55,8 +55,8 @@ export class LabRelay {
       clearTimeout(timer)
       this.#waiting.delete(id)
       callback(response)
-      // Tells the supervisor that the fault may begin, one event loop iteration later, when the response is in the
-      // client's socket.
+      // Tell the supervisor process that it may inject the requested fault. Wait one event loop iteration first, so
+      // that the response is already in the client's socket when the fault hits this node.
       if (call.do === 'fault')
         setImmediate(() => {
           this.#channel.send({ lab: 'delivered', id })
@@ -72,7 +72,10 @@ export class LabRelay {
   }
 }
 
-/** The relay of this process, or undefined if it has no ipc channel. */
+/**
+ * Creates the relay that forwards fault lab calls from this node to its parent process, `gokeydb local`. Returns
+ * undefined if this process has no IPC channel.
+ */
 export function openRelay(): LabRelay | undefined {
   if (!process.connected) return undefined
   const relay = new LabRelay({

@@ -19,7 +19,10 @@ export interface Fault {
   readonly pauseMs: number | null
 }
 
-/** `stopped`: the process has ended, but not by the lab. `by_hand`: it runs in a process that a user started. */
+/**
+ * The state of a node in the fault lab. `stopped`: its process has ended, but the lab did not kill it. `by_hand`: the
+ * node runs in a process that a user started.
+ */
 export type LabNodeState = 'running' | 'starting' | 'killed' | 'frozen' | 'cut' | 'stopped' | 'by_hand'
 
 /**
@@ -41,7 +44,10 @@ export interface CheckCounts {
    */
   readonly foundAgain: number
   readonly stayedAbsent: number
-  /** Writes that could not be read again before the check ended or their keys expired. */
+  /**
+   * The number of writes that the consistency check could not read back for confirmation before it ended or their keys
+   * expired.
+   */
   readonly unverified: number
   readonly violations: Readonly<Record<ViolationKind, number>>
   /** Descriptions of the first consistency violations that were found, one sentence each. */
@@ -49,7 +55,9 @@ export interface CheckCounts {
 }
 
 export interface CheckReport extends CheckCounts {
-  /** `finishing`: the check reads its last writes again, and deletes its keys. */
+  /**
+   * The state of the lab's consistency check. While `finishing`, it reads its last writes back and deletes its keys.
+   */
   readonly state: 'running' | 'finishing' | 'stopped'
   /** The prefix of all keys that the lab's consistency check writes. */
   readonly prefix: string
@@ -60,7 +68,10 @@ export interface LabReport {
   /** The name of the node that sent this report. */
   readonly node: string
   readonly nowMs: number
-  /** How long a kill or a freeze of the responding node (`node`) lasts if the request gives no duration. */
+  /**
+   * How long an injected kill or freeze lasts if it targets the node that serves this report (`node`), and the request
+   * gives no duration.
+   */
   readonly ownFaultSeconds: number
   /** `note` says why a node has stopped by itself, or what the lab can do with one that was started by hand. */
   readonly nodes: ReadonlyArray<{ readonly name: string; readonly state: LabNodeState; readonly note: string | null }>
@@ -68,7 +79,7 @@ export interface LabReport {
   readonly faults: readonly Fault[]
   /** The report of the running consistency check, or else of the last one. */
   readonly check: CheckReport | null
-  /** Why `GET /v1/lab/scenario` would be rejected, or null. */
+  /** The reason why `GET /v1/lab/scenario` would be rejected at the moment, or null if it would succeed. */
   readonly scenarioError: string | null
 }
 

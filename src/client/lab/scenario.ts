@@ -4,8 +4,8 @@ import type { Fault } from './report.js'
 const NODES_MAX = 16
 const FIRST_STEP_MS = 2000
 /**
- * Caps the gap between two scenario steps while no fault is active. The scenario also runs this long after its last
- * step.
+ * The longest gap between two steps of a generated simulator scenario while no fault is active. The scenario also runs
+ * this long after its last step.
  */
 export const IDLE_MS_MAX = 5000
 /**
@@ -78,7 +78,10 @@ export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: nu
   ].join('\n')
 }
 
-/** The start and end events of the faults, sorted, with their real times converted to times in the scenario. */
+/**
+ * The start and end events of the injected faults, sorted. Their real times are converted to times in the simulator's
+ * scenario, in which long gaps between events are shortened.
+ */
 function buildEvents(faults: readonly Fault[], nowMs: number): Event[] {
   const lastMs = Math.max(...faults.map(({ atMs, endedAtMs }) => endedAtMs ?? atMs))
   const overMs = Math.max(nowMs, lastMs + IDLE_MS_MAX)

@@ -54,7 +54,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   readonly database: number
   readonly #backend: HttpBackend
   readonly #splits: boolean
-  /** The requests that `close` waits for. */
+  /** The requests in flight. `close` waits for them. */
   readonly #running = new Set<Promise<unknown>>()
 
   /**

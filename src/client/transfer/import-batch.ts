@@ -60,7 +60,7 @@ export interface Elements extends Omit<Entry, 'value' | 'part'> {
   readonly isLast: boolean
 }
 
-/** Which keys of a source are wanted, and where they go. */
+/** Which keys an import takes from its source, and into which database it writes them. */
 export interface Selection {
   /** Only keys with this prefix are imported. Empty for all keys. */
   readonly prefix: Buffer
@@ -102,7 +102,10 @@ export class ImportBatch {
     this.#selection = selection
   }
 
-  /** Accepts or rejects an entry, or skips it if it is not selected. */
+  /**
+   * Adds a key from the import source to the batch. The key is rejected if it is invalid, and skipped if the import's
+   * selection excludes it.
+   */
   add(entry: Entry, line?: number): void {
     const { key, value, expiresAtMs } = entry
     if (!this.admits(entry, value.length, line)) return
@@ -112,7 +115,7 @@ export class ImportBatch {
   }
 
   /**
-   * Like `add`, for a chunk of a collection's elements.
+   * Adds a chunk of a collection's elements to the import batch, as `add` does for a plain key.
    * @returns false if the collection is skipped or rejected. The caller must then leave out its later elements
    */
   addElements(given: Elements, line?: number): boolean {

@@ -35,7 +35,10 @@ export const INITIAL_EXPECTING_PHASE: ExpectingPhase = {
   proposal: undefined
 }
 
-/** Handles an input on a node that was started with `expect`, and has no cluster yet. */
+/**
+ * Advances the bootstrap state machine by one input, on a node that has no cluster yet and was started with `--expect
+ * N` (wait for N nodes).
+ */
 export function stepExpecting(
   setup: BootstrapSetup,
   before: BootstrapRecord,
@@ -113,7 +116,10 @@ function summarizeStatus(setup: BootstrapSetup, record: BootstrapRecord, phase: 
 }
 
 export interface BootstrapAssessment {
-  /** Why this node can neither propose nor promise, based on local knowledge. Empty if nothing blocks it. */
+  /**
+   * Why this node can neither propose a new cluster nor promise to join a proposed one, based on local knowledge. Empty
+   * if nothing blocks it.
+   */
   readonly blocker: string
   /**
    * Whether this node has promised to join a proposed cluster and may be stuck with that promise. Only the proposer can
@@ -121,14 +127,15 @@ export interface BootstrapAssessment {
    */
   readonly isStranded: boolean
   /**
-   * The bootstrap peers that can accept this node's proposal, sorted by peer id. A proposal needs a promise from each.
+   * The peers that can accept this node's proposal to bootstrap a cluster, sorted by peer id. As in Paxos, the proposal
+   * first needs a promise, and here it needs one from each of them.
    */
   readonly partners: readonly BootstrapPeer[]
   /** Whether this node is ready to propose a cluster: nothing blocks it, and enough peers can accept. */
   readonly isCandidate: boolean
   /**
-   * The node that should propose the cluster. It is chosen among this node and its bootstrap peers, from those that are
-   * ready to propose.
+   * The node that should propose the bootstrap of a new cluster. It is chosen among this node and the peers that it is
+   * bootstrapping with, from those that are ready to propose.
    */
   readonly preferredProposer: PeerId | undefined
 }

@@ -17,7 +17,10 @@ import {
 type Proposing = Extract<BootstrapPhase, { readonly kind: 'proposing' }>
 type Settled = Extract<BootstrapPhase, { readonly kind: 'promised' | 'joining' | 'gathering' | 'member' }>
 
-/** Whether this node will no longer propose or bootstrap a cluster as the first-listed node. */
+/**
+ * The first node in the configuration file proposes and bootstraps the cluster. Returns whether a node in this phase
+ * will no longer do so.
+ */
 function isSettled(phase: BootstrapPhase): phase is Settled {
   return phase.kind !== 'waiting' && phase.kind !== 'proposing'
 }
@@ -90,8 +93,8 @@ export function stepProposing(
 const PROVING_CODES: ReadonlySet<string> = new Set(['bootstrap_rejected', 'foreign_cluster'])
 
 /**
- * Proposes the new cluster to a node from the configuration file that has connected and belongs to no cluster. The
- * cluster's id is durable before it is first sent.
+ * Called when a node that is listed in the configuration file has connected, and belongs to no cluster. Proposes the
+ * new cluster to that node. The cluster's id is durable before it is first sent.
  */
 function onHello(
   setup: BootstrapSetup,
@@ -147,8 +150,8 @@ function resendProposals(setup: BootstrapSetup, state: BootstrapState, phase: Pr
 }
 
 /**
- * Bootstraps the cluster once all other nodes have accepted, or once enough have accepted and the grace period is over.
- * The nodes that have accepted are members in the first cluster map.
+ * Bootstraps the cluster once all other nodes have accepted this node's bootstrap proposal, or once enough have and the
+ * grace period for the rest is over. The nodes that have accepted are members in the first cluster map.
  */
 function bootstrapOrWait(setup: BootstrapSetup, state: BootstrapState, phase: Proposing, nowMs: number): BootstrapStep {
   const { clusterId, acceptances, majorityAtMs } = phase
@@ -189,8 +192,9 @@ function contend(state: BootstrapState, peer: PeerId, contender: ClusterId): Boo
 }
 
 /**
- * Handles a peer that has accepted a rival cluster, or belongs to one, by proposing this node's cluster in place of the
- * rival. The peer rejects this only if it already belongs to the rival.
+ * Handles a peer that has accepted the bootstrap proposal of another cluster (`accepted`), or belongs to that cluster.
+ * Proposes this node's cluster to the peer as a replacement. The peer rejects this only if it is already a member of
+ * the other cluster.
  */
 function supersede(setup: BootstrapSetup, state: BootstrapState, peer: PeerId, accepted: ClusterId): BootstrapStep {
   const {

@@ -18,19 +18,22 @@ import type { GivenZones } from './member-steps.js'
  */
 export type BootstrapRole = 'first-listed' | 'named' | 'lone' | 'joiner' | 'expecting'
 
-/** A node that could be a member in a first map, as its handshake describes it. */
+/** A node that could be one of the initial members of a new cluster, as its handshake describes it. */
 export interface BootstrapNode {
   readonly zones?: GivenZones | undefined
   readonly peer: PeerId
   readonly name: NodeName
-  /** The highest cluster version that the node knows. */
+  /** The highest cluster version (feature level) that the node's release supports. */
   readonly clusterVersion: number
 }
 
 /** The status that a node sends to its bootstrap peers, without the list of its neighbours. */
 export type OwnStatus = Omit<BootstrapStatus, 'kind' | 'neighbours'>
 
-/** A connected node that was started with `expect` and has no cluster either, with its last status. */
+/**
+ * A connected node that was started with `--expect` and, like this node, has no cluster yet. Includes the last
+ * bootstrap status that it sent.
+ */
 export interface BootstrapPeer extends BootstrapNode {
   readonly status: OwnStatus
 }
@@ -80,11 +83,14 @@ export interface BootstrapSetup {
 }
 
 /**
- * A node's promises to the others while a cluster is bootstrapped. They are durable before a message that relies on
- * them is sent.
+ * A node's stored state in the protocol that bootstraps a cluster: what it has proposed and accepted. The record is
+ * durable before a message that relies on it is sent.
  */
 export interface BootstrapRecord {
-  /** The only cluster id that this node ever proposes. Only set on the first-listed node. */
+  /**
+   * The only cluster id that this node ever proposes. Set only on the node that is listed first in the configuration
+   * file.
+   */
   readonly proposed: ClusterId | undefined
   /**
    * The cluster id that this node has accepted. A proposal of another cluster replaces this id only if the proposal
@@ -93,9 +99,10 @@ export interface BootstrapRecord {
    */
   readonly accepted: ClusterId | undefined
   /**
-   * A rival cluster that was proposed and might have been bootstrapped. The first-listed node sets this field when it
-   * learns of a rival. Another node sets it to the cluster that it had accepted, when it accepts a different one. While
-   * this field is set, all nodes have to accept a proposal, not only a majority.
+   * The id of a competing cluster that was proposed and might already have been bootstrapped. The node listed first in
+   * the configuration sets this field when it learns of such a cluster. Any other node sets it to the cluster that it
+   * had accepted before, when it accepts a different one. While this field is set, all nodes have to accept a proposal,
+   * not only a majority.
    */
   readonly contender: ClusterId | undefined
   /** How many proposals this node has made as an `expecting` node. Absent if it has made none. */
@@ -110,11 +117,11 @@ export interface BootstrapRecord {
 /** The bootstrap state that this node reads from its disk when it starts. */
 export interface StoredBootstrapState {
   readonly record: BootstrapRecord
-  /** The bootstrapped cluster whose map this node holds. */
+  /** The id of the cluster whose map this node has stored. Undefined if the node has no cluster map yet. */
   readonly clusterId: ClusterId | undefined
 }
 
-/** The phase of an `expecting` node until it has a cluster. */
+/** The bootstrap phase of a node that was started with `--expect`, while it gathers peers and has no cluster yet. */
 export interface ExpectingPhase {
   readonly kind: 'gathering'
   readonly bootstrapPeers: ReadonlyMap<PeerId, BootstrapPeer>
@@ -146,13 +153,13 @@ export type BootstrapPhase =
       readonly kind: 'proposing'
       readonly clusterId: ClusterId
       /**
-       * The nodes in the configuration file that have introduced themselves to this process with a handshake. The
-       * proposal is sent to these nodes, and retried.
+       * The nodes in the configuration file from which this process has received a handshake. The proposal to bootstrap
+       * the cluster is sent to these nodes, and retried.
        */
       readonly introduced: ReadonlyMap<NodeName, PeerId>
       /** Nodes of the configuration that have accepted the proposal. Their acceptance is durable. */
       readonly acceptances: ReadonlyMap<NodeName, PeerId>
-      /** The zones of the nodes that have accepted. */
+      /** The zones of the nodes that have accepted this node's proposal of a new cluster. */
       readonly zones?: ReadonlyMap<NodeName, GivenZones>
       /** For each peer that has accepted another cluster before, the id of that cluster. */
       readonly promised: ReadonlyMap<PeerId, ClusterId>
@@ -203,8 +210,8 @@ export type BootstrapInput =
       readonly zones?: GivenZones
     }
   /**
-   * `isBootstrapped` is true if the peer is a member of cluster `clusterId`, as opposed to having only accepted its
-   * proposal.
+   * A peer has rejected this node. `isBootstrapped` is true if the peer is a member of cluster `clusterId`, as opposed
+   * to having only accepted the proposal to form it.
    */
   | {
       readonly kind: 'rejection'
@@ -218,9 +225,9 @@ export type BootstrapInput =
   | { readonly kind: 'tick' }
 
 /**
- * An action that the caller has to execute. The order matters: the message of a `send`, `announce` or `offer-map` may
- * be sent only when every `persist`, `bootstrap` and `adopt` before it is durable. If a message contains a promise, the
- * `persist` of that promise is in the same step.
+ * An action that the caller of the bootstrap state machine has to execute. The order matters: the message of a `send`,
+ * `announce` or `offer-map` may be sent only when every `persist`, `bootstrap` and `adopt` before it is durable. If a
+ * message promises to join a proposed cluster, the same list of actions has the `persist` that stores the promise.
  */
 export type BootstrapEffect =
   | { readonly kind: 'persist'; readonly record: BootstrapRecord }
@@ -251,7 +258,7 @@ export interface BootstrapStep {
  */
 export const BOOTSTRAP_GRACE_MS = 1500
 /**
- * How long the first-listed node waits before it resends unacknowledged proposals, in ms. A full queue might have
- * dropped them.
+ * The node that is listed first in the configuration file proposes the cluster's bootstrap. It resends unacknowledged
+ * proposals after this many ms, because a full send queue might have dropped them.
  */
 export const PROPOSAL_RETRY_MS = 1000

@@ -40,8 +40,8 @@ export function startBootstrap(setup: BootstrapSetup, stored: StoredBootstrapSta
   if (promise !== undefined && (role === 'named' || isAlone)) return at({ kind: 'promised', clusterId: promise })
   switch (role) {
     case 'expecting':
-      // An earlier start with a configuration file may have accepted a cluster's proposal. That promise remains
-      // binding.
+      // In an earlier start with a configuration file, this node may have promised to join a cluster that another node
+      // proposed. That promise remains binding.
       return at(
         promise === undefined || promise === record.promised?.map.clusterId
           ? INITIAL_EXPECTING_PHASE
@@ -184,8 +184,8 @@ function handleProposal(
 }
 
 /**
- * Handles an acceptance that came too late for the peer to be in the first map. The peer gets the map, and will then
- * request membership.
+ * Handles a peer's acceptance of a bootstrap proposal that came too late for the peer to be in the first cluster map.
+ * The peer is sent the map, and will then request membership.
  */
 function handleLateAcceptance(state: BootstrapState, { peer, clusterId }: Input<'acceptance'>): BootstrapEffect[] {
   const { phase } = state
@@ -216,8 +216,8 @@ function withdraw({ record, phase }: BootstrapState, peer: PeerId, clusterId: Cl
 }
 
 /**
- * Handles a rejection. If it says that the proposer has withdrawn the cluster id that this node accepted, this node
- * clears its acceptance.
+ * Handles a peer's rejection of this node during bootstrap. If it says that the proposing node has withdrawn the
+ * cluster id that this node accepted, this node clears its acceptance.
  */
 function handleRejection(
   setup: BootstrapSetup,
@@ -249,9 +249,10 @@ function handleMap(setup: BootstrapSetup, state: BootstrapState, { peer, map }: 
   if (state.phase.kind === 'member') return { state, effects: [] }
   const error = validateClusterMap(map)
   if (error !== undefined) return rejected(reject(peer, 'configuration_differs', `the map is wrong: ${error}`, own))
-  // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its
-  // cluster by the other names in the configuration file. The first-listed node does not need these names: it learns
-  // the cluster's id from the handshakes of the other nodes, and stores that id in `record.contender`.
+  // A node recognises a map as its own cluster's by the member names in its configuration file. Any of these names
+  // suffices, because the map lacks this node's own name if it replaces a removed member. The node that is listed first
+  // in the file checks only its own name. It also learns the cluster's id from the other nodes' handshakes, and stores
+  // that id in `record.contender`.
   const known = setup.role === 'first-listed' ? [setup.ownName] : setup.names
   const isExpected =
     own !== undefined ||

@@ -72,7 +72,7 @@ export function applyLose(map: ClusterMap, id: MemberId): MapStep {
 type Replacer = (ids: readonly MemberId[]) => MemberId[]
 
 /**
- * Creates a `Replacer`.
+ * Returns a function that replaces each lost member in a list by its successor, or drops it if it has none.
  * @param successors for each lost member, the new member that takes over its name, or undefined if there is none
  */
 const replacer =
@@ -101,8 +101,9 @@ function assignSuccessors(
 }
 
 /**
- * Replaces members in a plan's groups by their successors. Lost members without a successor stay in the groups, like
- * members that have left the cluster. Otherwise a group could become empty, and no map may contain an empty group.
+ * Returns the scaling plan with each lost member in its replica groups replaced by its successor: the new member id
+ * that takes over its name. Lost members without a successor stay in the groups, like members that have left the
+ * cluster. Otherwise a group could become empty, and no cluster map may contain an empty group.
  */
 export function replacedPlan(
   plan: ScalePlan | undefined,
@@ -133,8 +134,8 @@ export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): re
  */
 export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = assignSuccessors(map, lost)
-  // A recovery without lost members restarts Raft groups that disk damage has stopped. Such a command is a duplicate
-  // unless it has a higher term for each group than that group's last recovery.
+  // A `Recover` command that lists no lost members restarts Raft groups that disk damage has stopped. It is ignored as
+  // a duplicate unless it has a higher term for each group than that group's last recovery.
   const isNewRecovery = ({ partition, recovery }: Recover['groups'][number]): boolean =>
     recovery.term > (partitionById(map, partition)?.recovery?.term ?? 0)
   if (lost.length > 0 ? successors.size === 0 : groups.length === 0 || !groups.every(isNewRecovery))
@@ -246,9 +247,9 @@ function mergingPlan(map: ClusterMap): ScalePlan {
 }
 
 /**
- * Two partitions that are being merged must have their replicas on the same members. If the recovery has changed that,
- * a merge that is not decided yet is dropped. If it is decided, the right partition moves to the members of the left
- * one.
+ * Two partitions that are being merged must have their replicas on the same members. If the recovery from quorum loss
+ * has changed that, the merge is dropped, unless it can no longer be cancelled (`sealedAt` is set). In that case the
+ * partition with the higher buckets moves to the members of the other one.
  */
 function repairMerges(partitions: readonly MapPartition[]): MapPartition[] {
   return partitions.map((partition, position) => {

@@ -9,7 +9,10 @@ export type MapOutcome =
   | { readonly rejected: RejectionCode; readonly reason: string }
 
 export interface MapStep {
-  /** The map of the next epoch (version); if nothing has changed, the same object as before. */
+  /**
+   * The cluster map after the command, with its epoch (version) incremented. If the command changed nothing, the same
+   * object as before.
+   */
   readonly map: ClusterMap
   readonly outcome: MapOutcome
 }

@@ -27,9 +27,9 @@ export const SETTING_NAMES: readonly SettingName[] = ['partitions', 'placement']
 export type SettingValues = Readonly<Record<SettingName, string>>
 
 /**
- * A shape (the values of both settings) that refers to nodes by name. Each of `groups` lists nodes that hold replicas
- * of the same partition, the preferred master first. `groups` is empty if the coordinator chooses the nodes itself,
- * `replicaCount` of them for each partition.
+ * A cluster's number of partitions and its replica placement, with nodes identified by name. Each of `groups` lists
+ * nodes that hold replicas of the same partition, the preferred master first. `groups` is empty if the coordinator
+ * chooses the nodes itself, `replicaCount` of them for each partition.
  */
 export interface NamedShape {
   readonly partitionCount: number
@@ -37,7 +37,10 @@ export interface NamedShape {
   readonly groups: ReadonlyArray<readonly string[]>
 }
 
-/** How many characters are reserved for the checksum at the end of a shortened value. */
+/**
+ * The text of a setting's value is shortened if it is too long, and then ends with a checksum of the full text. This
+ * many characters are reserved for that ending.
+ */
 const CHECKSUM_LENGTH_MAX = 24
 
 /**
@@ -68,7 +71,10 @@ export function valuesOf(shape: NamedShape): SettingValues {
   }
 }
 
-/** Replaces the member ids in `shape` by names. The default is the shape that the cluster has or is changing to. */
+/**
+ * A shape is a cluster's partition count and replica placement. Replaces the member ids in `shape` by names. The
+ * default is the shape that the cluster has or is changing to.
+ */
 export const namedShapeOf = (map: ClusterMap, shape: ClusterShape = desiredShapeOf(map)): NamedShape => ({
   ...shape,
   groups: shape.groups.map((group) => group.map((id) => memberById(map, id)?.name ?? `member ${id}`))
@@ -85,9 +91,9 @@ export const fileShapeOf = (
 })
 
 /**
- * The placement that a file requests. Its `names` lists only the nodes in the groups, not every node in the file.
- * Unknown names in that list get added to the cluster map, so listing every node could bring back a member that has
- * left.
+ * The replica placement that a configuration file requests, where each of `groups` is a set of nodes that hold the same
+ * replicas. The result's `names` lists only those nodes, not every node in the file. Unknown names in it get added to
+ * the cluster map, so listing every node could bring back a member that has left.
  */
 export function placementOf(replicaCount: number, groups: ReadonlyArray<readonly NodeName[]>): ConfiguredPlacement {
   const names = [...new Set(groups.flat())]
@@ -98,18 +104,21 @@ export function placementOf(replicaCount: number, groups: ReadonlyArray<readonly
   }
 }
 
-/** The newest request for a setting, regardless of its outcome. */
+/** The newest of the requests to change a cluster setting, whether or not it was accepted. */
 export const newestRequest = (requests: readonly SettingRequest[], setting: SettingName): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting)
 
-/** The request that the cluster follows: the newest accepted one for the setting. */
+/** The operator's request that currently determines a cluster setting: the newest accepted request for that setting. */
 export const followedRequest = (
   requests: readonly SettingRequest[],
   setting: SettingName
 ): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting && request.state === 'accepted')
 
-/** The newest request that came from changing `setting` to `value` in the configuration file of any node. */
+/**
+ * Returns the newest of the setting change `requests` that was caused by editing `setting` to `value` in any node's
+ * configuration file.
+ */
 export const editTo = (
   requests: readonly SettingRequest[],
   setting: SettingName,
@@ -118,9 +127,9 @@ export const editTo = (
   requests.findLast((request) => request.setting === setting && request.source === 'file' && request.value === value)
 
 /**
- * The map's requests, updated for events that are not recorded when they happen: the bootstrap of the cluster, and the
- * cancellation of a plan (the steps towards new settings). In the returned list, the newest accepted request for each
- * setting has the value that the cluster has or is changing to.
+ * The requests to change settings that the cluster map records, updated for two events that it does not record as they
+ * happen: the cluster's bootstrap, and the cancellation of a change in progress (a plan). In the returned list, the
+ * newest accepted request for each setting has the value that the cluster has or is changing to.
  */
 export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
   const values = valuesOf(namedShapeOf(map))
@@ -144,9 +153,9 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
 }
 
 /**
- * Returns the map's requests to change a setting, updated for a cancelled plan (the steps towards the new value). The
- * requests that this plan was carrying out are marked `cancelled`. But a request that came from editing a configuration
- * file goes back to `waiting`, unless an operator cancelled the plan.
+ * Returns the setting change requests stored in the cluster map, updated for the case that the map's plan (a resharding
+ * in progress) was cancelled. The requests that the plan was carrying out become `cancelled`. But one that came from a
+ * configuration file edit goes back to `waiting`, unless an operator cancelled the plan.
  */
 function withCancellation(map: ClusterMap): readonly SettingRequest[] {
   const { plan, requests = [] } = map
@@ -162,9 +171,10 @@ function withCancellation(map: ClusterMap): readonly SettingRequest[] {
 }
 
 /**
- * Appends a request to change a setting. The limit `SETTING_REQUEST_COUNT_MAX` is divided equally among the settings,
- * and a setting that exceeds its part loses its oldest request. Two requests are never dropped: the newest accepted
- * one, and the newest edit of a configuration file, which operators might still be copying to other nodes' files.
+ * Appends a request to change a setting. Each setting may keep an equal share of `SETTING_REQUEST_COUNT_MAX` requests;
+ * beyond that, its oldest request is dropped. Two requests are never dropped: the newest accepted one, and the newest
+ * that came from editing a configuration file, because operators might still be copying that edit to other nodes'
+ * files.
  */
 export function withRequest(requests: readonly SettingRequest[], request: SettingRequest): readonly SettingRequest[] {
   const all = [...requests, request]

@@ -33,7 +33,10 @@ export function fillInChecksum(key: Uint8Array, record: Buffer): Buffer {
   return record
 }
 
-/** The checksum that a record with this payload should have. */
+/**
+ * Computes the CRC-32 of a disk record from its key and its payload. The first bytes of `record`, which hold the stored
+ * checksum, are skipped.
+ */
 export const computeChecksum = (key: Uint8Array, record: Uint8Array): number =>
   crc32(record, keyCrc(key), CHECKSUM_BYTES)
 

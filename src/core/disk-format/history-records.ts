@@ -1,6 +1,6 @@
 /**
- * The records of a node's history of changes (`src/node/watches/DESIGN.md`). A chunk of the history has two: a small
- * label, and its changes.
+ * The disk records of a node's history of key changes, from which watches resume (`src/node/watches/DESIGN.md`). Each
+ * chunk of the history is stored as two records: a small header (label), and the changes.
  */
 import { DecodeError } from '../../base/index.js'
 import { storedHistoryLabelCodec, type StoredHistoryLabel } from '../../../protocols/disk/index.js'
@@ -16,8 +16,8 @@ import {
 } from './record-codec.js'
 
 /**
- * The label of one chunk of the change history: which buckets and revisions it covers, and the sequence number from its
- * storage key.
+ * The metadata (label) of one stored chunk of the change history that watches read: which buckets and revisions the
+ * chunk covers, and the sequence number from its storage key.
  */
 export interface HistoryLabel extends StoredHistoryLabel {
   /** The sequence number of this chunk of the change history. Newer chunks have higher numbers. */
@@ -27,7 +27,10 @@ export interface HistoryLabel extends StoredHistoryLabel {
 export const encodeHistoryLabel = (label: HistoryLabel): Buffer =>
   encodeRecord(historyLabelKey(label.sequence), storedHistoryLabelCodec, label)
 
-/** @throws {DecodeError}, like the other decoders in this file */
+/**
+ * Decodes the label (metadata) of one stored chunk of the change history.
+ * @throws {DecodeError} like the other decoders in this file
+ */
 export function decodeHistoryLabel(sequence: number, record: Uint8Array): HistoryLabel {
   return decodeAndConvert(historyLabelKey(sequence), storedHistoryLabelCodec, record, (label) => {
     if (label.after >= label.upTo) throw new DecodeError('the chunk covers no revision')
@@ -35,7 +38,10 @@ export function decodeHistoryLabel(sequence: number, record: Uint8Array): Histor
   })
 }
 
-/** Encodes the changes as several buffers, so that large values can be stored as references into the Raft log. */
+/**
+ * Encodes one chunk of the change history as several buffers. Large values stay separate, so that the disk can store
+ * them as references to their copies in the Raft log.
+ */
 export const encodeHistoryChanges = (sequence: number, span: ChangeSpan): Uint8Array[] =>
   encodeInParts(historyChangesKey(sequence), (writer) => {
     writeChangeSpan(writer, span)

@@ -28,11 +28,14 @@ export const ALL_FRONT: Sides = Object.freeze(new Array<boolean>(BUCKET_COUNT).f
  * when it starts. A prefix is never reused for another kind of record.
  */
 export const KEY_PREFIX = {
-  /** The node's identity. */
+  /** The key prefix of the record that holds the node's identity. */
   node: 0x01,
   /** The number of the newest batch (atomic, synced write). Every batch contains this record. */
   batch: 0x02,
-  /** The cluster ids that this node has proposed or accepted while a cluster was being bootstrapped. */
+  /**
+   * The key prefix of the record with the cluster ids that this node has proposed or accepted while a cluster was being
+   * bootstrapped.
+   */
   bootstrap: 0x03,
   /** This node's copy of the cluster map. */
   map: 0x04,
@@ -59,9 +62,12 @@ export const KEY_PREFIX = {
   scrub: 0x0e,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
   peer: 0x10,
-  /** `‖ partition(4)`: term, vote and commit index. */
+  /** Key prefix, followed by a 4-byte partition id. The record holds the Raft term, vote and commit index. */
   hardState: 0x21,
-  /** `‖ partition(4)`: the last log entry that was removed by compaction or replaced by a snapshot. */
+  /**
+   * Key prefix, followed by a 4-byte partition id. The record identifies the last log entry that was removed by
+   * compaction or replaced by a snapshot.
+   */
   logStart: 0x22,
   /** `‖ partition(4)`: the index of the last applied log entry, and the state machine's counters. */
   replicaState: 0x23,
@@ -86,8 +92,8 @@ export const KEY_PREFIX = {
    */
   session: 0x41,
   /**
-   * `‖ sequence(8)`: which buckets and revisions are covered by one chunk of the change history that is kept for
-   * watches.
+   * Key prefix, followed by an 8-byte sequence number. The record says which buckets and revisions are covered by one
+   * chunk of the history of key changes that is kept for watches.
    */
   historyLabel: 0x50,
   /**
@@ -97,11 +103,14 @@ export const KEY_PREFIX = {
   /** `‖ bucket(2) ‖ key`: like `data`, but in the bucket's second storage area (its back side, see `Sides`). */
   backData: 0x81,
   /**
-   * `‖ sequence(8)`: the changes in one chunk of the change history that is kept for watches. Like clients' data, they
-   * are not read when the node starts.
+   * Key prefix, followed by an 8-byte sequence number. The record holds one chunk of the history of key changes that is
+   * kept for watches. Like clients' data, these records are not read when the node starts.
    */
   historyChanges: 0x90,
-  /** `‖ segment(4) ‖ checkpoint(8)`: lists the keys whose values are stored in that log segment file. */
+  /**
+   * Key prefix, followed by a 4-byte segment number and an 8-byte checkpoint position. The record lists the keys whose
+   * values are stored in that log segment file.
+   */
   referrers: 0xa0
 } as const
 
@@ -183,7 +192,10 @@ export const historyChangesRange = (): KeyRange => ({
   to: single(KEY_PREFIX.historyChanges + 1)
 })
 
-/** The storage key for a client's key, in the front or back side of its bucket (the bucket's two storage areas). */
+/**
+ * The storage key for a client's key. Each bucket has two key ranges on disk, front and back, so that a snapshot can be
+ * written into one while the other is in use. `isBack` selects the range.
+ */
 export function dataKey(bucket: Bucket, key: Uint8Array, isBack = false): Buffer {
   const stored = Buffer.allocUnsafe(DATA_KEY_OVERHEAD_BYTES + key.length)
   stored[0] = dataPrefix(isBack)
@@ -197,7 +209,9 @@ export function dataKey(bucket: Bucket, key: Uint8Array, isBack = false): Buffer
 export const isDataKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.data || key[0] === KEY_PREFIX.backData
 
 /**
- * Converts a data key to its bucket's front or back side (one of two storage areas). The record's checksum stays valid.
+ * Each bucket has two key ranges on disk, called front and back, so that a snapshot can be written beside the old data.
+ * Returns the storage key that corresponds to `key` in the back range if `isBack`, otherwise in the front range. The
+ * record's checksum stays valid.
  */
 export function dataKeyOn(isBack: boolean, key: Uint8Array): Uint8Array {
   const prefix = dataPrefix(isBack)

@@ -40,15 +40,18 @@ export function decodeBatchNumber(record: Uint8Array): BatchNumber {
 export const encodeClusterVersion = (clusterVersion: number): Buffer =>
   encodeRecord(clusterVersionKey(), numberRecordCodec, clusterVersion)
 
-/** @throws {DecodeError} */
+/**
+ * Decodes the disk record that holds a cluster version number.
+ * @throws {DecodeError}
+ */
 export const decodeClusterVersion = (record: Uint8Array): number =>
   decodeRecord(clusterVersionKey(), numberRecordCodec, record)
 
 export function encodeBootstrapRecord(record: BootstrapRecord): Buffer {
   return encodeWithChecksum(bootstrapKey(), (writer) => {
     bootstrapRecordCodec.writeFields(writer, { ...record, map: record.promised?.map, proposers: [], rounds: [] })
-    // Write the promises by hand: on disk, each proposer is followed by its round number. The generated codec would
-    // write all proposers first, and then all rounds.
+    // Encode this node's promises to join a proposed cluster by hand: on disk, each proposer is followed by its round
+    // number. The generated codec would write all proposers first, and then all rounds.
     for (const { proposer, round } of record.promised?.promises ?? []) {
       writer.string(6, proposer)
       writer.uint(7, round)

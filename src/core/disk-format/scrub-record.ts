@@ -17,7 +17,10 @@ export interface ScrubMark {
  */
 export const SCRUB_MARK_COUNT = BUCKET_COUNT + 1
 
-/** Encodes the scrub status of all buckets as one record, run-length encoded. */
+/**
+ * Encodes, for all buckets, when each was last scrubbed (checked for damage) and with what result. The output is one
+ * run-length encoded record.
+ */
 export function encodeScrubMarks(marks: readonly ScrubMark[]): Buffer {
   return encodeWithChecksum(scrubKey(), (writer) => {
     let count = 0
@@ -32,7 +35,8 @@ export function encodeScrubMarks(marks: readonly ScrubMark[]): Buffer {
 }
 
 /**
- * Decodes the record of `encodeScrubMarks` into `SCRUB_MARK_COUNT` scrub statuses.
+ * Decodes the record that `encodeScrubMarks` writes. It holds `SCRUB_MARK_COUNT` entries, each with a time and the
+ * result flags of a scrub (a background check for damaged data).
  * @throws {DecodeError}
  */
 export function decodeScrubMarks(record: Uint8Array): ScrubMark[] {

@@ -65,8 +65,8 @@ export function splitValueRecord(key: Uint8Array, record: Uint8Array, bytesMin: 
 }
 
 /**
- * Decodes a record. The returned value is a view of `record`.
- * @throws {DecodeError} with the key in its message, also for a hole
+ * Decodes a value record. The returned value is a view of `record`.
+ * @throws {DecodeError} with the key in its message, also if the record is the placeholder for a lost value (a hole)
  */
 export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredValue {
   verifyChecksum(key, record)
@@ -74,8 +74,8 @@ export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredVa
 }
 
 /**
- * Decodes a value record. Does not verify the checksum, so it also accepts the first of `valueRecordParts`, whose value
- * is empty.
+ * Decodes a value record without verifying its checksum. So it also accepts just the record's header (the first buffer
+ * of `valueRecordParts`), and then returns an empty value.
  * @throws {DecodeError}
  */
 export function decodeValueHeader(key: Uint8Array, record: Uint8Array): StoredValue {
@@ -99,7 +99,7 @@ export function encodeHole(
   return fillInChecksum(key, record)
 }
 
-/** Whether a record says that it is a hole. Does not verify the checksum. */
+/** Whether a record is marked as the placeholder for a lost value (a hole). Does not verify the checksum. */
 export const isHole = (record: Uint8Array): boolean =>
   ((record[CHECKSUM_BYTES] ?? 0) & LAYOUT_MASK & ~LAYOUT_EXPIRING) === LAYOUT_HOLE
 

@@ -3,10 +3,10 @@ import { compareBytes, SavedKeyCursor, storedValue, TIME_MS_MAX } from '../../..
 import { expiryRecordKey, expiryIndexValue, parseRecordKey, recordText, valueRecordKey } from './record-keys.js'
 import type { KvWrite, StoredValue } from './types.js'
 
-/** The partition's state when a block is applied. */
+/** The partition's state when a block (a bulk write to one bucket) is applied. */
 interface ApplyContext {
   readonly bucket: Bucket
-  /** The revision of all of the block's changes. */
+  /** The revision that all keys changed by this bulk write (block) get. */
   readonly revision: Revision
   /**
    * The partition's logged time (its replicated clock, which log entries advance), as Unix time in ms. `aheadMs` is how
@@ -14,7 +14,10 @@ interface ApplyContext {
    */
   readonly timeMs: number
   readonly aheadMs: number
-  /** Whether the bucket had no key, not even an expired or cleared one. */
+  /**
+   * Whether the bucket had no key on disk before this bulk write, not even one that had expired or whose database had
+   * been cleared.
+   */
   readonly wasEmpty: boolean
 }
 
@@ -29,10 +32,11 @@ export class AppliedBlock {
   earliestExpiryMs = Infinity
   readonly #context: ApplyContext
   readonly #cursor: SavedKeyCursor
-  /** The offsets of the changed keys within the block, ascending. */
+  /** The byte offsets, within the encoded bulk write (block), of the keys that it has changed. In ascending order. */
   readonly #offsets: number[] = []
   /**
-   * For each database, the generation in which the block wrote its keys. Clearing a database starts a new generation.
+   * For each database, the generation in which this block (bulk write) wrote its keys. Clearing a database starts a new
+   * generation.
    */
   readonly #generations = new Map<number, number>()
 
@@ -61,7 +65,10 @@ export class AppliedBlock {
       : storedValue(at.value, revision, expiresAtMs, undefined)
   }
 
-  /** Records that the block has changed the key at this cursor. May only be called while the block is being applied. */
+  /**
+   * Records that this block (bulk write) has changed the key that the given cursor points to. May only be called while
+   * the block is being applied.
+   */
   add({ start, database }: SavedKeyCursor, generation: number, expiresAtMs = Infinity): void {
     this.#offsets.push(start)
     this.#generations.set(database, generation)
@@ -69,7 +76,8 @@ export class AppliedBlock {
   }
 
   /**
-   * Looks up the block's change to a record, or returns undefined if there is none. Does not search the expiry index.
+   * Returns what this bulk write did to the record with the disk key `record`: its new `value`, which is undefined if
+   * it was deleted. Returns undefined if the record was not changed. Does not find records of the expiry index.
    */
   find(record: Uint8Array): { readonly value: StoredValue | undefined } | undefined {
     const parsed = parseRecordKey(record)
@@ -87,7 +95,10 @@ export class AppliedBlock {
     return undefined
   }
 
-  /** Visits each changed record once, also those in the expiry index. An undefined `value` is a deletion. */
+  /**
+   * Calls `visit` once for each record that this bulk write changed, including records of the expiry index. An
+   * undefined `value` is a deletion.
+   */
   forEachRecord(visit: (record: Uint8Array, value: StoredValue | undefined) => void): void {
     const at = new SavedKeyCursor(this.#cursor.bytes)
     for (const place of this.#offsets) {
@@ -108,7 +119,7 @@ export class AppliedBlock {
   }
 }
 
-/** Finds a record's newest change in `blocks`, which are ordered oldest first. */
+/** Finds the newest change that any of the applied bulk writes (`blocks`, oldest first) has made to a record. */
 export function findInBlocks(
   blocks: readonly AppliedBlock[],
   bucket: Bucket,

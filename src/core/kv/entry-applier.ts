@@ -72,7 +72,10 @@ export interface EntryOptions {
 export class EntryApplier {
   /** The partition's newest revision. */
   revision: Revision
-  /** The changes for watchers. Undefined unless `listsChanges` is set. */
+  /**
+   * The key changes that the log entry has made, for delivery to watches. Undefined unless the option `listsChanges` is
+   * set.
+   */
   readonly changes: KvChange[] | undefined
   readonly #counts: PartitionCounters
   readonly #records: EntryWriteSet

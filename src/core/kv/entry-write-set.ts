@@ -23,7 +23,10 @@ export interface KeyLocation {
   readonly database: number
   readonly generation: number
   readonly key: Uint8Array
-  /** The storage key within the bucket. `text` is its string form for Maps (`recordText`). */
+  /**
+   * The record's storage key within the bucket. The field `text` holds the same key as a string, for use in Maps
+   * (`recordText`).
+   */
   readonly record: Uint8Array
   readonly text: string
 }
@@ -31,7 +34,10 @@ export interface KeyLocation {
 /** Bytes that a record takes beyond its key and value: bucket, revision, checksum, and the database's overhead. */
 export const RECORD_OVERHEAD_BYTES = 32
 
-/** Resolves a client's key to its record key in the database's current generation. */
+/**
+ * Returns where a client's key is stored. The record key includes the database's current generation, a number that
+ * increases each time the database is cleared.
+ */
 export function locateKey(counts: PartitionCounters, bucket: Bucket, database: number, key: Uint8Array): KeyLocation {
   const generation = counts.generation(bucket, database)
   const record = valueRecordKey(database, generation, key)
@@ -39,8 +45,8 @@ export function locateKey(counts: PartitionCounters, bucket: Bucket, database: n
 }
 
 /**
- * Stands for a record whose value is not kept in memory. The value is read again whenever it is used, so the record
- * must not have been written since.
+ * A stored value whose bytes are not kept in memory. They are read again at each use, so the record must not be
+ * overwritten while this object is in use.
  */
 export class UnloadedValue implements StoredValue {
   readonly revision: Revision
@@ -73,7 +79,7 @@ export class UnloadedValue implements StoredValue {
   }
 }
 
-/** The bytes of a record's value, or 0 if there is no record. Loads nothing. */
+/** The size of a record's value in bytes, or 0 if there is no record. Does not load the value from the disk. */
 export const valueBytesOf = (stored: StoredValue | undefined): number =>
   stored === undefined ? 0 : stored instanceof UnloadedValue ? stored.sizeBytes : stored.value.length
 
@@ -90,11 +96,11 @@ export class EntryWriteSet {
   /** The blocks (bulk writes) that the entry has applied. A record in `writes` overrides the same record in these. */
   readonly blocks: AppliedBlock[] = []
   /**
-   * The entry's patches of tree records, which take effect before `writes`. They are only collected here, so an entry
-   * that fails halfway changes no record.
+   * The log entry's partial updates (patches) of the B+tree records that store collections. They take effect before
+   * `writes`. They are only collected here, so an entry that fails halfway changes no record.
    */
   readonly patches: KvPatch[] = []
-  /** The size of each record after its `patches`. */
+  /** The size of each patched record, in bytes, after the partial updates in `patches` have been applied. */
   #patchedSizes: Map<string, number> | undefined
   readonly #patchableSizeOf: SizeReader
   readonly #counts: PartitionCounters
@@ -157,8 +163,8 @@ export class EntryWriteSet {
   }
 
   /**
-   * Writes or deletes the key at cursor `at` of a block (bulk write), like `replace`. After the block's last key, the
-   * caller must add the block to `blocks`.
+   * Records the write or deletion of one key of a bulk write (block): the key at the cursor `at`. After the block's
+   * last key, the caller must add the block to `blocks`.
    */
   replaceInBlock(
     block: AppliedBlock,
@@ -167,8 +173,8 @@ export class EntryWriteSet {
     before: StoredValue | undefined,
     after: StoredValue | undefined
   ): void {
-    // Writes this key individually: a block (bulk write) can neither delete an old expiry index entry nor override an
-    // individual write.
+    // Write this key on its own, outside the bulk write (block), if it had an expiry or was already written on its own.
+    // A block can neither delete an old expiry index entry nor override such a write.
     if (before?.expiresAtMs !== undefined || this.#isWritten(place.text)) return this.replace(place, before, after)
     this.#count(place, before, after)
     block.add(at, place.generation, after?.expiresAtMs)
@@ -211,8 +217,9 @@ export class EntryWriteSet {
   }
 
   /**
-   * Queues a collection's tree records for deletion by the master, by pushing the root onto the garbage stack. Call it
-   * when a key is replaced or deleted other than by a Redis program. Does nothing if the root is unreadable.
+   * If `before` is a collection, queues its B-tree records for later deletion by the master, by pushing its root onto
+   * the bucket's stored list of garbage. Call it when a key is replaced or deleted other than by a Redis command. Does
+   * nothing if the root is unreadable.
    */
   dropTrees({ bucket, database }: KeyLocation, before: StoredValue | undefined): void {
     if (before?.typeTag === undefined || before instanceof UnloadedValue) return
@@ -259,8 +266,8 @@ export class EntryWriteSet {
     const { expired } = this.#counts
     if (after?.expiresAtMs !== undefined) expired.count(bucket, record, after.expiresAtMs, 1, after.value.length)
     if (before?.expiresAtMs !== undefined) expired.count(bucket, record, before.expiresAtMs, -1, valueBytesOf(before))
-    // Add the new expiry index entry before removing the old one, so that the bucket's count does not pass through 0
-    // when a key is renewed.
+    // Add the new expiry index entry before removing the old one, so that the bucket's count of expiring keys does not
+    // drop to 0 in between when a key's TTL is changed.
     if (after?.expiresAtMs !== undefined) {
       this.#updateExpiryIndex(
         bucket,

@@ -4,8 +4,8 @@ import { expiryRecordKey, indexedValueBytes, parseRecordKey } from './record-key
 import type { Amount, StoredValue } from './types.js'
 
 /**
- * The limit on the number of counters. There is one counter for each second in which keys expire, and a partition keeps
- * at most this many per bucket, across all databases.
+ * Keys with a TTL are counted by the second in which they expire, with one counter for each such second. A partition
+ * keeps at most this many counters per bucket that it owns, across all databases.
  */
 const SECONDS_PER_BUCKET = 64
 /**
@@ -46,7 +46,9 @@ interface Sum {
 interface Database {
   /** The number and bytes of the keys that expire in each second, by Unix time in seconds (rounded up). */
   readonly seconds: Map<number, Sum>
-  /** The total of the keys that have already expired: the sum of the entries of `seconds` up to `upToSecond`. */
+  /**
+   * The number and bytes of the keys that have already expired: the sum of the entries in `seconds` up to `upToSecond`.
+   */
   readonly past: Sum
   upToSecond: number
 }
@@ -69,7 +71,10 @@ export interface ExpiryIndexPage {
 export class ExpiredKeyCounter {
   readonly #counts: Partition
   readonly #databases = new Map<number, Database>()
-  /** Each bucket's cursor in the expiry index. A bucket without a cursor is fully counted. */
+  /**
+   * For each bucket, the position in the expiry index up to which its expiring keys have been counted. A bucket without
+   * an entry is fully counted.
+   */
   readonly #cursors = new Map<Bucket, IndexPosition>()
   #secondCount = 0
   /**
@@ -78,8 +83,8 @@ export class ExpiredKeyCounter {
    */
   #keptCount = 0
   /**
-   * The highest expiry time, as Unix time in ms, up to which the last call of `unread` requested that the expiry index
-   * be read.
+   * The expiry time, as Unix time in ms, up to which this counter last requested a read of the on-disk expiry index
+   * (see `unread`).
    */
   #wantedMs = 0
   /**
@@ -115,8 +120,8 @@ export class ExpiredKeyCounter {
   }
 
   /**
-   * The number and bytes of a database's keys that have expired by the partition's replicated clock, rounded down to a
-   * whole second.
+   * The number and bytes of a database's expired keys. Expiry is judged by the time in the partition's Raft log,
+   * rounded down to a full second.
    */
   amountOf(database: number): Amount {
     const found = this.#databases.get(database)
@@ -200,8 +205,8 @@ export class ExpiredKeyCounter {
   }
 
   /**
-   * For each bucket whose expiry index is not counted far enough into the future yet, the position from which to read
-   * on. The earliest expiry comes first.
+   * Lists where to continue reading the on-disk index of key expiry times. It has one entry for each bucket whose
+   * soon-to-expire keys are not all counted yet. The bucket with the earliest uncounted expiry comes first.
    * @param timeMs the current wall-clock time
    */
   unread(timeMs: number): Array<{ readonly bucket: Bucket; readonly from: Uint8Array }> {

@@ -35,8 +35,8 @@ const SLOT_EXTRA_MS = 60_000
  */
 const SMALL_RESULT_BYTES = 40
 /**
- * A block (bulk write) gets a new idempotency slot (a reusable idempotency key) only while all idempotency records take
- * less than this share of their byte limit. The rest is reserved for ordinary transactions.
+ * A bulk write (block) may start to use a new idempotency key (slot) only while the stored idempotency records take
+ * less than this fraction of their byte limit. The rest is reserved for ordinary transactions.
  */
 const BLOCK_SLOT_SHARE = 1 / 2
 const SEQUENCE_BYTES = 8
@@ -69,9 +69,9 @@ export function recordKeyOf(write: RetryableWrite): Buffer | undefined {
 }
 
 /**
- * The expiry time for an idempotency record that is written at `timeMs`.
- * @param isSlot whether the record is that of an idempotency slot, a key that is reused for one write after another
- * @param beforeMs the current expiry of that slot's record
+ * The expiry time of an idempotency record, which keeps a write's result for retries, if it is written at `timeMs`.
+ * @param isSlot whether the client reuses the idempotency key for one write after another (a slot)
+ * @param beforeMs the current expiry time of that slot's record
  */
 export function recordExpiryMs(timeMs: number, isSlot: boolean, beforeMs = 0): number {
   const neededMs = timeMs + IDEMPOTENCY_MS

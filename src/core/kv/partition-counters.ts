@@ -103,7 +103,7 @@ export class PartitionCounters {
     return this.#idempotencyBytes
   }
 
-  /** The number of keys that were cleared (their database has a newer generation), but are still on the disk. */
+  /** The number of keys that are still on the disk although their database has been cleared (as by `FLUSHDB`). */
   get clearedCount(): number {
     return this.#clearedCount
   }
@@ -158,14 +158,18 @@ export class PartitionCounters {
     return this.#keyCounts[bucket - this.first] ?? 0
   }
 
-  /** The database's current generation in this bucket. Keys of older generations count as cleared. */
+  /**
+   * The database's current generation in this bucket. Clearing a database starts a new generation, and keys of older
+   * generations count as deleted.
+   */
   generation(bucket: Bucket, database: number): number {
     return this.#databases.size === 0 ? 0 : (this.#databases.get(idOf(bucket, database))?.generation ?? 0)
   }
 
   /**
-   * Counts a change of a client's key.
+   * Updates the partition's key and byte counts for a change of a client's key.
    * @param keys 1 if the key is new, -1 if it is gone
+   * @param bytes the change in size
    * @throws {DecodeError} if the counts contradict the data
    */
   count(bucket: Bucket, database: number, generation: number, keys: number, bytes: number): void {
@@ -287,8 +291,8 @@ export class PartitionCounters {
   }
 
   /**
-   * Clears one database, or all, in these buckets by starting a new generation. The partition must hold all of the
-   * buckets.
+   * Clears one database, or all, in these buckets by incrementing the database's generation number, which hides all
+   * keys stored under the old one. The partition must hold all of the buckets.
    * @returns the number of cleared keys of each non-empty database
    */
   clear(which: number | 'all', { first, last }: BucketRange): ReadonlyMap<number, number> {
@@ -316,15 +320,19 @@ export class PartitionCounters {
     return cleared
   }
 
-  /** Splits off bucket `at` and all higher ones. @returns their counts, with the same logged time */
+  /**
+   * Removes bucket `at` and all higher ones, for a partition split.
+   * @returns the counters of the removed buckets, with the same replicated clock reading as this partition
+   */
   split(at: Bucket): CountedSlice {
     const plain = this.#plain()
     const range = { first: at, last: this.last }
     const databases = this.entries.databases.filter(({ bucket }) => bucket >= at)
     const buckets = this.entries.buckets.filter(({ bucket }) => bucket >= at).map((each) => ({ ...each }))
     const plainCount = plain.keyCounts.slice(at - this.first).reduce((sum, each) => sum + each, 0)
-    // Estimates the bytes that are split off. If the partition has only plain keys (strings in database 0, before any
-    // clear), the formula must be that of older releases, because they may run other replicas of this partition.
+    // Estimates the bytes of the buckets that are split off. If the partition has only plain keys (strings in database
+    // 0, which was never cleared), the formula must match that of older releases, because other replicas of this
+    // partition may still run such a release.
     let sizeBytes =
       this.#databases.size + this.#trees.size > 0
         ? Math.floor(plainCount * plain.bytesPerKey)
@@ -351,8 +359,8 @@ export class PartitionCounters {
   }
 
   /**
-   * Takes over the buckets that follow this partition's. The greater logged time is kept, so that no expired key
-   * reappears.
+   * For a merge: adds the counters of `right`, the partition whose buckets follow this one's. The later of the two
+   * logs' timestamps is kept, so that no expired key reappears.
    */
   absorb(right: PartitionCounters): void {
     assert(right.first === this.last + 1, 'a partition absorbs its right neighbour')

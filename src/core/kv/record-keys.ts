@@ -40,8 +40,8 @@ function withHead(kind: number, headBytes: number, rest: Uint8Array): Buffer {
 }
 
 /**
- * The record key of a client's key. Within one generation of a database, record keys are in the order of the clients'
- * keys.
+ * The key under which a client's key is stored on disk. `generation` changes whenever the database is cleared. Within
+ * one generation, the stored keys sort in the same order as the clients' keys.
  */
 export function valueRecordKey(database: number, generation: number, key: Uint8Array): Uint8Array {
   if (database === 0 && generation === 0) return key[0] === ESCAPE ? withHead(KIND.escaped, 2, key.subarray(1)) : key
@@ -53,15 +53,19 @@ export function valueRecordKey(database: number, generation: number, key: Uint8A
 
 const NO_KEY = new Uint8Array(0)
 
-/** The records of a database's generations `first` to `last`, both included. */
+/**
+ * The disk key range of a database's records in generations `first` to `last`, both included. Clearing a database
+ * starts a new generation.
+ */
 export const generationRange = (database: number, first: number, last = first): RecordRange => ({
   from: valueRecordKey(database, first, NO_KEY),
   to: valueRecordKey(database, last + 1, NO_KEY)
 })
 
 /**
- * The records of the clients' keys from `from` (included) to `to` (excluded, or undefined for no end) in one generation
- * of a database.
+ * The range of record keys that hold the clients' keys from `from` (included) to `to` (excluded, or undefined for no
+ * end).
+ * @param generation the database's generation, which changes when the database is cleared
  */
 export const valueRecordRange = (database: number, generation: number, { from, to }: KeySpan): RecordRange => ({
   from: valueRecordKey(database, generation, from),
@@ -74,7 +78,7 @@ export function expiryRecordKey(expiresAtMs: number, record: Uint8Array = NO_KEY
   return key
 }
 
-/** The length of a record's `expiryRecordKey`. */
+/** The length in bytes of the key of this record's entry in the expiry index (`expiryRecordKey`). */
 export const expiryIndexKeyBytes = (record: Uint8Array): number => EXPIRY_HEAD_BYTES + record.length
 
 /** The value that the expiry index stores for a record: the size of that record's value, as 4 bytes. */
@@ -155,7 +159,11 @@ export const recordText = (bucket: Bucket, record: Uint8Array): string =>
 /** Scratch arrays of character codes that `treeRecordText` reuses, indexed by the id's length. */
 const treeCodes: number[][] = []
 
-/** Returns `recordText(bucket, treeRecordKey(…))` without allocating the key. @param id bytes, or a Latin-1 string */
+/**
+ * The string that identifies a collection's B+tree record in a Map. Equal to `recordText(bucket, treeRecordKey(…))`,
+ * but does not allocate the key.
+ * @param id bytes, or a Latin-1 string
+ */
 export function treeRecordText(bucket: Bucket, database: number, id: Uint8Array | string): string {
   const codes = (treeCodes[id.length] ??= [ESCAPE, 0, 0, ESCAPE, KIND.tree, 0, 0])
   codes[1] = bucket >>> 8
@@ -167,7 +175,10 @@ export function treeRecordText(bucket: Bucket, database: number, id: Uint8Array 
   return String.fromCharCode.apply(undefined, codes)
 }
 
-/** Whether a `recordText` is that of a record in the expiry index. Such records are only ever read in ranges. */
+/**
+ * Whether a record key in string form (`recordText`) belongs to the expiry index. Such records are only ever read in
+ * ranges.
+ */
 export const isExpiryText = (text: string): boolean =>
   text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.expiry
 

@@ -65,8 +65,9 @@ function readEncodedResults(reader: Reader, outcomes: SessionResultTable): void 
 }
 
 /**
- * The run-length encoded column uses symbols 0 to 2 for the three kinds of result. It uses 3 to 5 for the same kinds if
- * the result's revision is lower than that of the previous result.
+ * The kinds of a session's command results are stored run-length encoded, with this many symbols. Symbols 0 to 2 stand
+ * for the three kinds of result. 3 to 5 stand for the same kinds if the result's revision is lower than that of the
+ * previous result.
  */
 const SYMBOL_COUNT = 6
 

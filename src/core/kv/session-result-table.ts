@@ -4,13 +4,14 @@ import type { CommandResult } from '../../../protocols/kv/index.js'
 import { withoutResults } from './idempotency.js'
 
 /**
- * A session keeps this many bytes of its newest committed transactions' results. Of older ones it only keeps that they
- * were committed.
+ * To respond to retries, a session (the state kept for one sending node) retains the results of its newest committed
+ * transactions, up to this many bytes. For older transactions it records only that they were committed.
  */
 const RESULT_BYTES_MAX = 64 * 1024
 /**
- * Maximum bytes of Redis program outputs that a session keeps, so that the session's record fits into a snapshot. A
- * master runs no program whose output could exceed this limit, so only a merge of partitions can exceed it.
+ * The maximum bytes of Redis replies that a session (the state kept for one sending node) retains for retries, so that
+ * the session's record fits into a snapshot. A master runs no commands whose replies could exceed this limit, so only a
+ * merge of partitions can exceed it.
  */
 const OUTPUT_BYTES_MAX = 3.5 * 1024 * 1024
 
@@ -40,7 +41,10 @@ export const toEncodedResult = (bytes: Uint8Array, result = decodeStoreResult(by
         : undefined
 })
 
-/** A result that can be stored. `expired` is never stored: it means that the result was dropped. */
+/**
+ * A command's result as it is stored for retries. It excludes `expired`, which only says that a stored result has been
+ * dropped.
+ */
 export type KeptResult = Exclude<CommandResult, { readonly kind: 'expired' }>
 
 /**
@@ -54,8 +58,8 @@ export class SessionResultTable {
   readonly #revisions: number[] = []
   readonly #kinds: OutcomeKind[] = []
   /**
-   * The results of commands other than a plain set or delete, encoded, by sequence number. In `#kinds` and
-   * `#revisions`, these commands have 0.
+   * The encoded results of commands other than a plain set or delete, by sequence number. The arrays `#kinds` and
+   * `#revisions` hold the placeholder 0 for these commands.
    */
   readonly #encodedResults = new Map<number, EncodedResult>()
   /** The bytes of encoded results, split into transaction results and program outputs. */
@@ -75,8 +79,8 @@ export class SessionResultTable {
   }
 
   /**
-   * This method and the next two read the result at a position from 0 to count - 1. They are used to encode the
-   * session.
+   * `sequenceAt`, `revisionAt` and `kindAt` read the fields of the stored result at a position from 0 to count - 1.
+   * They are used to encode the session.
    */
   sequenceAt(position: number): number {
     return this.#sequences[position]!
@@ -109,7 +113,10 @@ export class SessionResultTable {
     return this.#encodedResults.size
   }
 
-  /** Sets or removes the encoded result of a command that was added. */
+  /**
+   * Sets the encoded result of the command with this sequence number, which must already be in the table. Undefined
+   * removes the encoded result.
+   */
   setEncodedResult(sequence: number, encodedResult: EncodedResult | undefined): void {
     const before = this.encodedResultOf(sequence)
     if (before?.holds !== undefined) this.#heldBytes[before.holds] -= before.bytes.length
@@ -118,7 +125,10 @@ export class SessionResultTable {
     else this.#encodedResults.set(sequence, encodedResult)
   }
 
-  /** Drops the oldest transaction results and program outputs until the remaining ones fit into their byte limits. */
+  /**
+   * Drops the oldest stored results of transactions and replies to Redis commands, until the remaining ones fit into
+   * their byte limits.
+   */
   trimEncodedResults(): void {
     const held = this.#heldBytes
     for (let position = 0; held.results > RESULT_BYTES_MAX; position++)
@@ -143,8 +153,8 @@ export class SessionResultTable {
   }
 
   /**
-   * Whether the stored outputs of Redis programs with sequence numbers of at least `floor` take more than `bytes` in
-   * total.
+   * Whether the replies to Redis commands that are kept for retries take more than `bytes` in total. Only requests with
+   * a sequence number of at least `floor` count.
    */
   keepsMoreOutputThan(bytes: number, floor: number): boolean {
     let keptBytes = this.#heldBytes.output
@@ -189,7 +199,7 @@ export class SessionResultTable {
     this.#kinds.splice(position, 0, kind)
   }
 
-  /** Removes every sequence number below `floor`. */
+  /** Removes the results of all commands whose sequence number is below `floor`. */
   dropBelow(floor: number): void {
     this.dropLowest(this.#positionOf(floor))
   }

@@ -4,8 +4,8 @@ import { Session } from './session.js'
 import type { SessionLimits } from './types.js'
 
 /**
- * If too many sessions hold results, about 1/8 of the sessions lose theirs. Evicting many sessions at a time keeps
- * evictions rare.
+ * A session stores the results of one node's writes, to deduplicate retries. If too many sessions hold results, about
+ * 1/8 of the sessions lose theirs. Evicting many sessions at a time keeps evictions rare.
  */
 const EVICTED_FRACTION = 8
 
@@ -21,7 +21,10 @@ export class SessionTable {
   /** Number of sessions with at least one result. */
   #activeCount = 0
 
-  /** @throws {DecodeError} if the sessions, read from a disk or a snapshot, cannot be those of one partition */
+  /**
+   * Builds the table from sessions that were read from a disk or a snapshot.
+   * @throws {DecodeError} if the sessions are inconsistent, for example if two belong to the same peer
+   */
   constructor(sessions: Iterable<Session>, limits: SessionLimits) {
     assert(
       limits.resultsPerSessionMax >= 1 && limits.activeSessionsMax >= 1 && limits.sessionsMax >= 1,
@@ -101,8 +104,8 @@ export class SessionTable {
   }
 
   /**
-   * Adds the sessions of another partition. `other` must not be used afterwards. The table may then exceed
-   * `sessionsMax`, because only `forget` may remove a session.
+   * Adds the write deduplication sessions of a partition that is merged into this one. `other` must not be used
+   * afterwards. The table may then exceed `sessionsMax`, because only `forget` may remove a session.
    * @param changedSessions the peers of changed sessions are added to this set
    */
   absorb(other: SessionTable, changedSessions: Set<PeerId>): void {

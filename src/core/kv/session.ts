@@ -2,8 +2,8 @@ import { assert, type Generation, type PeerId } from '../../base/index.js'
 import { SessionResultTable, type KeptResult } from './session-result-table.js'
 
 /**
- * The highest sequence number. The next number has to be a safe integer too, because it may become the session's floor
- * (`Session.floor`).
+ * The highest sequence number of a command. It is one below the maximum, because `Session.floor` (the lowest number
+ * still accepted) may be one higher, and must be a safe integer too.
  */
 export const SEQUENCE_MAX = Number.MAX_SAFE_INTEGER - 1
 
@@ -30,8 +30,8 @@ export class Session {
    */
   stamp: number
   /**
-   * When the session's newest command began (`Command.beganMs`). 0 if no command carries a time; such a session is
-   * never removed.
+   * The start time of the newest command in this write deduplication session (`Command.beganMs`). It is used to expire
+   * idle sessions. 0 if no command carries a time; such a session is never removed.
    */
   newestMs: number
 
@@ -60,8 +60,8 @@ export class Session {
   }
 
   /**
-   * From this sequence number upwards, the session knows which commands were applied. The floor never decreases within
-   * a generation.
+   * The lowest sequence number for which this session still knows whether the command was applied. It never decreases
+   * until the node that sends the commands restarts.
    */
   get floor(): number {
     return this.#floor
@@ -76,7 +76,10 @@ export class Session {
     return this.#outcomes.get(sequence)
   }
 
-  /** Whether this session no longer knows if the command with this number was applied. */
+  /**
+   * Whether the session can no longer tell if the sender's command with this generation and sequence number was
+   * applied, so that a retry of it cannot be deduplicated.
+   */
   isExpired(generation: Generation, sequence: number): boolean {
     return (
       generation < this.#generation ||
@@ -98,9 +101,9 @@ export class Session {
   }
 
   /**
-   * Merges another partition's session, which has the same origin and generation, into this one. The merged session
-   * applies a command only if both sessions would have applied it. If both have a result for a command, it is the same
-   * result, from before the partitions were split.
+   * Merges another partition's session (deduplication state) for the same node process into this one, when the two
+   * partitions merge. The merged session applies a command only if both sessions would have applied it. If both have a
+   * result for a command, it is the same result, from before the partitions were split.
    */
   merge(other: Session): void {
     assert(

@@ -30,7 +30,7 @@ export class TombstoneCache {
   /** Changes up to this revision are not tracked, so any key must be assumed to have changed by then. */
   #lowWaterMark: number
 
-  /** @param revision the partition's newest revision. Nothing is known of the changes up to it */
+  /** @param revision the partition's current revision. Only key changes after this revision are recorded */
   constructor(buckets: BucketRange, revision: number) {
     this.#buckets = buckets
     this.#lowWaterMark = revision
@@ -72,8 +72,8 @@ export class TombstoneCache {
 export interface Tombstones {
   readonly deletions: TombstoneCache
   /**
-   * Recent changes of a key's expiry alone. `WATCH` could otherwise miss them, because an expiry may be changed and
-   * then set back to its earlier value (`mayRestoreExpiry`).
+   * Recent changes that affected only a key's expiry time. `WATCH` could otherwise miss them, because an expiry may be
+   * changed and then set back to its earlier value (`mayRestoreExpiry`).
    */
   readonly expiries: TombstoneCache
 }

@@ -126,7 +126,7 @@ export class TransactionEvaluation {
     this.result = this.#evaluate(transaction)
   }
 
-  /** The touched keys, in order of first access. */
+  /** The keys that the transaction has checked, read or written, in order of first access. */
   get keys(): Iterable<TouchedKey> {
     return this.#keys.values()
   }
@@ -183,9 +183,9 @@ export class TransactionEvaluation {
 }
 
 /**
- * Returns `found`, but throws if its revision is unknown. Revision 0 marks a hole (a lost value) whose revision is lost
- * too, although other replicas may know it.
- * @throws what reading the hole's value throws
+ * Returns `found`, but throws if its revision is unknown. Revision 0 marks the placeholder of a lost value whose
+ * revision is lost too, although other replicas may know it.
+ * @throws the same error as reading the lost value
  */
 function withRevision(found: StoredValue | undefined): StoredValue | undefined {
   if (found?.revision === 0) void found.value

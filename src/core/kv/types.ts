@@ -8,7 +8,10 @@ export type { StoredValue }
  * the value cannot be read, and the replica then stops: a failed read never means "missing".
  */
 export interface ValueReader {
-  /** @param key the record's key (`record-keys.ts`) @param text `recordText(bucket, key)` */
+  /**
+   * @param key the record's key (`record-keys.ts`)
+   * @param text the bucket and key as one string (`recordText(bucket, key)`), for lookups in memory
+   */
   (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined
 }
 
@@ -28,14 +31,18 @@ export interface Amount {
 /** One change of a record; an undefined `value` deletes it. */
 export interface KvWrite {
   readonly bucket: Bucket
-  /** The record's key (`record-keys.ts`). `text` is its string form for Maps (`recordText`). */
+  /**
+   * The record's key, encoded as in `record-keys.ts`. The field `text` holds the same key as a string, for use in Maps
+   * (`recordText`).
+   */
   readonly key: Uint8Array
   readonly text: string
   readonly value: StoredValue | undefined
 }
 
 /**
- * An already validated change to an unflushed record of a collection's tree. `WriteBuffer.patch` applies it in place.
+ * An already validated change to a record of a collection's B+tree that is not flushed to disk yet. `WriteBuffer.patch`
+ * applies it in place.
  */
 export interface KvPatch {
   /** The record's key as a string, for use in Maps (`recordText`). */
@@ -54,7 +61,7 @@ export interface KvChange {
   readonly bucket: Bucket
   readonly lastBucket: Bucket
   readonly database: number
-  /** The client's key. Empty for `cleared`. */
+  /** The key that has changed. Empty if the change is the clearing of a database (`cleared`). */
   readonly key: Uint8Array
   readonly revision: Revision
   /** The new value. Only in a `set` of a string; a collection has its type instead. */
@@ -96,8 +103,8 @@ export interface SessionLimits {
    */
   readonly resultsPerSessionMax: number
   /**
-   * The maximum number of sessions with results. It is far above the 512 members that a cluster can have, each of which
-   * has one session.
+   * The maximum number of sessions that hold results. A session keeps the results of one node's writes, to deduplicate
+   * retries. The limit is far above the 512 members that a cluster can have.
    */
   readonly activeSessionsMax: number
   /**

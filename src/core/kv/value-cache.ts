@@ -95,7 +95,10 @@ export class ValueCache {
    * Each `put` into a full cache allows one renewal, so reads alone never evict anything.
    */
   #renewalCount = 0
-  /** Total bytes, in all slabs, of entries whose keys have a newer entry. */
+  /**
+   * The total bytes of outdated cache entries that still take up memory although a newer entry for the same key has
+   * replaced them.
+   */
   #replacedBytes = 0
 
   /** @param sizeBytesMax the memory limit; 0 disables the cache */
@@ -130,7 +133,10 @@ export class ValueCache {
     return value === undefined ? NO_SUCH_KEY : { value }
   }
 
-  /** Caches the key's current value. An undefined `value` records that there is no such key. */
+  /**
+   * Caches a key's current value. `text` is the key as a string. An undefined `value` records that there is no such
+   * key.
+   */
   put(text: string, value: StoredValue | undefined): void {
     const hash = textHash(text)
     const known = this.#slotOf(hash)
@@ -149,7 +155,7 @@ export class ValueCache {
       this.#emptyOldest()
   }
 
-  /** Forgets the key's value. */
+  /** Removes a key's value from the cache. `text` is the key as a string. */
   drop(text: string): void {
     const slot = this.#slotOf(textHash(text))
     if (slot < 0) return
@@ -207,8 +213,8 @@ export class ValueCache {
   }
 
   /**
-   * Picks the index slot for a new key: the one with the oldest entry in the hash's set. If that would evict a live
-   * entry and the index is a quarter full, the index grows first.
+   * Picks the slot for a new key in the set-associative hash index: the slot with the oldest entry in the set for
+   * `hash`. If that would evict a live entry and the index is a quarter full, the index grows first.
    */
   #newSlot(hash: number): number {
     const index = this.#index

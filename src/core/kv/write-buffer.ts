@@ -10,15 +10,18 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 /** The additional memory for the cache of value sizes, as a share of the value cache's memory. */
 const SIZES_SHARE = 1 / 4
 /**
- * Extra memory for the key Bloom filter, as a share of the value cache's. Only used during bulk writes into empty
- * buckets.
+ * Extra memory for the Bloom filter of keys, as a fraction of the value cache's memory. The filter is only used during
+ * bulk writes into empty buckets.
  */
 const FILTER_SHARE = 1 / 4
-/** The key Bloom filter is dropped after this many writes in a row without a block (bulk write), to save its upkeep. */
+/**
+ * The Bloom filter of the buffered keys is dropped after this many consecutive ordinary writes without a bulk write
+ * (block), to save the cost of updating it.
+ */
 const FILTER_IDLE_COUNT = 65_536
 /**
- * How many flushed writes move from the write buffer to the cache in one step, at about 2 µs each. Once a later batch
- * with writes is durable too, the rest moves at once.
+ * Writes that are durable move from the write buffer to the read cache in steps of this many, at about 2 µs each. Once
+ * a later disk batch with writes is durable too, the remaining ones move at once.
  */
 const RELEASE_STEP_COUNT = 128
 const NO_BLOCKS: readonly AppliedBlock[] = []
@@ -28,7 +31,10 @@ interface StoredWrites {
   readonly writes: UnflushedWrite[]
 }
 
-/** Another cache of the applied state, which has to follow every change of a client's key. */
+/**
+ * A cache of keys and values that is separate from the write buffer. It is notified of every write to a client's key,
+ * so that it stays up to date.
+ */
 export interface WriteBufferObserver {
   onWrite(write: KvWrite): void
   /** Reports a block (bulk write). Equivalent to calling `onWrite` for each of its writes. */
@@ -60,8 +66,8 @@ export class WriteBuffer {
   #releasing: StoredWrites | undefined
   #releasedCount = 0
   /**
-   * The applied blocks that are not in the database yet, by bucket, oldest first. If a record is also in `#writes`,
-   * that version is at least as new.
+   * The blocks (bulk writes) that are applied but not in the database yet, by bucket, oldest first. If a record is also
+   * in `#writes`, the version there is at least as new.
    */
   readonly #blocks = new Map<Bucket, AppliedBlock[]>()
   /** The blocks (bulk writes) that were handed to the disk, grouped by storage batch, oldest batch first. */
@@ -165,7 +171,10 @@ export class WriteBuffer {
     return undefined
   }
 
-  /** Makes these writes immutable. Later writes of their keys create new objects. */
+  /**
+   * Makes these write objects immutable. A later write to one of their keys then creates a new object, instead of
+   * updating the existing one.
+   */
   freeze(writes: readonly UnflushedWrite[]): void {
     for (const write of writes) {
       if (!write.isFrozen && write.isCurrent) this.#frozenBytes += write.sizeBytes
@@ -186,14 +195,15 @@ export class WriteBuffer {
     for (const write of writes) stored.writes.push(write)
   }
 
-  /** Records that `batch` contains these blocks. */
+  /** Records that these bulk writes (blocks) have been added to the disk batch with the number `batch`. */
   storeBlocks(blocks: readonly AppliedBlock[], batch: BatchNumber): void {
     this.#storedBlocks.push({ batch, blocks })
   }
 
   /**
-   * Removes writes that no batch will ever contain, because their replica is being deleted. The caller has to call
-   * `forget` before these keys are read again, because the cache may have older values of them.
+   * Removes buffered writes that will never be written to disk, because their replica is being deleted. The caller has
+   * to call `forget`, which empties the caches, before these keys are read again, because the caches may have older
+   * values of them.
    */
   drop(writes: readonly UnflushedWrite[], blocks: readonly AppliedBlock[] = []): void {
     for (const block of blocks) this.#removeBlock(block)
@@ -203,8 +213,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Removes all values of these hash buckets, even those that are in a batch. Called when the buckets' data in the
-   * database has been replaced.
+   * Removes all buffered and cached values of these hash buckets, even those that are already in a disk batch. Called
+   * when the buckets' data in the database has been replaced.
    */
   replaceBuckets({ first, last }: BucketRange): void {
     for (const write of this.#writes.values()) if (write.bucket >= first && write.bucket <= last) this.#remove(write)
@@ -253,7 +263,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Patches a buffered record of a collection's tree in place. `patchableSizeOf` must return a size for that record.
+   * Applies a partial update in place to a buffered B+tree record of a Redis collection. May only be called if
+   * `patchableSizeOf` returns a size for that record.
    */
   patch(change: KvPatch): void {
     const write = this.#writes.get(change.text)
@@ -269,14 +280,17 @@ export class WriteBuffer {
     return this.#writes.get(text)
   }
 
-  /** Evicts the record's cached size, so its next write must read the previous value. */
+  /**
+   * Evicts a record's cached size, so that the record's next write must read the previous value.
+   * @param text the record's id
+   */
   forgetSize(text: string): void {
     this.#sizes.put(text, undefined)
   }
 
   /**
-   * The buffered writes (without blocks), unordered. A few may have just been flushed. A later write of the same key
-   * may mutate a returned object.
+   * The buffered single-key writes, unordered; bulk writes (blocks) are not included. A few may have just been flushed.
+   * A later write of the same key may mutate a returned object.
    */
   get unflushed(): Iterable<KvWrite> {
     return this.#writes.values()

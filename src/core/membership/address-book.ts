@@ -27,7 +27,7 @@ export class AddressBook {
     return this.#records.get(peer)
   }
 
-  /** Remembers a record. Returns the peer that was evicted to make room, if any. */
+  /** Stores a member's record. If the address book is then too large, evicts the oldest record and returns its peer. */
   put(record: MemberRecord): PeerId | undefined {
     this.#records.delete(record.peer)
     this.#records.set(record.peer, asRemembered(record))

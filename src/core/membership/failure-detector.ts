@@ -60,9 +60,15 @@ export class FailureDetector {
   readonly #health: LocalHealth
   readonly #options: MembershipOptions
   readonly #probes = new Map<number, Probe>()
-  /** When each peer was last probed out of turn (see `hint`). Entries are dropped after a probe interval. */
+  /**
+   * When each peer was last probed outside the regular schedule, because its connection had closed (see `hint`).
+   * Entries are dropped after a probe interval.
+   */
   readonly #hintedMs = new Map<PeerId, number>()
-  /** Peers whose out-of-turn probe (see `hint`) has to wait until fewer probes are in flight. */
+  /**
+   * Peers that are to be probed ahead of schedule because they may have failed (see `hint`), but have to wait until
+   * fewer probes are in flight.
+   */
   readonly #waitingHints = new Set<PeerId>()
   #nextProbeMs: number
 
@@ -158,7 +164,8 @@ export class FailureDetector {
     if (from !== probe.target) this.#effects.reachedIndirectly(probe.target)
     const { list } = this.#view
     const isDirect = from === probe.target && list.get(from)?.record.generation === probe.generation
-    // If the ping was sent again, it is not known which of the pings this ack belongs to (Karn's algorithm).
+    // Measure the round-trip time only if the ping was not resent. Otherwise it is not known which of the pings this
+    // ack belongs to (Karn's algorithm).
     if (isDirect && probe.resendsLeft === RESENDS_MAX) list.recordRtt(from, nowMs - probe.sentMs)
   }
 

@@ -3,8 +3,9 @@ import { ProbeRing } from './probe-ring.js'
 import { NeighbourRings } from './neighbour-rings.js'
 
 /**
- * The overlay is switched off only when the number of members falls below this percentage of `meshMembersMax`. Without
- * this hysteresis, one member that joins and leaves repeatedly would switch the overlay on and off.
+ * With more than `meshMembersMax` members, each node connects only to some neighbours (the overlay). The overlay is
+ * switched off again only when the number of members falls below this percentage of `meshMembersMax`. Without this
+ * hysteresis, one member that joins and leaves repeatedly would switch it on and off.
  */
 const MESH_BELOW_PERCENT = 90
 
@@ -29,7 +30,10 @@ export class GossipOverlay {
   readonly #members: ProbeRing
   readonly #meshMembersMax: number
   readonly #rings: NeighbourRings
-  /** The neighbours, in the order in which they are probed. Empty while the overlay is off. */
+  /**
+   * The members that this node monitors (its overlay neighbours), in the order in which they are probed. Empty while
+   * the overlay is off, in which case all members are probed.
+   */
   readonly #watched: ProbeRing
   #neighbours: ReadonlySet<PeerId> = new Set()
   #isOn = false
@@ -47,10 +51,10 @@ export class GossipOverlay {
   }
 
   /**
-   * Whether connections to members that are not neighbours may be closed. These connections must stay open while the
-   * number of members is between 90 and 100 % of `meshMembersMax`. If the cluster has shrunk into that range, this
-   * node's overlay is still on. But a node that started after the cluster shrank has its overlay off. That node watches
-   * all members, so it would reopen a closed connection at once.
+   * Whether the cluster is so large that this node may close its connections to members other than its neighbours (the
+   * few that it probes). That is not allowed between 90 and 100 % of `meshMembersMax` members. If the cluster has
+   * shrunk into that range, this node still probes only its neighbours. But a node that started afterwards probes all
+   * members, and would reopen a closed connection at once.
    */
   get isSparse(): boolean {
     return this.#isOn && this.#count > this.#meshMembersMax
@@ -61,7 +65,10 @@ export class GossipOverlay {
     return this.#isOn ? this.#watched : this.#members
   }
 
-  /** Whether the overlay is on and the peer is a neighbour in it. */
+  /**
+   * Whether the peer is one of this node's neighbours in the overlay: the few members that it probes and gossips to in
+   * a large cluster. False while the overlay is off.
+   */
   isNeighbour(peer: PeerId): boolean {
     return this.#neighbours.has(peer)
   }
@@ -91,7 +98,10 @@ export class GossipOverlay {
     return this.#members.peers.length + 1
   }
 
-  /** Builds the rings from all present members, when the overlay begins and whenever a neighbour has gone. */
+  /**
+   * Rebuilds the hash rings that determine which members are this node's neighbours in the gossip overlay, from all
+   * present members. Called when the node starts using the overlay, and whenever a neighbour is gone.
+   */
   #build(): void {
     this.#rings.clear()
     for (const peer of this.#members.peers) this.#rings.insert(peer)

@@ -46,8 +46,8 @@ export const EXCHANGE_ATTEMPTS_MAX = 10
  */
 export const STALE_PEERS_MAX = 1024
 /**
- * In each gossip interval, at most this many of the peers in the correction queue (see `STALE_PEERS_MAX`) are sent the
- * up-to-date record.
+ * Peers that were seen to hold an outdated membership record are queued to be sent the current one (see
+ * `STALE_PEERS_MAX`). At most this many of them get it in each gossip interval.
  */
 export const CORRECTIONS_PER_GOSSIP_MAX = 16
 /**

@@ -7,17 +7,20 @@ export class LocalHealth {
   readonly #max: number
   #score = 0
 
-  /** @param max S, the greatest score; 0 turns local health off */
+  /** @param max the highest possible health score (S in the Lifeguard paper). 0 turns local health off */
   constructor(max: number) {
     this.#max = max
   }
 
-  /** The current score, 0 to S. */
+  /**
+   * This node's local health score (Lifeguard), from 0 (healthy) to the configured maximum. A higher score suggests
+   * that the node itself is slow.
+   */
   get score(): number {
     return this.#score
   }
 
-  /** Lowers the score by 1. To be called when a probe was acked. */
+  /** Lowers Lifeguard's local health score by 1; a lower score is healthier. To be called when a probe was acked. */
   improve(): void {
     this.#score = Math.max(0, this.#score - 1)
   }
@@ -30,7 +33,10 @@ export class LocalHealth {
     this.#score = Math.min(this.#max, this.#score + 1)
   }
 
-  /** Returns an interval or timeout, multiplied by 1 + the current score. */
+  /**
+   * Lengthens an interval or timeout while this node seems slow: multiplies it by 1 + the local health score
+   * (Lifeguard).
+   */
   scale(ms: number): number {
     return ms * (1 + this.#score)
   }

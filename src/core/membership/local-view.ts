@@ -105,7 +105,7 @@ export class LocalView {
     this.#stalePeers.delete(peer)
   }
 
-  /** Handles the records in one message from `from`. */
+  /** Merges the member records of one gossip message from `from` into this node's view of the cluster. */
   receive(records: readonly MemberRecord[], from: PeerId, channel: Channel, nowMs: number): void {
     const unsignedMax = this.#unsignedCount + UNSIGNED_PER_MESSAGE_MAX
     for (const record of records) {
@@ -160,7 +160,7 @@ export class LocalView {
     }
   }
 
-  /** The time at which the next suspicion ends. */
+  /** The time at which the next SWIM suspicion times out. */
   get deadlineMs(): number {
     if (this.#nextExpiryMs !== undefined) return this.#nextExpiryMs
     let deadlineMs = Infinity

@@ -35,7 +35,7 @@ export class Membership {
   readonly #exchange: ViewExchange
   #ownSinceMs: number
   #lastGossipMs: number
-  /** The latest time that was passed in. */
+  /** The most recent `nowMs` that a caller has passed to this object. */
   #lastMs: number
 
   /**
@@ -84,8 +84,8 @@ export class Membership {
   }
 
   /**
-   * Like `onConnectionOpened`, for a listener: a peer that probes members and requests their records, but is never
-   * listed. What it says about others is ignored, and nothing is left of it once its connection has closed.
+   * Like `onConnectionOpened`, but for a listener: a peer that probes members and requests their records, but never
+   * appears in the member list. Its gossip about others is ignored, and it is forgotten once its connection has closed.
    */
   onListenerConnected(peer: PeerId): void {
     this.#view.listeners.add(peer)
@@ -216,9 +216,9 @@ export class Membership {
   }
 
   /**
-   * Gives this process a later generation, after another process has used this node's identity. Members that accepted
-   * the other process's record then accept this node's record again. The caller must be certain that this node is the
-   * original, not the copy. The new generation must already be durable.
+   * Raises this node's generation (its count of process starts) after another process has used this node's identity, so
+   * that members prefer this node's membership record to the other process's. The caller must be certain that this node
+   * is the original, not the copy. The new generation must already be durable.
    */
   supersede(generation: Generation, nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -322,15 +322,15 @@ export class Membership {
   }
 
   /**
-   * Whether this node itself probes the peer. In a mesh, it probes all alive and suspect members; in the overlay, only
-   * its neighbours.
+   * Whether this node itself probes the peer. In a small cluster, it probes all alive and suspect members. In a large
+   * one (`usesOverlay`), it probes only a few, its neighbours.
    */
   isNeighbour(peer: PeerId): boolean {
     const { list } = this.#view
     return list.overlay.isOn ? list.overlay.isNeighbour(peer) : list.isPresent(peer)
   }
 
-  /** All peers for which `isNeighbour` is true, in an arbitrary order. */
+  /** The peers that this node itself probes for failures (see `isNeighbour`), in an arbitrary order. */
   neighbours(): readonly PeerId[] {
     return [...this.#view.list.watched.peers]
   }

@@ -61,7 +61,7 @@ export class MessageSender {
     this.#effects.send(to, { kind: 'nack', target, ...this.#header(to, sequence) })
   }
 
-  /** Sends updates without a ping. */
+  /** Sends pending membership updates to a peer, without probing it. */
   gossip(to: PeerId): void {
     this.ack(to, GOSSIP_SEQUENCE)
   }
@@ -113,8 +113,8 @@ export class MessageSender {
     if (receiver !== undefined && (isStale || receiver.health !== 'alive')) add(receiver)
     const subject = about === undefined ? undefined : list.get(about)?.record
     if (subject !== undefined && subject.health !== 'alive') add(subject)
-    // Send no queued gossip to a listener: each update is sent only a few times, and a listener would pass it on to
-    // nobody.
+    // Send no queued gossip to a listener (a peer that follows the membership without being a member). Each update is
+    // sent only a few times, and a listener would not pass it on.
     if (this.#view.listeners.has(to)) return [...updates.values()]
 
     const remainingCount = Math.max(0, this.#options.updatesPerMessageMax - updates.size)

@@ -9,11 +9,15 @@ import type { PeerId } from '../../base/index.js'
  */
 export const OVERLAY_RINGS = 10
 /**
- * Maximum number of neighbours of one member. A member has fewer if the same neighbour is next to it on several rings.
+ * Maximum number of members that one member probes in a large cluster: its predecessor and successor on each ring (a
+ * pseudo-random circular order of all members). It has fewer if the same member is adjacent on several rings.
  */
 export const NEIGHBOURS_MAX = 2 * OVERLAY_RINGS
 
-/** The length of a ring. Positions have 32 bits. */
+/**
+ * The number of positions on each of the hash rings that determine which members probe each other. Positions have 32
+ * bits.
+ */
 const RING_LENGTH = 2 ** 32
 
 /**
@@ -30,7 +34,9 @@ const positionsOf = (peer: PeerId): Prng => new Prng(peer)
 export class NeighbourRings {
   readonly #own: PeerId
   readonly #positions: Uint32Array
-  /** The next member on ring k is at 2k, the previous one at 2k + 1. */
+  /**
+   * This node's neighbours on each hash ring: index 2k holds its successor on ring k, and index 2k + 1 its predecessor.
+   */
   readonly #nearest: Array<PeerId | undefined> = Array.from({ length: NEIGHBOURS_MAX }, () => undefined)
   readonly #distances = new Float64Array(NEIGHBOURS_MAX).fill(Infinity)
 
@@ -40,12 +46,15 @@ export class NeighbourRings {
     this.#positions = Uint32Array.from({ length: OVERLAY_RINGS }, () => positions.uint32())
   }
 
-  /** Whether the peer is a neighbour on some ring. */
+  /** Whether the peer is next to this node on at least one of the hash rings on which all members are arranged. */
   has(peer: PeerId): boolean {
     return this.#nearest.includes(peer)
   }
 
-  /** Adds a member other than this node. Returns whether it is a neighbour now. */
+  /**
+   * Adds a member other than this node to the hash rings. Returns whether it is now this node's neighbour on at least
+   * one ring.
+   */
   insert(peer: PeerId): boolean {
     let isNearest = false
     const positions = positionsOf(peer)

@@ -101,8 +101,9 @@ export interface MembershipOptions {
    */
   readonly stallMsMax: number
   /**
-   * Maximum number of listed members besides this node, 1–1023, because one sync has space for 1024 records. A higher
-   * value allows larger clusters; a lower one means less memory and smaller syncs. Default 1023.
+   * Maximum number of members that this node lists besides itself, 1–1023, because one `sync` message, which carries
+   * the whole list, holds 1024 records. A higher value allows larger clusters; a lower one means less memory and
+   * smaller messages. Default 1023.
    */
   readonly membersMax: number
   /**
@@ -168,9 +169,8 @@ export function validateMembershipOptions(options: MembershipOptions): readonly 
       errors.push(`${name} must be an integer from ${minimum} to ${maximum}, got ${value}`)
     }
   }
-  // A helper sends a nack to report that the target has not acked its ping.
-  // Nacks must arrive before the probe ends. Otherwise, a healthy node that probes a dead member would miss every nack
-  // and consider itself slow.
+  // In an indirect probe, the helper member sends a nack if the target has not acked its ping. Nacks must arrive before
+  // the probe ends. Otherwise, a healthy node that probes a dead member would miss every nack and consider itself slow.
   const nackArrivesMs = options.probeTimeoutMs + nackDelayMs(options) + 3 * options.networkDelayMsMax
   if (nackArrivesMs >= options.probeIntervalMs) {
     errors.push(
@@ -195,8 +195,8 @@ export function validateMembershipOptions(options: MembershipOptions): readonly 
 }
 
 /**
- * How long a helper waits for the target before it sends a nack, in ms: 80 % of the probe timeout (Lifeguard, section
- * IV-A).
+ * How long a node that was sent a ping-req (indirect probe) waits for the target's ack before it sends a nack, in ms:
+ * 80 % of the probe timeout (Lifeguard, section IV-A).
  */
 export const nackDelayMs = (options: MembershipOptions): number => Math.floor(0.8 * options.probeTimeoutMs)
 
@@ -210,8 +210,8 @@ export function suspicionMsMin(options: MembershipOptions, memberCount: number):
 }
 
 /**
- * The number of confirmations that shorten a suspicion to its minimum: K = α - 2, or 0 if there are too few other
- * members to confirm it.
+ * How many other members must confirm a suspicion to shorten its timeout to the minimum (Lifeguard's K). It is
+ * `suspicionMultiplier` - 2, or 0 if there are too few members to confirm it.
  */
 export function confirmationsWanted(options: MembershipOptions, memberCount: number): number {
   const wanted = Math.max(0, options.suspicionMultiplier - 2)
@@ -224,8 +224,8 @@ export function retransmitLimit(options: MembershipOptions, memberCount: number)
 }
 
 /**
- * Time in ms between two syncs: `syncIntervalMs` with up to 32 members. With more, the interval grows with log2 N
- * (memberlist `pushPullScale`).
+ * Time in ms between two full exchanges of membership state with a peer: `syncIntervalMs` with up to 32 members. With
+ * more, the interval grows with log2 N (memberlist `pushPullScale`).
  */
 export function syncIntervalMsOf(options: MembershipOptions, memberCount: number): number {
   return memberCount <= 32

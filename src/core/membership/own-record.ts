@@ -77,10 +77,10 @@ export class OwnMemberRecord {
   }
 
   /**
-   * Whether an accusation (a statement that this node is `suspect`, `dead` or `left`) counts only if it is a record
-   * that this node has signed. Other members keep that signature when they mark the record `suspect` or `dead`. Returns
-   * false for `suspect` and `dead` statements about this node's current announcement, because any member may make
-   * those. Returns true for all other accusations.
+   * Whether a statement that this node is `suspect`, `dead` or `left` must carry this node's own signature to be taken
+   * seriously. Other members keep that signature when they mark this node's record `suspect` or `dead`. Returns false
+   * for `suspect` and `dead` statements about this node's current announcement, because any member may make those.
+   * Returns true for all other statements.
    */
   needsOwnSignature(statement: MemberRecord): boolean {
     return statement.health === 'left' || !isSameAnnouncement(statement, this.#record)

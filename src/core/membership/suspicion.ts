@@ -3,7 +3,7 @@ import { confirmationsWanted, suspicionMsMin } from './options.js'
 import type { MembershipOptions } from './options.js'
 
 export interface SuspicionLimits {
-  /** How long a suspicion lasts once K other nodes have confirmed it, in ms. */
+  /** How long a suspicion lasts, in ms, once the required number of other nodes (`confirmations`) have confirmed it. */
   readonly minMs: number
   /** How long an unconfirmed suspicion lasts, in ms. */
   readonly maxMs: number
@@ -54,8 +54,8 @@ export class Suspicion {
   }
 
   /**
-   * Records that `confirmer` suspects the member too. Each confirmer counts once, and at most K of them count. Returns
-   * whether this confirmation counted.
+   * Records that `confirmer` suspects the member too, which shortens the suspicion's timeout. Each confirmer counts
+   * once, and at most `confirmations` of them count (Lifeguard's K). Returns whether this one counted.
    */
   confirm(confirmer: PeerId): boolean {
     if (

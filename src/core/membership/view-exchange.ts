@@ -41,7 +41,10 @@ export class ViewExchange {
   readonly #reconnectPings = new Map<number, PeerId>()
   #nextSyncMs: number
   readonly #startMs: number
-  /** The time at which this node last tried to reconnect. The first attempt is due at once. */
+  /**
+   * The time at which this node last tried to reconnect to a member. The initial value makes the first attempt due at
+   * once.
+   */
   #lastReconnectMs = -Infinity
 
   constructor(parts: ViewExchangeParts) {
@@ -106,7 +109,10 @@ export class ViewExchange {
     return pending === undefined || pending.attempts === 0 || pending.dueMs <= nowMs
   }
 
-  /** Handles an ack. If it matches a reconnect ping, the peer is alive after all, and the two exchange views. */
+  /**
+   * Handles an ack. If it acknowledges a ping to a peer that was thought to be gone, that peer is alive after all, and
+   * this node exchanges member lists with it.
+   */
   ack(from: PeerId, sequence: number): void {
     if (this.#reconnectPings.get(sequence) !== from) return
     this.#reconnectPings.delete(sequence)
@@ -160,8 +166,8 @@ export class ViewExchange {
   }
 
   /**
-   * Sends this node's own record and a digest. Sending the record up front saves a request for it if the peer does not
-   * know this node yet.
+   * Sends the peer this node's own membership record, and a digest of its member list. Sending the record up front
+   * saves a request for it if the peer does not know this node yet.
    */
   #sendOwnView(peer: PeerId): void {
     this.#sender.sync(peer, [this.#view.own.record])

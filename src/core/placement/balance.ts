@@ -22,7 +22,10 @@ export interface BalanceInput<Member> {
   readonly replicaCount: number
   /** Only creates missing replicas and replaces replicas on removed members, without balancing. */
   readonly repairsOnly?: boolean
-  /** Whether a repair also moves replicas that could be spread over the zones more evenly. Default: `!repairsOnly`. */
+  /**
+   * Whether replicas are also moved just to spread a partition's replicas more evenly over the zones. Default:
+   * `!repairsOnly`.
+   */
   readonly spreads?: boolean
   /** Gives each member's zone. Default: no member has a zone. */
   readonly zoneOf?: ZoneOf<Member>
@@ -108,7 +111,10 @@ interface SetOptions {
   readonly leaders: readonly number[]
 }
 
-/** Chooses the members of each replica set. Members that stay come first, in their previous order. */
+/**
+ * Chooses the members that hold each partition's replicas. In each list, those that already have a replica (`present`)
+ * come first, in their previous order.
+ */
 function chooseSets(
   present: readonly number[][],
   firsts: readonly number[],
@@ -158,9 +164,10 @@ function chooseSets(
 
 /**
  * Chooses each partition's preferred master among its `allowed` members. As many partitions as possible keep their
- * current one (`firsts`). The members of a pool should get equal numbers of masterships. If zones make that impossible,
- * the overloaded members are moved to separate pools, and get only the partitions that have no other choice.
- * @param poolOf for each member, its pool. The allowed members of a partition are all in one pool.
+ * current one (`firsts`). Members are grouped into pools, and those in one pool should get equal numbers of
+ * masterships. If zones make that impossible, the overloaded members are moved to separate pools, and get only the
+ * partitions that have no other choice.
+ * @param poolOf for each member, the number of its pool. The allowed members of a partition are all in one pool.
  */
 function chooseMasters(
   allowed: ReadonlyArray<readonly number[]>,

@@ -29,13 +29,13 @@ export function tagBucket(key: Uint8Array): Bucket | undefined {
   return start === -1 ? undefined : topBits(murmur3_32(key, 0, start, indexOf(key, CLOSE, start)))
 }
 
-/** A key's tag without its braces, or undefined if it has none. */
+/** A key's Redis hash tag without its braces, or undefined if it has none. */
 export function tagOf(key: Uint8Array): Uint8Array | undefined {
   const start = tagStart(key)
   return start === -1 ? undefined : key.subarray(start, indexOf(key, CLOSE, start))
 }
 
-/** The position of the first byte of a key's tag, or -1 if it has none. */
+/** The index of the first byte of a key's hash tag (the non-empty text between `{` and `}`), or -1 if it has none. */
 function tagStart(key: Uint8Array): number {
   let open = indexOf(key, OPEN, 0)
   while (open !== -1) {

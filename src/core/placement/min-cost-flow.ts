@@ -9,7 +9,7 @@ export interface AssignmentInput extends Pools {
   readonly spread?: ZoneSpreadConstraint
   /** Number of members that each partition gets. */
   readonly perPartition: number
-  /** For each partition, the members that it may get: at least `perPartition`. */
+  /** For each partition, the members to which it may be assigned. Each list has at least `perPartition` members. */
   readonly allowed: ReadonlyArray<readonly number[]>
   /**
    * For each partition, the allowed members that it has now. Keeping one of them has cost 0, and any other member has
@@ -22,8 +22,8 @@ export interface AssignmentInput extends Pools {
    */
   readonly preferred: readonly number[]
   /**
-   * The order in which partitions get members. If a member has too little capacity, the last partitions in this order
-   * have to take another member.
+   * The order in which the partitions are assigned members to hold their replicas. If a member cannot hold all
+   * partitions that want it, the last of them in this order are assigned another member.
    */
   readonly order: readonly number[]
 }
@@ -32,16 +32,17 @@ export interface AssignmentResult {
   /** For each partition, its members. */
   readonly given: number[][]
   /**
-   * The members that would have to exceed their share of replicas to fill every replica set. Empty if all sets are
-   * full.
+   * The members that would have to hold more than their fair share of replicas for every partition to get all its
+   * replicas. Empty if every partition has them.
    */
   readonly overloaded: ReadonlySet<number>
 }
 
 /**
- * Assigns members to partitions at the lowest cost, such that every member has an equal share of its pool's replicas,
- * rounded down or up. This is a minimum-cost flow from partitions to members, by successive shortest paths (Ahuja,
- * Magnanti, Orlin, Network Flows, 9.7). The proof, the costs and the alternatives are in `DESIGN.md`, "balance".
+ * Assigns members to partitions at the lowest cost. The input divides the members into pools, each with a total number
+ * of replicas, and every member gets an equal share of its pool's total, rounded down or up. This is a minimum-cost
+ * flow from partitions to members, by successive shortest paths (Ahuja, Magnanti, Orlin, Network Flows, 9.7). The
+ * proof, the costs and the alternatives are in `DESIGN.md`, "balance".
  */
 export function assign(input: AssignmentInput): AssignmentResult {
   const assignment = new AssignmentSolver(input)
@@ -77,7 +78,10 @@ class AssignmentSolver {
   readonly #firstMember: number
   /** For each member, the partitions assigned to it so far. */
   readonly #held: Array<Set<number>>
-  /** For each member, the pool that it belongs to, which says how many partitions the member may get. */
+  /**
+   * For each member, its pool: a set of members that share replicas equally. The pool determines how many partitions
+   * the member may get.
+   */
   readonly #pools: readonly Pool[]
   /** For the current search: the lowest known cost of reaching each node, and the previous node on that path. */
   readonly #costs: Int32Array
@@ -204,11 +208,11 @@ class AssignmentSolver {
   }
 
   /**
-   * Finds the cheapest path from a partition to a member with capacity, that is, a chain of exchanges. In each
-   * exchange, a partition gets a member that has no capacity, and that member gives up another partition in return.
-   * Alternatively, a member with exactly its share can take one more, if another of its pool gives up its extra one.
-   * The search ends early if it finds a path with cost `costMin`, the lowest possible.
-   * @returns the path's last node, or undefined if there is no path
+   * Finds the cheapest augmenting path from the partition `first` to a member with spare capacity. The path is a chain
+   * of exchanges: a partition is assigned a full member, which gives up another partition in return. Alternatively, a
+   * member with exactly its equal share of replicas can take one more, if another member of its pool gives up its extra
+   * one. The search ends early at a path with cost `costMin`, the lowest possible.
+   * @returns the path's last node in the flow graph, or undefined if there is no path
    */
   #search(first: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {
     const costs = this.#costs
@@ -282,7 +286,7 @@ class AssignmentSolver {
 }
 
 interface SearchOptions {
-  /** For each partition, the members that it may get. */
+  /** For each partition, the members to which it may be assigned. */
   readonly edges: ReadonlyArray<readonly number[]>
   readonly costMin: number
   readonly keepsPreferred: boolean

@@ -2,7 +2,10 @@ import { assert } from '../../base/index.js'
 
 /** Limits on how many partitions, and how many bytes, may be moving between cluster members at the same time. */
 export interface MoveLimits {
-  /** Maximum number of partitions that move at the same time: cluster-wide, and to any one member. */
+  /**
+   * Maximum number of partitions that move at the same time in the whole cluster. `perMemberMax` is the limit for moves
+   * to any one member.
+   */
   readonly movesMax: number
   readonly perMemberMax: number
   /**
@@ -55,7 +58,7 @@ export class MoveBudget<Member> {
     this.#arrivals.set(member, load)
   }
 
-  /** Whether another partition may start to move. */
+  /** Whether the limits let another partition, of `sizeBytes`, start to move to other members. */
   mayBegin(sizeBytes: number): boolean {
     const { movesMax, bytesMax } = this.#limits
     return this.#all.count < movesMax && fits(this.#all.bytes, this.#bytesOf(sizeBytes), bytesMax)

@@ -70,8 +70,8 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
   const moves: Array<Move<Member>> = []
   for (const { move, addedMembers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
-    // If no other member can take over a replica, the move only shrinks the replica set. Such a move does not count
-    // towards the limits, because the caller may choose to ignore it.
+    // A free move does not count towards the limits on concurrent moves. One such case is a move that only drops a
+    // replica because no other member can take it over: the caller may choose to ignore that move.
     const isFree =
       (addedMembers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) ||
       (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)

@@ -11,16 +11,16 @@ export interface RepairInput {
   readonly memberCount: number
   readonly replicasPerSet: number
   readonly zoneOf: ZoneOf<number>
-  /** Whether a replica also moves if that spreads its set over the zones more evenly. */
+  /** Whether replicas are also moved just to spread a replica set more evenly over the zones. */
   readonly spreads: boolean
-  /** Returns true if member `number` must not be added to the replica set `present[set]`. */
+  /** Whether the member with index `number` must not be added to the replica set with index `set` (in `present`). */
   avoids(set: number, number: number): boolean
 }
 
 /**
- * Brings each set to `replicasPerSet` replicas. A missing replica goes to the zone in which the set has the fewest, and there
- * to the receiver with the fewest replicas. Surplus replicas are removed from the fullest zone, but never the first of
- * a set. A set remains incomplete if it has too few possible receivers.
+ * Brings each set to `replicasPerSet` replicas. A missing replica goes to the zone in which the set has the fewest, and
+ * there to the receiver with the fewest replicas. Surplus replicas are removed from the fullest zone, but never the
+ * first of a set. A set remains incomplete if it has too few possible receivers.
  */
 export function repair({
   present,

@@ -15,8 +15,8 @@ export interface VotersInput<Member> {
   /** The zone from which the first voter is chosen, provided that it has a reachable member. */
   readonly preferredZone?: string | undefined
   /**
-   * Whether to choose only three voters if these would keep a quorum after the loss of any zone, and the larger set
-   * would not. Default: false.
+   * Whether to choose only three voters instead of the requested larger number, if three would keep a quorum after the
+   * loss of any zone and the larger number would not. Default: false.
    */
   readonly mayBeThree?: boolean
   /** Whether the member can be reached now. */

@@ -40,9 +40,11 @@ export function spreadOver<Member>(
  * numbered from 0.
  */
 export interface Pools {
-  /** For each member, the number of the pool that it belongs to. */
+  /** For each member, the number of its pool: a group of members that share their replicas equally. */
   readonly poolOf: readonly number[]
-  /** For each pool, the number of replicas on all its members together. */
+  /**
+   * For each pool (a group of members that share replicas equally), the number of replicas on all its members together.
+   */
   readonly totals: readonly number[]
 }
 
@@ -52,8 +54,8 @@ export interface Pools {
  */
 export class ZoneSpreadConstraint {
   /**
-   * Whether the zones exclude at least one possible replica set. False if there is only one zone, or if no two members
-   * share a zone.
+   * Whether the rule to spread a partition's replicas over the zones forbids any combination of members. False if there
+   * is only one zone, or if no two members share a zone.
    */
   readonly restricts: boolean
   readonly #replicasPerSet: number
@@ -61,8 +63,8 @@ export class ZoneSpreadConstraint {
   readonly #zones: readonly number[]
   readonly #sizes: readonly number[]
   /**
-   * Maximum replicas of one replica set in any zone. `#fullestCount` zones hold that many. The others hold one fewer
-   * or, if they are too small for that, one per member.
+   * The most replicas of one partition that any zone may hold if they are spread evenly. `#fullestCount` zones hold
+   * that many. The others hold one fewer or, if they have too few members for that, one per member.
    */
   readonly #level: number
   readonly #fullestCount: number
@@ -105,9 +107,9 @@ export class ZoneSpreadConstraint {
   }
 
   /**
-   * Divides the members into pools (groups whose members get equal numbers of replicas), so that their replica counts
-   * are as equal as spreading over zones allows. A zone that must hold more than its members' equal shares, or cannot
-   * hold as much, is a pool of its own. All other zones form pool 0.
+   * Divides the members into pools, within which all members get equal numbers of replicas. Spreading each partition
+   * over the zones may force a zone's members to hold more or fewer replicas than the other members. Each such zone is
+   * a pool of its own. All other zones form pool 0.
    */
   pools(partitionCount: number): Pools {
     const total = partitionCount * this.#replicasPerSet

@@ -1,6 +1,6 @@
 /**
- * Runs a batch: calls of several clients, which the node that received them has combined into one program (`DESIGN.md`,
- * "Batches").
+ * Runs a batch: Redis commands of several clients, which the node that received them has combined into one request to
+ * the master (`DESIGN.md`, "Batches").
  */
 import { SKIPPED_CALL, wordsBytes } from '../../../protocols/kv/index.js'
 import type { ByteString, Program, ProgramOutput } from '../../../protocols/kv/index.js'
@@ -14,7 +14,9 @@ export interface BatchConditions {
   readonly forCall: Conditions
   /** The partition's newest revision. */
   readonly revision: number
-  /** The batch stops running calls once the estimated size of its changes and replies reaches this. */
+  /**
+   * The batch runs no further Redis calls once the estimated size of its changes and replies reaches this many bytes.
+   */
   readonly bytesMax: number
   /** Whether the batch accepts only calls that remove data and add none. Any other call fails as `disk-full`. */
   readonly mustShrink: boolean

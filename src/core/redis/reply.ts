@@ -43,7 +43,7 @@ const oneLine = (text: ByteString): ByteString => text.replace(/[\r\n]/g, ' ')
 
 /**
  * Encodes a reply in RESP2 or RESP3.
- * @throws {LimitError} if an array exceeds the size limit of a step's reply
+ * @throws {LimitError} if an array exceeds the size limit for the reply of one command or transaction
  */
 export function encodeReply(reply: Reply, protocol: Protocol): ByteString {
   if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`

@@ -37,8 +37,9 @@ import { COST } from './work-meter.js'
  */
 export const PROGRAM_BUDGET = { bytes: 256 * 1024, work: 30_000 } as const
 /**
- * Maximum bytes of the reply to a read-only step (one command or `MULTI`) in a program that goes into the Raft log. If
- * the reply is longer, the program ends before that step, unless the step is its first.
+ * A program is a sequence of steps, each one Redis command or `MULTI`. If the program goes into the Raft log, the reply
+ * to a read-only step may have at most this many bytes. If the reply is longer, the program ends before that step,
+ * unless the step is its first.
  */
 export const LOGGED_READ_BYTES_MAX = 16 * 1024
 /**
@@ -50,7 +51,9 @@ const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 const DEFECT =
   'INTERNAL the command has met a bug in GoKeyDB; nothing was changed; please report it, with the log of the node that ran it'
 
-/** The circumstances that restrict what a program may do, such as the free disk space. */
+/**
+ * The circumstances that restrict what a sequence of Redis commands (a program) may do, such as the free disk space.
+ */
 export interface Conditions {
   /** Whether the program's changes go into the Raft log. If not, the program may contain only read commands. */
   readonly isLogged: boolean
@@ -111,9 +114,9 @@ export function runProgram(
     keys.keepStep()
   }
   /**
-   * Whether a step (one command or `MULTI`) only reads, but is not the first step of a program that goes into the Raft
-   * log. If such a step's reply is too long to log, the program stops before the step. The sending node then retries
-   * the step as a read that is not logged, and may split it.
+   * Whether a step (one command or `MULTI`) is read-only, and follows other steps in a batch (program) that goes into
+   * the Raft log. If its reply is too long to log, the batch stops before this step. The sending node then retries the
+   * step as a read that is not logged, and may split it.
    */
   const isLoggedRead = (step: ProgramStep): boolean => conditions.isLogged && replies.length > 0 && !hasWrites([step])
   const spentBefore = work.spent
@@ -170,8 +173,8 @@ export function runProgram(
 }
 
 /**
- * Turns a step's exception into an error text, even if the cause is a bug. A bug in a command must not stop the master:
- * the program would be sent to the next master, and stop that too.
+ * Turns an exception from a command or `MULTI` into the text of an error reply, even if the cause is a bug. A bug must
+ * not crash the master: the command would be retried at the next master, and crash that one too.
  */
 function failureText(error: unknown, step: ProgramStep, host: Host): ByteString {
   if (error instanceof RollbackError) return error.message
@@ -194,7 +197,8 @@ const fits = ({ grownBytes, hasAdded, hasRemoved }: StepCost, freeSpace: FreeSpa
   grownBytes <= (hasRemoved && freeSpace === 'short' ? DRAINING_GROWTH_BYTES_MAX : 0)
 
 /**
- * Returns the size in bytes of a step's reply and of the messages that it has published.
+ * Returns the size in bytes of the reply to a step (one command or `MULTI`), plus the pub/sub messages that the step
+ * has published.
  * @throws {LimitError} if this output is too large, alone or together with the step's changes
  */
 function checkedOutputBytes(

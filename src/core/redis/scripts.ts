@@ -12,8 +12,8 @@ export interface ScriptCall {
   /** Whether the client called the script as read-only. */
   readonly isReadOnly: boolean
   /**
-   * The step's work budget. The engine charges the script's time in µs, and aborts the script when the budget is
-   * exhausted.
+   * The CPU budget of the command or `MULTI` that runs the script. The Lua engine charges the script's time to it in
+   * µs, and aborts the script when the budget is exhausted.
    */
   readonly work: WorkMeter
   /**

@@ -7,10 +7,13 @@ import { LimitError } from './errors.js'
  */
 export const STEP_WORK_MAX = 300_000
 
-/** The cost of each action, in work units. */
+/** The estimated CPU cost of each thing that a Redis command does, in work units of about 1 µs. */
 export const COST = { command: 2, error: 8, read: 12, write: 4, byte: 1 / 128, item: 0.06 } as const
 
-/** Meters the work units that programs spend, and enforces the limit per step. */
+/**
+ * Counts the estimated CPU work of Redis commands, in the units of `COST`, and enforces the limit for one command or
+ * `MULTI` (a step).
+ */
 export class WorkMeter {
   spent = 0
   #limit = Infinity
@@ -26,12 +29,15 @@ export class WorkMeter {
 
   endStep(): void {
     // Cap the spent work at the limit, because work beyond it was charged but never done. Otherwise the node would
-    // throttle later programs to make up for work that never ran.
+    // throttle later Redis commands to make up for work that never ran.
     this.spent = Math.min(this.spent, this.#limit)
     this.#limit = Infinity
   }
 
-  /** Charges work units. @throws {LimitError} if the step exceeds its limit */
+  /**
+   * Adds `amount` to the CPU cost, in work units, of the current command, transaction or script.
+   * @throws {LimitError} if the cost exceeds the limit
+   */
   spend(amount: number): void {
     if ((this.spent += amount) > this.#limit)
       throw new LimitError(

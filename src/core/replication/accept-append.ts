@@ -65,7 +65,8 @@ export function acceptAppend(state: ReplicaState, message: AppendMessage): Appen
 
 /**
  * Returns why an append is malformed, or undefined if it is well-formed. The decoder already rejects most malformed
- * appends. This function catches the rest, so that they are not reported as a `contradiction`.
+ * appends. This function catches the rest, so that they are not mistaken for a conflict with this replica's committed
+ * entries (a `contradiction`).
  */
 function findMalformation({ term, prevIndex, prevTerm, entries }: AppendMessage): string | undefined {
   if (prevTerm > term || (prevIndex === 0 && prevTerm !== 0))

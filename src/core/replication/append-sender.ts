@@ -24,7 +24,10 @@ const PROBE_BYTES_MAX = 16 * 1024
  */
 const SMALL_BYTES = 16 * 1024
 
-/** The pause between two series of reads from the disk, in ms, in which the node does other work. */
+/**
+ * When old log entries are read from the disk for a follower, reading pauses for this many ms after each series of
+ * reads, so that the node can do other work.
+ */
 const READ_PAUSE_MS = 1
 
 /** Sends a leader's log to its followers, as far as each follower's flow control allows. */

@@ -15,8 +15,8 @@ export interface GroupBoot {
   /** The log after `logStart`, without gaps. */
   readonly entries: readonly LogEntry[]
   /**
-   * The `entries` up to this index are released from memory: they will not be applied again, and lack their payloads
-   * unless they are configurations. Undefined if all entries have their payloads.
+   * The `entries` up to this index have no payloads in memory, except for configuration entries, because they will not
+   * be applied again. Undefined if all entries have their payloads.
    */
   readonly releasedIndex?: LogIndex | undefined
   /**

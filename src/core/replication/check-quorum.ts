@@ -12,7 +12,7 @@ export class CheckQuorum {
   readonly #options: GroupTuning
   /** The time of the leader's last contact with a quorum, as it was known at the previous heartbeat. */
   #seenContactMs: number
-  /** The time until which the leader stays in office. */
+  /** The time at which the leader steps down, unless it hears from a quorum before then. */
   #endsAtMs: number
   /** Whether the leader has stopped its heartbeats, because the group is quiescent (idle). */
   #isSuspended = false

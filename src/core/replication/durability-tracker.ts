@@ -8,8 +8,8 @@ import type { RetainedLog } from './log.js'
 interface Pending {
   readonly token: number
   /**
-   * When this persist is durable, so are all entries up to this index. A truncation lowers the index (see
-   * `DurabilityTracker`).
+   * Once this pending disk write is durable, so are all log entries up to this index. Truncating the log lowers the
+   * index (see `DurabilityTracker`).
    */
   lastIndex: LogIndex
   lastTerm: Term
@@ -39,7 +39,7 @@ export class DurabilityTracker {
    * the term or the vote, and possibly the commit index too.
    */
   #unsavedChange: 'nothing' | 'commit' | 'vote' = 'nothing'
-  /** The token (sequence number) of the persist that contained the newest term and vote. */
+  /** The sequence number (token) of the disk write that contains the newest term and vote. */
   #voteToken = 0
 
   /** @param durableIndex the last entry on the disk at start */

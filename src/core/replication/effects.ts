@@ -68,7 +68,7 @@ export interface GroupEffects {
   readonly becameLeader: boolean
   /** Entries to be applied now, in this order. Each entry is returned only once in the life of the process. */
   readonly committed: readonly LogEntry[]
-  /** Reads that may be served once `committed` is applied. */
+  /** The ids of the linearizable reads that may be served once the entries in `committed` are applied. */
   readonly readsReady: readonly number[]
   /**
    * Reads that were not confirmed: the leader is unknown or changed, or this replica is installing a snapshot. The
@@ -101,8 +101,8 @@ export const noEffects: GroupEffects = Object.freeze({
 })
 
 /**
- * Maximum number of anomalies kept between two calls of `takeEffects`. The number is limited because a faulty peer
- * could cause any number of them.
+ * The maximum number of reports of invalid Raft messages that are kept for logging between two calls of `takeEffects`.
+ * A faulty peer could otherwise cause any number of them.
  */
 const ANOMALIES_MAX = 4
 
@@ -117,12 +117,18 @@ export class GroupEffectCollector {
   steppedDown = false
   becameLeader = false
 
-  /** Sends a message that remains valid after a crash of this node. */
+  /**
+   * Sends a message without waiting for the disk. Only for messages that stay valid if this node crashes and loses its
+   * unflushed writes.
+   */
   sendNow(to: MemberId, message: ReplicationMessage): void {
     this.now.push({ to, message })
   }
 
-  /** As `sendNow`, for a heartbeat that should bypass the entries that are still in flight. */
+  /**
+   * Sends a heartbeat without waiting for the disk. It is marked urgent, so that it overtakes log entries that are
+   * still in flight.
+   */
   sendUrgent(to: MemberId, message: ReplicationMessage): void {
     this.now.push({ to, message, isUrgent: true })
   }

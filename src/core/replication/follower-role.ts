@@ -21,8 +21,9 @@ export class FollowerRole {
   #isTrusted = false
   #electionMs: number
   /**
-   * Nonzero if the leader's newest append offered to make the group quiescent (see `#isQuiescent`). The value is the
-   * session id of the heartbeats that the leader's node sends to this node (`NodeLiveness`).
+   * Nonzero if the leader's newest append offered to make the group quiescent (idle, without Raft heartbeats). The
+   * value identifies the sequence of node-to-node heartbeats from the leader's node that would replace them (see
+   * `NodeLiveness`).
    */
   #offeredSession = 0
   /**
@@ -33,13 +34,16 @@ export class FollowerRole {
   /** The last index up to which this log is known to agree with the leader's. */
   #matchedIndex = toLogIndex(0)
   /**
-   * The newest round number seen in an append. The leader numbers its rounds of appends, and followers echo the number
-   * in their replies.
+   * The highest heartbeat round seen in an append. The leader numbers its broadcasts and followers echo the number in
+   * their replies, so that the leader can confirm its leadership for reads.
    */
   #round = 0
   /** The rejection to be sent to the leader, if any. */
   #rejection: { readonly index: LogIndex; readonly hintTerm: Term } | undefined
-  /** Whether to reply even if `#matchedIndex` and `#round` are the same as in the last reply. */
+  /**
+   * Whether to reply to the leader even if the matched log index and the heartbeat round are the same as in the last
+   * reply.
+   */
   #mustReply = false
   /** The highest read index that the leader has returned for a read. The log is committed at least up to this index. */
   #confirmedIndex = toLogIndex(0)
@@ -76,8 +80,8 @@ export class FollowerRole {
   }
 
   /**
-   * The latest time as of which the applied state is known to be up to date (`FreshnessTracker`). In a quiescent group,
-   * this time comes from node heartbeats instead of appends.
+   * The latest time as of which the applied state is known to be up to date (`FreshnessTracker`). An idle (quiescent)
+   * Raft group sends no appends, so its time comes from the heartbeats between the two nodes.
    */
   get asOfMs(): number {
     const { liveness, partition, freshness, appliedIndex } = this.#state
@@ -100,7 +104,7 @@ export class FollowerRole {
     return Math.min(this.electionMs, this.reads.resendMs)
   }
 
-  /** Whether a leader was heard recently enough to reject elections. */
+  /** Whether this follower has heard from a leader so recently that it rejects vote requests. */
   get hearsLeader(): boolean {
     return (
       this.#leader !== undefined &&
@@ -130,9 +134,9 @@ export class FollowerRole {
   onWoken(heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
-    // The node-to-node heartbeat that woke this replica may have been sent before the leader offered quiescence (going
-    // idle). The leader then still counts this replica as quiescent, so take back this replica's acceptance of the
-    // offer.
+    // This replica had agreed to let the group go idle (quiesce), and a heartbeat from the leader's node has now woken
+    // it. That heartbeat may have been sent before the leader proposed going idle. The leader then still counts this
+    // replica as idle, so withdraw the agreement.
     if (this.#leader !== undefined) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.recordFreshAsOf(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
@@ -221,8 +225,8 @@ export class FollowerRole {
       this.#rejection = outcome
       return
     }
-    // A follower that lacks entries must not accept an offer of quiescence (going idle). An offer from an outdated
-    // heartbeat round is ignored too, because the leader may have appended entries since.
+    // A follower that lacks entries must not accept the leader's offer to become quiescent (idle, without heartbeats).
+    // An offer from an outdated heartbeat round is ignored too, because the leader may have appended entries since.
     if (message.commitIndex <= outcome.index && message.round === this.#round)
       this.#offeredSession = message.quiesceSession
     this.#recordMatch(outcome.index)
@@ -237,8 +241,8 @@ export class FollowerRole {
   }
 
   /**
-   * To be called when the free space on this replica's disk has changed. The leader must know, so `collect` replies
-   * even if nothing else is due.
+   * To be called when the free space on this replica's disk has changed. The leader must learn of it, so the next
+   * `collect` sends the leader a reply even if none is due otherwise.
    */
   onFreeSpaceChanged(): void {
     this.#mustReply = true
@@ -252,8 +256,9 @@ export class FollowerRole {
   }
 
   /**
-   * Commits up to the leader's read index, so that the read need not wait for the next append. Never commits past
-   * `#matchedIndex`.
+   * Advances this follower's commit index to the read index that the leader has confirmed, so that the read need not
+   * wait for the next append. Never commits past `#matchedIndex`, the last entry that is known to match the leader's
+   * log.
    */
   #commitConfirmed(): void {
     const index = this.#confirmedIndex < this.#matchedIndex ? this.#confirmedIndex : this.#matchedIndex

@@ -13,9 +13,15 @@ import type { LogIndex, Term } from '../../base/index.js'
  */
 export class FreshnessTracker {
   #asOfMs = -Infinity
-  /** Once everything up to `index` is applied, the state contains everything that was committed at `asOfMs`. */
+  /**
+   * The next freshness bound to take effect: once the log is applied up to `index`, this replica's state contains
+   * everything that was committed at the time `asOfMs`.
+   */
   #next: { readonly index: LogIndex; readonly asOfMs: number } | undefined
-  /** The Raft term to which `#repliedRound` and `#timed` refer. */
+  /**
+   * The Raft term in which the heartbeat replies tracked by the next two fields were sent. Both are reset when the term
+   * changes.
+   */
   #term = 0
   /**
    * The newest heartbeat round of the leader that this replica has acknowledged in this term. The number is kept while
@@ -37,22 +43,24 @@ export class FreshnessTracker {
   }
 
   /**
-   * To be called for each append. The append shows that the leader of `term` had already received this replica's reply
-   * to `round` when it put the commit index `index` into the append.
+   * To be called for each AppendEntries message, to bound how stale this replica's data is. The message shows that the
+   * leader of `term` had already received this replica's reply to heartbeat number `round` when it sent the commit
+   * index `index`.
    * @param quorumAgeMs the time, in ms, from the leader's last confirmation by a quorum to the arrival of that reply
    */
   recordAppend(term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {
     this.#enter(term)
     if (this.#timed !== undefined && round >= this.#timed.round) {
       this.#settle(appliedIndex)
-      // If `#next` is already waiting for an earlier commit index to be applied, keep it: that index will be reached
-      // first. This way, `asOfMs` advances even on a replica that never quite catches up.
+      // `#next` says that this replica is up to date as of `asOfMs` once it has applied `index`. If it is already set,
+      // keep it, because its index will be reached first. This way, the time advances even on a replica that never
+      // quite catches up.
       this.#next ??= { index, asOfMs: this.#timed.atMs - quorumAgeMs }
       this.#timed = undefined
     }
-    // Count the round that the append names as already acknowledged: this replica may have replied to it before a
-    // restart. If it replies to that round again, the time of the second reply must not count, because the leader may
-    // have received only the first.
+    // The append carries `round`, the newest heartbeat number for which the leader has this replica's reply. Count it
+    // as already replied to: the reply may have been sent before a restart. The time of a second reply to the same
+    // number must not count, because the leader may have received only the first.
     if (round > this.#repliedRound) this.#repliedRound = round
   }
 

@@ -93,7 +93,7 @@ export class GroupView {
     return this.#state.appliedIndex
   }
 
-  /** Whether `takeEffects` could hand out committed entries. */
+  /** Whether there are committed entries that can be applied now. False while a snapshot is being installed. */
   get hasUnapplied(): boolean {
     return !this.#state.installing && this.#state.appliedIndex < this.#state.commitIndex
   }
@@ -181,7 +181,10 @@ export class GroupView {
     return needed
   }
 
-  /** The follower that determines `neededIndex`, or undefined if no follower needs any entry. */
+  /**
+   * The follower that needs the oldest log entry (the one after `neededIndex`), or undefined if no follower needs any
+   * entry.
+   */
   get neededBy(): MemberId | undefined {
     const {
       log: { startIndex, lastIndex },

@@ -48,7 +48,7 @@ export class ReplicationGroup extends GroupView {
     this.#roles = roles
   }
 
-  /** Whether `takeEffects` may return anything. */
+  /** Whether `takeEffects` may have work for the caller, such as messages to send or entries to persist or apply. */
   get hasEffects(): boolean {
     return this.#hasEffects
   }
@@ -265,7 +265,8 @@ export class ReplicationGroup extends GroupView {
     // Wake the group, or a quiescent leader would not learn that this replica can lead again. The leader must know that
     // if this replica later becomes the preferred leader.
     if (role.role === 'follower' && fitness === 'fit') role.wake()
-    // Wake the group, or a quiescent leader would not learn that this node is draining.
+    // Wake the Raft group, or a quiescent (idle) leader would not learn that this node is draining (about to shut
+    // down).
     if (role.role === 'follower' && beginsToDrain) role.wake()
   }
 
@@ -301,9 +302,9 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Frees the memory of log entries up to `toIndex`, which the durable state must contain. If a follower needs them,
-   * they are read with `GroupBoot.reader`; if that fails, they are compacted. This call produces nothing for
-   * `takeEffects`.
+   * Drops the log entries up to `toIndex` from memory. The durable state must already contain them. If a follower needs
+   * them, they are read from disk with `GroupBoot.reader`; if that fails, they are compacted. This call causes no
+   * messages or disk writes (`takeEffects`).
    */
   release(toIndex: LogIndex): void {
     this.#state.release(toIndex)
@@ -329,8 +330,9 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * To be called before `onSnapshotInstalled` if this replica has kept its state until the snapshot was complete.
-   * Returns false if the snapshot is no longer valid or no longer needed.
+   * Discards this replica's state so that a received snapshot can replace it. To be called before
+   * `onSnapshotInstalled`, if the replica kept its state during the transfer.
+   * @returns false, and discards nothing, if the snapshot is no longer valid or no longer needed
    */
   discardStateForSnapshot(position: SnapshotPosition, nowMs: number): boolean {
     this.#touch(nowMs)
@@ -385,7 +387,8 @@ export class ReplicationGroup extends GroupView {
     const state = this.#state
     this.#touch(nowMs)
     if (this.#roles.current.role !== 'follower') this.#roles.follow(state.term)
-    // Wake the group: the request for a snapshot goes in a heartbeat reply, and a quiescent group sends no heartbeats.
+    // Wake the group if it is quiescent (idle): the request for a snapshot goes in a heartbeat reply, and a quiescent
+    // group sends no heartbeats.
     this.#roles.wake()
     state.installing = true
     this.#roles.forwarded.rejectAll()

@@ -1,6 +1,6 @@
 /**
- * The time at which a round (see `HeartbeatRoundCounter`) began. Kept only for rounds begun with `beginTimed`, and only
- * for `rememberMs`.
+ * The time at which the leader began one numbered round of heartbeats to its followers. Kept only for rounds begun with
+ * `beginTimed`, and only for `rememberMs`.
  */
 interface Checkpoint {
   readonly round: number
@@ -18,7 +18,7 @@ export class HeartbeatRoundCounter {
   readonly #checkpoints: Checkpoint[] = []
   readonly #rememberMs: number
 
-  /** @param rememberMs how long the start times of rounds are kept, in ms */
+  /** @param rememberMs how long the time at which each numbered heartbeat round began is remembered, in ms */
   constructor(rememberMs: number) {
     this.#rememberMs = rememberMs
   }
@@ -31,7 +31,7 @@ export class HeartbeatRoundCounter {
     return ++this.#newest
   }
 
-  /** Begins a round and stores its time for `beganMs`. */
+  /** Begins a new heartbeat round, stores its start time for `beganMs`, and returns its number. */
   beginTimed(nowMs: number): number {
     const round = this.begin()
     const checkpoints = this.#checkpoints
@@ -49,8 +49,8 @@ export class HeartbeatRoundCounter {
   }
 
   /**
-   * The time at which `round` began. If that time was not stored, returns the start of the last timed round before it,
-   * or -Infinity if that is no longer known either.
+   * The time at which heartbeat round `round` began. Start times are stored only for some rounds. For any other round,
+   * returns the stored start of the last round before it, or -Infinity if that is no longer known either.
    */
   beganMs(round: number): number {
     return this.#checkpointOf(round)?.beganMs ?? -Infinity

@@ -1,6 +1,9 @@
 import type { ReplicaState } from './replica-state.js'
 
-/** A node sends heartbeats to about this many peers per `heartbeatMs`, so three nodes are never throttled. */
+/**
+ * A node sends heartbeats to about this many peers per `heartbeatMs`. With more peers, it lengthens the heartbeat
+ * interval. In a cluster of three nodes, each has two peers, so that never happens.
+ */
 const PEERS_PER_INTERVAL = 2
 /** Even a throttled leader sends at least this many heartbeats per election timeout. A quiescent group gets fewer. */
 const HEARTBEATS_PER_TIMEOUT_MIN = 3
@@ -18,7 +21,10 @@ export class HeartbeatThrottle {
     this.#state = state
   }
 
-  /** Records a heartbeat. @returns by how many ms the next one may be later than `heartbeatMs` says */
+  /**
+   * Records that a heartbeat was sent.
+   * @returns by how many ms throttling lengthens the heartbeat interval beyond `heartbeatMs`
+   */
   recordHeartbeat(): number {
     const { options, windows, nowMs } = this.#state
     const { heartbeatMs, electionTimeoutMsMin, clockDriftPercentMax } = options

@@ -64,7 +64,10 @@ export class LeaderRole {
    * preferred leader, or Infinity.
    */
   #nextHeartbeatMs: number
-  /** The time at which the next commit notice is due, or Infinity if all followers know the commit index. */
+  /**
+   * When the leader must next send its commit index to followers that do not know it yet. Infinity if all followers
+   * know it.
+   */
   #commitNoticeMs = Infinity
   /**
    * The deadline for sending deferred entries, which are held back to be batched with later ones. Infinity if there are
@@ -135,7 +138,10 @@ export class LeaderRole {
     )
   }
 
-  /** The time at which a quorum last followed this leader, or Infinity if this replica alone is a quorum. */
+  /**
+   * The latest time at which a quorum is known to have accepted this replica as its leader, or Infinity if this replica
+   * alone is a quorum.
+   */
   get quorumContactMs(): number {
     this.#readLiveness()
     return this.#state.voters.quorumValue(this.#contactOf)
@@ -178,8 +184,9 @@ export class LeaderRole {
     return progress?.hasLostLog === true ? -Infinity : (progress?.promisedUntilMs ?? Infinity)
   }
   /**
-   * The newest round of appends that a member has echoed, as used to confirm reads. It is 0 for a follower that has
-   * lost its log: that follower may also have forgotten a newer term, so its echo confirms nothing.
+   * The number of the leader's newest round of appends that a member has acknowledged, for confirming linearizable
+   * reads. It is 0 for a follower that has lost its log: that follower may also have forgotten a newer term, so its
+   * acknowledgement does not prove that this replica still leads.
    */
   readonly #roundOf = (member: MemberId): number => {
     const progress = this.#progress.get(member)
@@ -198,7 +205,10 @@ export class LeaderRole {
     return this.#followersSpace.isAmple
   }
 
-  /** Whether this leader and a quorum still have the disk space that is reserved for deletions. */
+  /**
+   * Whether this leader and a quorum of its group still have their reserve of disk space. The reserve lets deletions be
+   * committed when disks are too full for other writes.
+   */
   get hasReserve(): boolean {
     if (this.#followersSpace.isAnyShort) this.#readLiveness()
     return this.#followersSpace.hasReserve
@@ -266,7 +276,9 @@ export class LeaderRole {
     return true
   }
 
-  /** Ends quiescence: there is work, or this leadership ends. */
+  /**
+   * Ends the group's idle state without heartbeats (quiescence), because there is work or this leadership is ending.
+   */
   wake(): void {
     if (!this.#sender.offersQuiescence) return
     this.#sender.offersQuiescence = false
@@ -288,8 +300,8 @@ export class LeaderRole {
   }
 
   /**
-   * To be called when a follower is no longer quiescent, or its node's heartbeats no longer confirm that it follows
-   * this leader.
+   * To be called when a follower has left the idle state in which the group sends no heartbeats (quiescence), or when
+   * its node's heartbeats no longer confirm that it follows this leader.
    */
   onFollowerWoken(member: MemberId, heardMs = -Infinity, contactMs = -Infinity): void {
     const progress = this.#progress.get(member)
@@ -300,8 +312,8 @@ export class LeaderRole {
   }
 
   /**
-   * Heartbeats fall on multiples of the interval, so that all groups of a node send theirs in one turn and share
-   * frames.
+   * The time of the next heartbeat. Heartbeats fall on multiples of the interval, so that all Raft groups of a node
+   * send theirs at the same moment and share network frames.
    */
   #nextBeat(): number {
     const {
@@ -404,7 +416,7 @@ export class LeaderRole {
       effects.anomaly(
         `member ${from} acknowledges entry ${reply.index} and round ${reply.round}, which were never sent`
       )
-      // Probe again, so that the follower can check its committed entries against this leader's log.
+      // Send the follower another probing append, so that it can check its committed entries against this leader's log.
       progress.isProbeSent = false
       return
     }
@@ -473,7 +485,7 @@ export class LeaderRole {
     if (progress !== undefined) progress.hasLostLog = true
   }
 
-  /** Whether the log or the votes of any member are damaged. */
+  /** Whether any follower's Raft log or stored vote is damaged. */
   get isAnyLogLost(): boolean {
     for (const { hasLostLog } of this.#progress.values()) if (hasLostLog) return true
     return false
@@ -503,7 +515,7 @@ export class LeaderRole {
   onReadRequest(from: MemberId, request: ReadRequest): void {
     const { commitIndex } = this.#state
     const progress = this.#progress.get(from)
-    // Stop holding back committed entries from this follower, which cannot serve the read without them.
+    // Stop delaying the replication of committed entries to this follower: it cannot serve the read without them.
     if (progress !== undefined && progress.nextIndex <= commitIndex) progress.heldBackSinceMs = -Infinity
     if (request.confirmsTerm && this.isReady && this.#isQuorumWith(from)) {
       this.reads.respond(from, request.id, commitIndex)
@@ -609,8 +621,8 @@ export class LeaderRole {
     }
     this.#checkQuorum.suspend()
     this.#mustSendToAwake = [...this.#progress.values()].some(({ isQuiescent }) => !isQuiescent)
-    // Begin a new heartbeat round for the followers that are still awake. A follower acknowledges each round only once,
-    // and its last reply may have been lost.
+    // Begin a new heartbeat round for the followers that have not become quiescent (idle) yet. A follower acknowledges
+    // each round only once, and its last reply may have been lost.
     if (this.#mustSendToAwake) this.#rounds.beginTimed(nowMs)
     this.#nextHeartbeatMs = this.#mustSendToAwake
       ? this.#nextBeat() + UNREACHABLE_BEATS * this.#state.options.heartbeatMs
@@ -618,7 +630,10 @@ export class LeaderRole {
     return true
   }
 
-  /** Adds the appends and heartbeats that are due to the replica's effects, and confirms waiting reads. */
+  /**
+   * Adds the appends and heartbeats that are due to the replica's outgoing messages (`effects`), and confirms waiting
+   * linearizable reads.
+   */
   collect(): void {
     const { effects, log, nowMs, options } = this.#state
     this.#confirmReads()

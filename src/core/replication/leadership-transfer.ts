@@ -14,7 +14,8 @@ interface Transfer {
   readonly to: MemberId
   readonly deadlineMs: number
   /**
-   * Whether the target has to be told to campaign. It is told again at each heartbeat, since the message may be lost.
+   * Whether the target of the leadership transfer has to be told to campaign (Raft's TimeoutNow). It is told again at
+   * each heartbeat, since the message may be lost.
    */
   isDue: boolean
   /**
@@ -44,7 +45,10 @@ export class LeadershipTransfer {
    * own delay (`PreferredLeaderBackoff`).
    */
   #retryAtMs = -Infinity
-  /** Number of failed leadership transfers with the reason `unfit`. */
+  /**
+   * Number of failed attempts to transfer leadership away because this node is unfit to lead, for example because its
+   * disk is slow.
+   */
   #unfitTransfersFailed = 0
   /**
    * The last log index at the previous call of `transferIfUnfit`, and the time of that call. If a voter has stored the
@@ -137,7 +141,10 @@ export class LeadershipTransfer {
     )
   }
 
-  /** The voter with the most complete log, apart from this leader. An unfit voter is only returned if all are unfit. */
+  /**
+   * The voter with the most complete log, apart from this leader. A voter that reports itself unfit to lead, for
+   * example because its node is slow, is only returned if all voters do.
+   */
   mostCompleteVoter(): Progress | undefined {
     let best: Progress | undefined
     for (const progress of this.#followers.values()) {

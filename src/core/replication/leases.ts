@@ -19,8 +19,8 @@ export function promiseMsOf({ heartbeatMs, clockDriftPercentMax }: LeaseTuning):
 }
 
 /**
- * How long a promise of `promiseMs` is certain to hold, in ms of the leader's clock. It assumes the worst case: that
- * the follower's clock runs fast by the maximum drift.
+ * How long the leader can rely on a follower's promise not to elect another leader for `promiseMs`, in ms of the
+ * leader's clock. It assumes the worst case: that the follower's clock runs fast by the maximum drift.
  */
 export function leaseMsOf(promiseMs: number, { clockDriftPercentMax }: LeaseTuning): number {
   return (promiseMs * (100 - clockDriftPercentMax)) / 100

@@ -210,8 +210,8 @@ export class RetainedLog {
   }
 
   /**
-   * Like `batch`, for entries that are only on disk. Stops before an unreadable record. If the very first record is
-   * unreadable, returns that record's last index and no entries.
+   * Reads entries that are no longer in memory from disk, starting at `from`, as many as the limits allow. Stops before
+   * an unreadable disk record. If the very first record is unreadable, returns that record's last index and no entries.
    */
   readBatch(from: LogIndex, entriesMax: number, bytesMax: number): StoredRun {
     assert(from > this.#start.index && from <= this.#releasedIndex, 'only released entries are read')

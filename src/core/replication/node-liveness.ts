@@ -11,14 +11,14 @@ export interface WakeUp {
   readonly partition: PartitionId
   readonly member: MemberId
   /**
-   * `heardMs` is the time at which the member was last heard. `contactMs` is the time at which this node sent the
-   * newest heartbeat that the member has echoed.
+   * The time at which this node last received a message from the member. The next field, `contactMs`, is the time at
+   * which this node sent the newest heartbeat that the member has acknowledged.
    */
   readonly heardMs: number
   readonly contactMs: number
 }
 
-/** What `NodeLiveness` requests from its caller. */
+/** The output of `NodeLiveness` that its caller has to act on: heartbeats to send, and idle Raft groups to wake. */
 export interface LivenessEffects {
   readonly heartbeats: ReadonlyArray<{ readonly to: MemberId; readonly heartbeat: NodeHeartbeat }>
   /** The quiescent groups that must wake. Pass each entry to its group's `ReplicationGroup.onWoken`. */
@@ -55,11 +55,14 @@ class HeartbeatLink {
    * are ignored.
    */
   readonly session: number
-  /** The session of the peer's heartbeats, or 0 if it is not known yet. */
+  /**
+   * The random session id in the peer's node heartbeats, which tells them from those of an earlier process or link. 0
+   * if it is not known yet.
+   */
   peerSession = 0
   /**
-   * Groups that are quiescent between the two nodes, and their terms. A leader adds a group as soon as it has offered
-   * quiescence to its follower.
+   * The Raft groups that are quiescent (idle, without heartbeats of their own) between this node and the peer, and
+   * their terms. A leader adds a group as soon as it has proposed quiescence to its follower.
    */
   readonly quiescent = new Map<PartitionId, Term>()
   /**
@@ -70,8 +73,8 @@ class HeartbeatLink {
   readonly rounds: HeartbeatRoundCounter
   heardRound = 0
   /**
-   * Whether the peer is waiting for this node to echo (acknowledge) a heartbeat. The peer has woken quiescent groups,
-   * and lists them in each heartbeat until this node has echoed one of these heartbeats.
+   * Whether the peer is waiting for this node to acknowledge (echo) a node heartbeat. The peer has reactivated idle
+   * (quiescent) Raft groups, and lists them in each heartbeat until one of these heartbeats is acknowledged.
    */
   mustEcho = false
   heardMs: number
@@ -96,8 +99,9 @@ class HeartbeatLink {
   }
 
   /**
-   * Whether heartbeats must still be sent to the peer: the two nodes share a quiescent group, or one of them has woken
-   * a group and the other has not acknowledged that yet.
+   * Whether node-to-node heartbeats must still be sent to the peer. They must if the two nodes share a quiescent Raft
+   * group (idle, without heartbeats of its own), or if one node has reactivated such a group and the other has not
+   * acknowledged that yet.
    */
   get isNeeded(): boolean {
     return this.quiescent.size > 0 || this.woken.size > 0 || this.mustEcho
@@ -147,8 +151,8 @@ export class NodeLiveness {
   }
 
   /**
-   * The next multiple of the interval. Active groups align their Raft heartbeats in the same way, so both kinds often
-   * share a network frame.
+   * When the next node-level heartbeat is due: at the next multiple of the interval. Active Raft groups align their own
+   * heartbeats in the same way, so both kinds often share a network frame.
    */
   #nextBeatMs(nowMs: number): number {
     return (Math.floor(nowMs / this.#intervalMs) + 1) * this.#intervalMs
@@ -162,11 +166,15 @@ export class NodeLiveness {
     return link.session
   }
 
-  /** To be called on a follower that accepts its leader's offer to quiesce. Returns the session id for the reply. */
+  /**
+   * To be called on a follower that accepts its leader's offer to quiesce, that is, to replace the Raft group's
+   * heartbeats with heartbeats between the two nodes. Returns the id of this node's heartbeat session with that member,
+   * to be sent in the reply.
+   */
   acceptQuiescence(member: MemberId, peerSession: number, partition: PartitionId, term: Term, nowMs: number): number {
     this.#enterSession(member, this.#open(member, nowMs), peerSession, nowMs)
-    // If a wake-up is still queued for this group and member, it comes from an earlier session. This offer supersedes
-    // it, so drop it.
+    // If a wake-up (which would end the group's quiescence) is still queued for this group and member, it comes from an
+    // earlier heartbeat session. This offer to quiesce supersedes it, so drop it.
     this.#wakeUps = this.#wakeUps.filter((each) => each.member !== member || each.partition !== partition)
     return this.offerQuiescence(member, partition, term, nowMs)
   }
@@ -183,9 +191,10 @@ export class NodeLiveness {
   }
 
   /**
-   * Makes the next heartbeats list the group as woken, unless this node still counts the group as quiescent. This
-   * corrects a peer that has missed the wake-up. That can happen if an offer of quiescence is delayed, and arrives
-   * after the heartbeats that listed the group as woken.
+   * Makes the next node-level heartbeats to `member` list the Raft group as woken, unless this node still counts the
+   * group as quiescent (idle, without heartbeats of its own). This corrects a peer that has missed the wake-up. That
+   * can happen if the leader's offer to become quiescent is delayed, and arrives after the heartbeats that listed the
+   * group as woken.
    *
    * There are two uses. The node that made an offer calls this for every acceptance that it receives, after its replica
    * has handled the message, and even if that replica has stopped. A follower calls this when it wakes, to take back
@@ -198,8 +207,9 @@ export class NodeLiveness {
   }
 
   /**
-   * If the peer's session is new, voids everything that was agreed in the previous one. `link.woken` is kept: the peer
-   * may have accepted earlier offers of quiescence for those groups, and must still learn that they have woken.
+   * Handles a change of the peer's heartbeat session id. All agreements on quiescent (idle) Raft groups from its
+   * previous session are void, so those groups wake. `link.woken` is kept: the peer may have accepted earlier offers of
+   * quiescence for the groups in it, and must still learn that they have woken.
    */
   #enterSession(member: MemberId, link: HeartbeatLink, peerSession: number, nowMs: number): void {
     if (link.peerSession === peerSession) return
@@ -211,8 +221,9 @@ export class NodeLiveness {
   }
 
   /**
-   * Makes the next node heartbeats tell `member` that the group is no longer quiescent. To be called when the local
-   * replica wakes, or no longer leads or follows as before.
+   * Makes the next node-to-node heartbeats tell `member` that the partition's Raft group is no longer quiescent (idle,
+   * without heartbeats of its own). To be called when the local replica becomes active again, or its role or leader
+   * changes.
    */
   announceWake(member: MemberId, partition: PartitionId): void {
     const link = this.#links.get(member)
@@ -229,8 +240,9 @@ export class NodeLiveness {
   }
 
   /**
-   * The time at which this node sent the newest heartbeat that the member has echoed, or -Infinity if the group is not
-   * quiescent with that member.
+   * The time at which this node sent the newest node-to-node heartbeat that `member` has acknowledged. These heartbeats
+   * stand in for those of quiescent (idle) Raft groups. Returns -Infinity if the partition's group is not quiescent
+   * with that member.
    */
   contactMs(member: MemberId, partition: PartitionId): number {
     const link = this.#links.get(member)
@@ -238,8 +250,8 @@ export class NodeLiveness {
   }
 
   /**
-   * Handles a member's heartbeat. It is ignored if it belongs to another session, or if a later heartbeat has already
-   * arrived.
+   * Handles a heartbeat from another member's node. It is ignored if its session numbers show that it is not from the
+   * current exchange of heartbeats with that node, or if a later heartbeat has already arrived.
    */
   step(from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
     const link = this.#links.get(from)
@@ -300,7 +312,10 @@ export class NodeLiveness {
     }
   }
 
-  /** The effects of all inputs since the last call. */
+  /**
+   * Returns and clears the output that has accumulated since the last call: the node heartbeats to send, and the
+   * notices that wake quiescent Raft groups.
+   */
   takeEffects(): LivenessEffects {
     const effects = { heartbeats: this.#heartbeats, wakeUps: this.#wakeUps }
     if (effects.heartbeats.length > 0) this.#heartbeats = []

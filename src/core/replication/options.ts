@@ -66,8 +66,8 @@ export interface GroupTuning {
    */
   readonly appendBytesMax: number
   /**
-   * Maximum number of entries in one append (default 256). Higher and lower values have the same effects as those of
-   * `appendBytesMax`.
+   * Maximum number of entries in one append (default 256). A higher value means fewer messages while a follower catches
+   * up; with a lower one, other messages wait less behind an append.
    */
   readonly appendEntriesMax: number
   /**

@@ -65,12 +65,18 @@ export class PreferredLeaderBackoff {
     this.#delayed = preferred
   }
 
-  /** To be called at a leader's heartbeats while the preferred voter is unreachable. */
+  /**
+   * Restarts the delay before leadership returns to the preferred voter. The leader calls this at each heartbeat while
+   * that voter is unreachable.
+   */
   recordUnreachable(preferred: MemberId, nowMs: number): void {
     if (preferred === this.#delayed) this.#interruptedMs = nowMs
   }
 
-  /** The earliest time at which leadership may return to the preferred voter, if there is no further interruption. */
+  /**
+   * The earliest time at which leadership may be transferred back to the preferred leader, provided that it does not
+   * fail again meanwhile.
+   */
   endMs(preferred: MemberId): number {
     return preferred === this.#delayed ? this.#interruptedMs + this.#backoff.delayMs : -Infinity
   }

@@ -18,8 +18,8 @@ export type ProgressMode = 'probe' | 'replicate' | 'snapshot'
 const SILENT_HEARTBEATS = 3
 
 /**
- * The number of replies over which reply times are averaged. It is low, so that a pause is soon forgotten and a slower
- * path soon noticed.
+ * A follower's response time is averaged over this many replies. The number is low, so that the average soon recovers
+ * from a pause, and soon reflects a slower network path.
  */
 const REPLIES_AVERAGED = 8
 
@@ -48,7 +48,10 @@ export class Progress {
   #acceptedRound = 0
   /** The next entry to send. */
   #nextIndex: LogIndex
-  /** Whether a probe was already sent for the current position. */
+  /**
+   * Whether the leader has already sent an append to test if the follower's log matches at the current `nextIndex` (a
+   * probe).
+   */
   isProbeSent = false
   /** The highest commit index that the follower can have learned from the appends sent so far. */
   commitSent = 0
@@ -63,7 +66,10 @@ export class Progress {
    * heartbeat between two nodes for all the idle groups that they share.)
    */
   contactMs: number
-  /** The time at which the first reply to the newest echoed round of appends (`echoedRound`) arrived. */
+  /**
+   * The leader numbers its rounds of appends, and followers echo the number in their replies. This is the time at which
+   * this follower first echoed its newest number (`echoedRound`).
+   */
   echoedMs: number
   /**
    * The time of the follower's newest reply or, before the first reply, the time at which this leader began to wait for
@@ -71,8 +77,8 @@ export class Progress {
    */
   repliedMs: number
   /**
-   * The time at which the leader sent the first heartbeat after the follower's last echo (`echoedMs`), or Infinity if
-   * it has sent none since.
+   * Since when the leader has been waiting for a reply: the time of the first heartbeat that it sent after the
+   * follower's acknowledgement at `echoedMs`. Infinity if it has sent none since.
    */
   requestedMs = Infinity
   /** How much longer the follower may be silent, in ms, because its heartbeats are throttled. */
@@ -151,8 +157,8 @@ export class Progress {
 
   /**
    * Records the follower's status from a reply, such as its free space. Ignores the reply if the follower has already
-   * acknowledged a later heartbeat round. Replies can overtake each other, and in a quiescent group no further reply
-   * would correct an outdated status.
+   * acknowledged a later heartbeat round. Replies can overtake each other, and an idle (quiescent) group sends no
+   * heartbeats, so no further reply would correct an outdated status.
    */
   recordStatus({
     round,
@@ -190,8 +196,8 @@ export class Progress {
   }
 
   /**
-   * Records what heartbeats of the follower's node show: it was alive at `heardMs`, and still followed this leader at
-   * `contactMs`.
+   * Records what the node-to-node heartbeats, which cover all Raft groups, show about this follower: it was alive at
+   * `heardMs`, and still followed this leader at `contactMs`.
    */
   recordNodeHeartbeat(heardMs: number, contactMs: number): void {
     if (heardMs > this.repliedMs) {
@@ -227,15 +233,18 @@ export class Progress {
     return this.#mode === 'replicate' && !this.wantsSnapshot && !this.isSilent(nowMs)
   }
 
-  /** Whether `isFollowing` is true, and the follower's node can do a leader's work. */
+  /**
+   * Whether leadership may be transferred to this follower: it is responsive and replicating normally (`isFollowing`),
+   * and its node has not reported that it cannot do a leader's work.
+   */
   isFitToLead(nowMs: number): boolean {
     return !this.isUnfit && this.isFollowing(nowMs)
   }
 
   /**
    * Records that the follower's log is durable up to `index`. Returns whether that raises its match index.
-   * @param round the number of the leader's round of appends that the follower's reply echoes
-   * @param startIndex the start of the leader's log
+   * @param round the heartbeat round number that the leader put into the append, and that the follower's reply echoes
+   * @param startIndex the index at which the leader's log starts
    */
   onAccepted(index: LogIndex, round: number, startIndex: LogIndex): boolean {
     if (round > this.#acceptedRound) this.#acceptedRound = round
@@ -268,9 +277,9 @@ export class Progress {
   }
 
   /**
-   * Whether a rejection shows that the follower has lost entries that it had confirmed. A position below `#matchIndex`
-   * is not enough to show this, because the rejection may be an old one that was delayed. So its round must also be
-   * newer than any round in which the follower accepted an append.
+   * Whether a rejected append shows that the follower has lost entries that it had confirmed. An `agreedIndex` below
+   * `#matchIndex` is not enough, because the rejection may be an old one that was delayed. So `round`, the leader's
+   * counter that the follower echoes, must also be higher than in any append that the follower accepted.
    */
   hasRegressed(agreedIndex: LogIndex, round: number): boolean {
     return agreedIndex < this.#matchIndex && round > this.#acceptedRound
@@ -299,8 +308,8 @@ export class Progress {
   }
 
   /**
-   * The position after which the follower still needs the log. Undefined if it needs no entries, or if the log no
-   * longer has them.
+   * The log index after which the leader must keep entries for this follower. Undefined if the follower needs no
+   * entries, or if the log no longer has them.
    */
   neededFrom(startIndex: LogIndex, nowMs: number): LogIndex | undefined {
     if (this.freeSpace === 'none') return undefined

@@ -30,7 +30,10 @@ export class QuorumSpaceTracker {
     )
   }
 
-  /** Whether the leader and a quorum have at least the space that is reserved for deletions. */
+  /**
+   * Whether the leader and a quorum of voters still have some disk space left, if only the reserve that is kept for
+   * deletions.
+   */
   get hasReserve(): boolean {
     return this.#state.freeSpace !== 'none' && (!this.isAnyShort || this.canSkipFull)
   }
@@ -43,7 +46,9 @@ export class QuorumSpaceTracker {
     return this.isAnyShort && this.#state.voters.quorumValue(this.#takesEntries) === 1
   }
 
-  /** Whether a follower's log is full, and the other voters cannot form a quorum without that follower. */
+  /**
+   * Whether a quorum needs a follower whose Raft log has reached its size limit, because the other voters are too few.
+   */
   get needsFullLog(): boolean {
     for (const { isLogFull } of this.#progress.values()) if (isLogFull) return !this.canSkipFull
     return false
@@ -53,7 +58,10 @@ export class QuorumSpaceTracker {
   readonly #takesEntries = (member: MemberId): number =>
     this.#freeSpaceOf(member) === 'none' || this.#progress.get(member)?.isLogFull === true ? 0 : 1
 
-  /** An unreachable follower counts as full, whatever it reported last. */
+  /**
+   * The free disk space of a member of the Raft group. An unreachable follower counts as having none, whatever it
+   * reported last.
+   */
   #freeSpaceOf(member: MemberId): FreeSpace {
     const progress = this.#progress.get(member)
     if (progress === undefined) return this.#state.freeSpace

@@ -89,8 +89,9 @@ export class ReadIndexQueue {
       batch = { round: Infinity, index: undefined, ids: [], requests: [] }
       this.#batches.push(batch)
     }
-    // Once there are `BATCHES_MAX` batches, a new read may join a batch whose round of appends has already begun. A
-    // round cannot confirm a read that arrived after it began, so the whole batch now waits for the next round.
+    // Once there are `BATCHES_MAX` batches of reads, a new read may join a batch for which the leader has already sent
+    // the appends that confirm its leadership. Those appends cannot confirm a read that arrived later, so the whole
+    // batch now waits for the next round of appends.
     batch.round = Infinity
     batch.index = isReady ? this.#state.commitIndex : undefined
     return batch

@@ -9,9 +9,9 @@ import { ReplicaState } from './replica-state.js'
  */
 const INDEXES_PER_TERM = 4096
 /**
- * A recovery skips this many terms, and thus 2^32 log indexes. Members that were declared lost never hold that many
- * elections, and never append that many entries. So neither their terms nor their log indexes reach those of the
- * recovered group.
+ * The recovery from a lost quorum skips this many Raft terms, and thus 2^32 log indexes. Even if the members that were
+ * declared lost still run, they never hold that many elections or append that many entries. So neither their terms nor
+ * their log indexes reach those of the recovered group.
  */
 const TERMS_AHEAD = 2 ** 20
 
@@ -48,8 +48,9 @@ export const isRecoveryTerm = (term: Term): boolean => term <= ReplicaState.term
 export const recoveredStart = (term: Term): LogPosition => ({ index: toLogIndex(term * INDEXES_PER_TERM), term })
 
 /**
- * An upper bound on the term of the last recovery before this log index, or 0 if there was no recovery. The result
- * exceeds that term by 1 for every `INDEXES_PER_TERM` entries since the recovery.
+ * An upper bound on the term of the last recovery from quorum loss before this log index, or 0 if there was none. A
+ * recovery restarts the log at the index `term * INDEXES_PER_TERM`, so the result exceeds that term by 1 for every
+ * `INDEXES_PER_TERM` entries since then.
  */
 export const recoveredTermAt = (index: LogIndex): Term =>
   toTerm(index < TERMS_AHEAD * INDEXES_PER_TERM ? 0 : Math.floor(index / INDEXES_PER_TERM))

@@ -2,7 +2,7 @@ import { assert, toLogIndex } from '../../base/index.js'
 import type { LogIndex, Term } from '../../base/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 
-/** Consecutive entries that were stored together. */
+/** Consecutive Raft log entries that are stored in the same disk record. */
 export interface StoredRun {
   readonly lastIndex: LogIndex
   /** Undefined if the entries cannot be read. */
@@ -55,9 +55,9 @@ export class ReleasedEntryReader {
   }
 
   /**
-   * Reads one record's entries from `from` on, up to `to` at most. They count as unreadable unless they have the
-   * expected indexes and terms: a disk that has lost a write may return the entries that were there before, with a
-   * valid checksum.
+   * Reads log entries from the disk, from index `from` up to `to` or the end of the disk record that holds `from`. They
+   * count as unreadable unless they have the expected indexes and terms: a disk that has lost a write may return the
+   * entries that were there before, with a valid checksum.
    */
   read(from: LogIndex, to: LogIndex): StoredRun {
     assert(this.#reader !== undefined, 'a log that releases entries has a reader')

@@ -29,7 +29,7 @@ import type { SendWindowTable } from './send-windows.js'
  * The state that a replica has in every role: term, vote, log, commit index and applied index, and how much of this is
  * durable. Every change is made here, so that the rules for all roles are checked in one place: term, commit index and
  * applied index only grow, the replica votes at most once per term, and the log's indexes satisfy start ≤ released ≤
- * applied ≤ commit ≤ last.
+ * applied ≤ commit ≤ last. Entries up to "released" are only on disk, no longer in memory.
  */
 export class ReplicaState {
   readonly options: GroupOptions
@@ -66,7 +66,10 @@ export class ReplicaState {
   promisedUntilMs: number
   /** Whether this replica has no applied state, and installs a snapshot or waits for one. */
   installing: boolean
-  /** Whether the log has reached its size limit. Only valid while `installing`, when the log cannot be compacted. */
+  /**
+   * Whether the log has reached its size limit. Only meaningful while this replica awaits or installs a snapshot,
+   * during which the log cannot be compacted.
+   */
   isLogFull = false
   /** The free space on this replica's disk. */
   freeSpace: FreeSpace = 'ample'
@@ -77,7 +80,7 @@ export class ReplicaState {
    * back.
    */
   isStopping = false
-  /** Whether this replica's node can do a leader's work. */
+  /** Whether this replica's node keeps up well enough (disk, event loop) to be a leader. */
   fitness: Fitness = 'fit'
   /**
    * Whether the caller has postponed applying some committed entries. This replica then avoids leading, since a leader
@@ -210,7 +213,10 @@ export class ReplicaState {
     return this.isStopping || this.fitness !== 'fit' || this.hasBacklog
   }
 
-  /** Whether this replica may vote and campaign: its log must have reached the index `voteFloor`. */
+  /**
+   * Whether this replica may vote and campaign. Its log must first reach the index `voteFloor`, which covers all
+   * entries that earlier replicas of the partition on this node have acknowledged.
+   */
   get mayVote(): boolean {
     return this.log.lastIndex >= this.voteFloor
   }
@@ -228,19 +234,25 @@ export class ReplicaState {
   }
 
   /**
-   * The last index that was handed to the caller to apply. While `installing`, the applied state is gone, but this
-   * index keeps its last value.
+   * The last log index that was handed to the state machine to apply. While a snapshot is being installed
+   * (`installing`), the applied state is gone, but this index keeps its last value.
    */
   get appliedIndex(): LogIndex {
     return this.#appliedIndex
   }
 
-  /** Whether a lease promise forbids this replica to vote and to campaign. */
+  /**
+   * Whether this replica may not vote or campaign yet, because it has promised the leader not to do so while the
+   * leader's lease lasts.
+   */
   get isBoundByPromise(): boolean {
     return this.nowMs < this.promisedUntilMs
   }
 
-  /** The time at which the lease promise ends, or the current time if there is none. */
+  /**
+   * The time at which this replica's promise to elect no other leader (the basis of leader leases) ends, or the current
+   * time if no promise is in force.
+   */
   get promiseEndMs(): number {
     return Math.max(this.nowMs, this.promisedUntilMs)
   }
@@ -288,8 +300,8 @@ export class ReplicaState {
   }
 
   /**
-   * Drops log entries up to `to`, which must already be applied. Has no effect if they were dropped before, or while
-   * `installing`.
+   * Drops log entries up to `to`, which must already be applied. Has no effect if they were dropped before, or while a
+   * snapshot is being installed.
    */
   compact(to: LogIndex): void {
     assert(to <= this.#appliedIndex, 'only applied entries are compacted')
@@ -300,8 +312,8 @@ export class ReplicaState {
   }
 
   /**
-   * Frees the memory of the entries up to `to`, as far as they are applied and durable. Has no effect while
-   * `installing`.
+   * Drops the log entries up to `to` from memory, as far as they are applied and durable. They stay on the disk. Has no
+   * effect while this replica awaits or installs a snapshot.
    */
   release(to: LogIndex): void {
     if (!this.installing) this.log.release(toLogIndex(Math.min(to, this.#appliedIndex, this.durability.durableIndex)))
@@ -351,8 +363,8 @@ export class ReplicaState {
   }
 
   /**
-   * To be called when the lost state was recovered without a snapshot. The state contains the entries up to
-   * `appliedIndex`; the log must have all later ones.
+   * To be called when this replica was waiting for a snapshot, but its state machine was recovered without one. The
+   * recovered state includes the entries up to `appliedIndex`; the log must have all later ones.
    */
   restore(appliedIndex: LogIndex): void {
     assert(
@@ -363,7 +375,10 @@ export class ReplicaState {
     this.#appliedIndex = appliedIndex
   }
 
-  /** Returns the collected effects, and marks what is committed as applied, but nothing beyond `appliedIndexMax`. */
+  /**
+   * Returns and clears what the caller has to do for this Raft replica, such as messages to send and entries to persist
+   * or apply. The committed entries that it returns, up to `appliedIndexMax` at most, count as applied from then on.
+   */
   takeEffects(appliedIndexMax: number): GroupEffects {
     const { effects, log, durability } = this
     this.effects = new GroupEffectCollector()
@@ -378,7 +393,8 @@ export class ReplicaState {
       this.reads.take(this.#appliedIndex, effects.readsReady)
     }
     this.#check()
-    // If no persist is pending, everything is durable, and no message has to wait.
+    // The messages in `effects.after` may be sent only once the state is durable. If no disk write is pending, it
+    // already is, so they need not wait.
     const waits = effects.after.length > 0 && !durability.isIdle
     return {
       persist,

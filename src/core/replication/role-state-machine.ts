@@ -26,8 +26,9 @@ export class RoleStateMachine {
   readonly #state: ReplicaState
   #current: Role
   /**
-   * Whether this replica has given way to another candidate since it last heard from a leader. It gives way only once.
-   * Otherwise a candidate that cannot win could keep this replica from ever campaigning.
+   * Whether this replica has postponed or abandoned its own campaign in favour of another candidate since it last heard
+   * from a leader. It does so only once. Otherwise a candidate that cannot win could keep this replica from ever
+   * campaigning.
    */
   #hasYielded = false
   /**
@@ -88,8 +89,8 @@ export class RoleStateMachine {
   }
 
   /**
-   * To be called when another member campaigns. This wakes a quiescent replica that has not noticed the loss of its
-   * leader yet.
+   * To be called when another member campaigns. This wakes a replica that is quiescent (idle, without heartbeats or
+   * timers), and so has not noticed the loss of its leader yet.
    */
   onWokenBy(candidate: MemberId): void {
     if (this.#current.role === 'follower') this.#current.wake()
@@ -164,8 +165,9 @@ export class RoleStateMachine {
   }
 
   /**
-   * Makes this replica the group's only voter, and campaigns (`ReplicationGroup.recover`). Lease promises no longer
-   * count, because the leaders to which they were given are declared lost.
+   * Makes this replica the group's only voter after the quorum was permanently lost, and campaigns
+   * (`ReplicationGroup.recover`). It ignores any promise not to vote during a leader's lease, because the former
+   * leaders are declared lost.
    */
   recover(term: Term): void {
     const state = this.#state
@@ -185,7 +187,10 @@ export class RoleStateMachine {
     this.#state.effects.becameLeader = true
   }
 
-  /** Acts on the votes received so far. */
+  /**
+   * Acts on the votes received so far. A won pre-vote starts the election, a won election makes this replica the
+   * leader, and a lost one makes it a follower.
+   */
   countVotes(): void {
     const role = this.#current
     if (role.role === 'follower' || role.role === 'leader') return
@@ -221,8 +226,8 @@ export class RoleStateMachine {
   }
 
   /**
-   * The leader told this replica to campaign at once. The leader gave up its lease before that, so lease promises no
-   * longer count.
+   * Handles the leader's request to campaign at once (leadership transfer). The leader has given up its lease first, so
+   * promises not to elect another leader no longer apply.
    */
   onTimeoutNow(): void {
     this.#state.promisedUntilMs = -Infinity
@@ -255,8 +260,8 @@ export class RoleStateMachine {
       if (granted && !this.#hasYielded) this.#yieldTo(from, request)
       return
     }
-    // Stay silent instead of rejecting, so that the candidate retries. It would take a rejection as final for this
-    // term.
+    // This replica has promised not to vote until the leader's lease ends. It ignores the request instead of rejecting
+    // it, so that the candidate retries. The candidate would take a rejection as final for this term.
     if (this.#state.isBoundByPromise && !request.transfer) return
     if (this.#current.role === 'candidate') this.#current.onRival()
     const isFree = vote === from || (vote === undefined && this.#current.leader === undefined)

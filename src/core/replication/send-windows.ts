@@ -7,8 +7,8 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/repli
  */
 const BYTES_MIN = 256 * 1024
 /**
- * Raft groups that may not send yet wait in a queue, and have to retry. The first `RETRYING_COUNT` groups of the queue
- * retry after `RETRY_MS`, and all others after `RETRY_LATER_MS`.
+ * Raft groups that may not send yet, because the send window is full, wait in a queue and retry. The first
+ * `RETRYING_COUNT` groups of the queue retry after `RETRY_MS`, and all others after `RETRY_LATER_MS`.
  */
 const RETRY_MS = 10
 const RETRYING_COUNT = 8
@@ -24,23 +24,24 @@ const WAITER_TIMEOUT_MS = 300
  */
 const OUTDATED_MS = 1000
 /**
- * There are two streams to each member: a regular one, and an urgent one for messages that must not wait behind
- * entries. The regular stream counts as backed up when at least `BYTES_MIN` bytes are in flight. If the reply to a
- * heartbeat is overdue, `SLOW_SHARE * BYTES_MIN` bytes are enough. The stream then counts as backed up for this many
- * ms, so that messages do not constantly switch streams.
+ * Once the regular replication stream to a member is found to be backed up, it counts as such for this many ms, so that
+ * messages do not constantly switch between it and the urgent stream. The urgent stream is for messages that must not
+ * wait behind log entries. The regular one is backed up when at least `BYTES_MIN` bytes are in flight, or `SLOW_SHARE *
+ * BYTES_MIN` if the reply to a heartbeat is overdue.
  */
 const BACKED_UP_MS = 5000
 /**
- * On a slow link, this share of `BYTES_MIN` in flight is enough to delay heartbeats. With fewer bytes in flight, the
- * urgent stream would not help: they are all on the wire already, where nothing can overtake them.
+ * Heartbeats can use a separate urgent stream to overtake log entries. On a slow link, this fraction of `BYTES_MIN` in
+ * flight is enough to delay heartbeats. With fewer bytes in flight, the urgent stream would not help: they are all on
+ * the wire already, where nothing can overtake them.
  */
 const SLOW_SHARE = 1 / 4
 /**
- * After a late heartbeat, heartbeats are also sent on the urgent stream for this many ms, where they overtake entries.
- * Then the regular stream alone is tried again.
+ * After a heartbeat was late, heartbeats are also sent on a separate urgent stream for this many ms, so that they do
+ * not queue behind log entries. Afterwards only the regular stream is used again.
  */
 const OVERTAKING_MS = 1000
-/** A member's window is dropped after this many ms without use. */
+/** A member's send window (the limit on bytes in flight to that member) is discarded after this many ms without use. */
 const UNUSED_MS = 60_000
 
 /**
@@ -54,11 +55,17 @@ export class SendWindow {
   /** The bytes that may be in flight now. `adapt` changes it. */
   #bytesAllowed: number
   #bytes = 0
-  /** The bytes that each group has in flight, and the time of its report. */
+  /** For each Raft group, the bytes that it has in flight to this peer, and when it last reported that number. */
   readonly #groups = new Map<PartitionId, { readonly bytes: number; readonly atMs: number }>()
-  /** The time at which each waiting group last tried to send. The first group in the map has waited longest. */
+  /**
+   * The Raft groups that wait for room in the send window, each with the time at which it last tried to send. The first
+   * group in the map has waited longest.
+   */
   readonly #waiting = new Map<PartitionId, number>()
-  /** Whether the window was full since the limit was last checked. */
+  /**
+   * Whether the bytes in flight have reached their limit (`#bytesAllowed`) since the last decision on raising that
+   * limit.
+   */
   #wasFull = false
   #raisedMs = -Infinity
   #loweredMs = -Infinity
@@ -107,12 +114,18 @@ export class SendWindow {
     this.#overtakingUntilMs = nowMs + OVERTAKING_MS
   }
 
-  /** Whether each heartbeat is also sent on the urgent stream, where it overtakes the entries in flight. */
+  /**
+   * Whether each heartbeat is currently also sent on the separate stream for urgent messages, so that it does not queue
+   * behind the log entries in flight.
+   */
   isOvertaking(nowMs: number): boolean {
     return nowMs < this.#overtakingUntilMs
   }
 
-  /** Whether a group may send an append now. If not, it has to retry after `retryAfterMs`. */
+  /**
+   * Whether a partition's Raft group may send an append to this member now, within the send window that all groups
+   * share. If not, the group has to retry after `retryAfterMs`.
+   */
   admits(partition: PartitionId, nowMs: number): boolean {
     if (this.#bytes >= this.#bytesAllowed) this.#dropOutdated(nowMs)
     if (this.#bytes < this.#bytesAllowed && this.#isNext(partition, nowMs)) {
@@ -148,18 +161,18 @@ export class SendWindow {
   }
 
   /**
-   * Adapts the limit when the member has replied to a heartbeat. A late reply halves the limit, because heartbeats wait
-   * behind the bytes in flight. A prompt reply doubles it, but only if the window was full, because a window that never
-   * filled has not tested the limit (RFC 7661). Every group reports its replies here, but the limit changes at most
-   * once per round trip.
+   * Adapts the limit on bytes in flight to a peer when that peer has replied to a heartbeat. A late reply halves the
+   * limit, because heartbeats wait behind those bytes. A prompt reply (`isSoon`) doubles it, but only if the limit was
+   * reached, because otherwise it has not been tested (RFC 7661). Every Raft group reports its replies here, but the
+   * limit changes at most once per round trip.
    * @param sentMs when the heartbeat was sent
    */
   adapt(isSoon: boolean, sentMs: number, nowMs: number): void {
     this.heardMs = nowMs
     if (!isSoon) this.#lower(sentMs, nowMs)
     else if (sentMs >= Math.max(this.#raisedMs, this.#loweredMs, this.#overtakingUntilMs)) {
-      // Only heartbeats that were sent on the regular stream alone get here. A heartbeat on the urgent stream bypasses
-      // the entries, so its prompt reply does not show that the limit is low enough.
+      // The condition above excludes heartbeats that were also sent on the urgent stream. Those overtake the log
+      // entries in flight, so a prompt reply to one does not show that the limit on bytes in flight is low enough.
       if (this.#wasFull) {
         this.#raisedMs = nowMs
         this.#bytesAllowed = Math.min(2 * this.#bytesAllowed, this.#bytesMax)

@@ -6,7 +6,7 @@ import type { ReplicaState } from './replica-state.js'
 export interface SnapshotPosition {
   /** The sending leader's term. */
   readonly term: Term
-  /** The last log position the state contains. */
+  /** The index of the last log entry that the snapshot includes. */
   readonly lastIndex: LogIndex
   readonly lastTerm: Term
   /** The group's Raft configuration as of `lastIndex`. */

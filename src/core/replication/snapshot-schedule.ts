@@ -51,8 +51,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * The index after which the leader must keep its log entries for this follower. Undefined if no snapshot was sent
-   * recently.
+   * The log index after which the leader must keep its entries, so that this follower can catch up from the log after
+   * its snapshot. Undefined if no snapshot was sent recently.
    */
   neededFrom(nowMs: number): LogIndex | undefined {
     return this.needsLog(nowMs) ? this.#fromIndex : undefined

@@ -10,14 +10,14 @@ import { hasCode } from './disk-errors.js'
 /** The file that a thread keeps open to claim the directory. It is empty, and is never deleted. */
 const CLAIM_FILE = 'node.claim'
 /**
- * A thread that claims the directory polls at most `POLL_COUNT_MAX` times, `LOOK_EVERY_MS` ms apart, while it waits for
- * other threads to withdraw their competing claims.
+ * A thread that wants exclusive use of the data directory polls at most this many times, `LOOK_EVERY_MS` ms apart,
+ * while it waits for competing threads to give up.
  */
 const POLL_COUNT_MAX = 50
 const LOOK_EVERY_MS = 20
 /**
- * Where open file descriptors cannot be listed (Windows), the search for another thread's claim tries descriptor
- * numbers up to this far above its own.
+ * A thread claims the data directory by holding a file open. To find another thread's claim where open file descriptors
+ * cannot be listed (Windows), it tries descriptor numbers up to this far above its own.
  */
 const TRIED_DESCRIPTORS = 4096
 
@@ -59,7 +59,7 @@ export async function claimDirectory(directory: string): Promise<{ readonly rele
   }
 }
 
-/** This process's other descriptors of the same file. */
+/** Returns the other file descriptors of this process that refer to the same file as the descriptor `own`. */
 function findCompetingDescriptors(own: number): number[] {
   const { dev, ino } = fstatSync(own, { bigint: true })
   return listDescriptors(own).filter((descriptor) => {

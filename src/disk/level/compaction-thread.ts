@@ -32,8 +32,8 @@ export async function openWithLowPriorityCompactions(database: Database): Promis
     const [thread, ...others] = since(before)
     if (thread !== undefined && others.length === 0) setPriority(thread, NICENESS)
   } catch {
-    // Changing the priority is not permitted, or the disk has failed. In the second case, the first write will report
-    // the error.
+    // Ignore the error. Either changing the priority is not permitted, or the disk has failed, which the first write
+    // will report.
   }
 }
 

@@ -45,7 +45,8 @@ export class DatabaseReopener {
   }
 
   /**
-   * Sets the availability listener, even in the middle of a recovery, and undoes `stopWaiting`.
+   * Sets the listener for the database's availability. It is called at once if the database is being reopened. Also
+   * lets reopening wait for free disk space again, after `stopWaiting`.
    * @param onUnavailable called with true before the database is closed and becomes unreadable, and with false once it
    * can be read again
    */
@@ -60,7 +61,7 @@ export class DatabaseReopener {
     this.#onUnavailable?.(isUnavailable)
   }
 
-  /** Makes a recovery fail instead of waiting any longer for free disk space. */
+  /** Makes the reopening of the database after a failure give up, instead of waiting any longer for free disk space. */
   stopWaiting(): void {
     this.#hasStoppedWaiting = true
   }
@@ -68,8 +69,8 @@ export class DatabaseReopener {
   /**
    * Resolves once the database accepts writes again.
    * @param error the failure that made the recovery necessary
-   * @throws {DiskError} rethrows `error` if `stopWaiting` was called before there was enough space. Throws a new error if
-   * the database cannot be reopened.
+   * @throws {DiskError} rethrows `error` if `stopWaiting` was called before there was enough space. Throws a new error
+   * if the database cannot be reopened.
    */
   async run(error: DiskError): Promise<void> {
     const isSoon = performance.now() - this.#openedMs < SOON_MS

@@ -32,7 +32,10 @@ export type Examination =
       readonly holder: number | undefined
       /** Whether the directory once had a database that is now missing. */
       readonly isLost: boolean
-      /** The result of checking the log's files. Undefined unless there is a database that has been written to. */
+      /**
+       * The result of checking the segment log's files. Undefined unless the directory has a database that has been
+       * written to.
+       */
       readonly log: LogExamination | undefined
       /** Other users can read the node's private key. */
       readonly isKeyExposed: boolean
@@ -92,7 +95,7 @@ export async function examineDirectory(directory: string, keyFile: string): Prom
  */
 async function findExposedEntries(directory: string): Promise<string[]> {
   const names = ['.', ...(await readdir(directory)).sort()]
-  // A running node may delete an entry concurrently.
+  // Ignore `stat` errors, because a running node may delete a file after it was listed.
   const areOpen = await Promise.all(names.map((name) => stat(join(directory, name)).then(isOpenToOthers, () => false)))
   return names.filter((_, index) => areOpen[index])
 }

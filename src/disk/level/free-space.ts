@@ -31,8 +31,8 @@ export async function measureSpace(path: string): Promise<FileSystemSpace> {
 }
 
 /**
- * The ballast, a file that keeps other programs from taking the reserve, is written once free space falls below this
- * many times the reserve.
+ * Some disk space (the reserve) is kept free for compactions and restarts. Once free space falls below this many times
+ * the reserve, a filler file (the ballast) is written, so that other programs cannot take that space.
  */
 const BALLAST_BELOW = 4
 /**
@@ -42,9 +42,9 @@ const BALLAST_BELOW = 4
 const NO_BALLAST_ABOVE = 6
 
 /**
- * The share of the reserve that writes may use. Once this share is used up, the node should only make writes that
- * cannot wait. One half of the remaining reserve is the ballast, and the other half is kept free for the next
- * compaction.
+ * The share of the reserved disk space that writes may use. Once this share is used up, the node should only make
+ * writes that cannot wait. Half of the rest is held by the ballast (a filler file), and the other half is kept free for
+ * the next compaction.
  */
 const USABLE_SHARE = 0.2
 
@@ -52,11 +52,14 @@ const USABLE_SHARE = 0.2
  * The space that is kept free, so that the database can be compacted and started even when no more data is accepted.
  */
 export interface Reserve {
-  /** The minimum size of the reserve. `FreeSpaceMeter.bytes` counts only free space above the reserve. */
+  /**
+   * The minimum disk space, in bytes, that the node keeps free as a reserve. `FreeSpaceMeter.bytes` counts only the
+   * free space above the reserve.
+   */
   readonly reserveBytes: number
   /**
-   * The space that LevelDB needs to open the database after a crash. If the ballast file has to be shrunk, this much of
-   * it is kept until the database is next opened.
+   * The space that LevelDB needs to open the database after a crash. If the ballast file (a filler file that reserves
+   * disk space) has to be shrunk, this much of it is kept until the database is next opened.
    */
   readonly startBytes: number
   /**
@@ -67,10 +70,11 @@ export interface Reserve {
 }
 
 /**
- * Tracks how much of a file system the node may still use. The free space is measured in the background, once a second
- * while it is queried. Bytes written since the last measurement are subtracted, so that a second of writing cannot use
- * up the reserve unnoticed. If a measurement fails, the last one remains in use. When free space falls below
- * `BALLAST_BELOW` times the reserve, the ballast file is written to occupy part of the reserve.
+ * Tracks how much of a file system the node may still use. A reserve is kept free for compactions and restarts. The
+ * free space is measured in the background, once a second while it is queried. Bytes written since the last measurement
+ * are subtracted, so that a second of writing cannot use up the reserve unnoticed. If a measurement fails, the last one
+ * remains in use. When free space falls below `BALLAST_BELOW` times the reserve, a filler file (the ballast) is
+ * written, so that other programs cannot take that part of the reserve.
  */
 export class FreeSpaceMeter {
   readonly #path: string
@@ -143,7 +147,10 @@ export class FreeSpaceMeter {
     return this.#aboveReserveBytes < this.#shortBytes
   }
 
-  /** Like `isShort`, but starts no measurement, so that an idle node can poll it. */
+  /**
+   * Whether disk space was short at the last measurement. Unlike `isShort`, it starts no new measurement, so an idle
+   * node can poll it.
+   */
   get wasShort(): boolean {
     return this.#lastAboveReserveBytes < this.#shortBytes
   }
@@ -161,7 +168,10 @@ export class FreeSpaceMeter {
     return this.#availableBytes + this.#ballastBytes - this.#reserveBytes
   }
 
-  /** The size of the reserve, according to the last measurement of the database. */
+  /**
+   * The disk space in bytes that is kept free for compactions and restarts, according to the last measurement of the
+   * database.
+   */
   get reserveBytes(): number {
     return this.#reserveBytes
   }
@@ -171,7 +181,7 @@ export class FreeSpaceMeter {
     return this.#spentBytes
   }
 
-  /** Counts bytes that are about to be written. */
+  /** Deducts bytes that are about to be written from the estimate of the free disk space. */
   spend(sizeBytes: number): void {
     this.#spentBytes += sizeBytes
   }

@@ -175,7 +175,7 @@ export class LevelDisk implements Disk {
     if (this.freeSpace() === 'ample') await this.#database.compactRange(beyond, beyond)
   }
 
-  /** Begins to check all tables in the background, unless that is in progress. */
+  /** Starts a background check of all LevelDB table files for damage, unless such a check is running. */
   checkTables(): void {
     const { tables } = this.#opened
     if (this.#tablesFailed === undefined || this.#closed !== undefined) return
@@ -184,7 +184,8 @@ export class LevelDisk implements Disk {
       .then(
         () => (tables.hasCorrected ? this.writeNoop() : undefined), // the write reopens the database
         (thrown: unknown) => {
-          // Ignore other errors, such as too many open files: the next check covers the remaining tables.
+          // Report only a `DiskError`. Ignore other errors, such as too many open files: the next check covers the
+          // remaining table files.
           if (thrown instanceof DiskError) this.#tablesFailed?.(thrown)
         }
       )

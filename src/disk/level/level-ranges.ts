@@ -27,9 +27,10 @@ const SHORT_READS_MIN = 16
 const SHORT_LANES = { min: 2, max: 4, readCount: 32 } as const
 const SHORT_CHUNK_BYTES = 16 * 1024
 /**
- * A seek that takes more than this many ms marks its key region as slow for `SLOW_FOR_MS`. A reused iterator seeks on
- * the main thread, like a `get`, and may have to skip many deleted entries. So reads in a slow region get iterators of
- * their own, which seek in the thread pool. A region is a key's first `PLACE_BYTES`: for a client's key, its bucket.
+ * A seek that takes more than this many ms marks its key region as slow for `SLOW_FOR_MS`. A region is all keys with
+ * the same first `PLACE_BYTES` bytes; for client data, that is one bucket. Reads in a slow region get new iterators,
+ * which seek in the thread pool. A reused iterator would seek on the main thread, like a `get`, and may have to skip
+ * many deleted entries.
  */
 const SLOW_SEEK_MS = 10
 const SLOW_FOR_MS = 300_000
@@ -106,8 +107,8 @@ export async function readRanges(
 
 /**
  * Reads one range with its own iterator. LevelDB skips a damaged block, and `classic-level` reports that only when an
- * iterator runs into its end. A read that stopped before the end would leave keys out silently. So every read here
- * makes its iterator run into an end.
+ * iterator is exhausted. A read that stopped earlier would leave keys out silently. So every read here ends by
+ * exhausting an iterator.
  */
 async function readRange(database: Database, read: RangeRead, snapshot: Snapshot): Promise<SizedResult> {
   const { from, to, reverse, countMax, bytesMax } = read
@@ -142,8 +143,9 @@ async function readRange(database: Database, read: RangeRead, snapshot: Snapshot
     const beyond = await iterator.next()
     if (beyond === undefined || beyond[0].length + beyond[1].length <= bytesMax)
       return { entries, isExhausted: false, sizeBytes }
-    // The extra entry alone exceeded `bytesMax`, so the iterator stopped before its end, where it would have reported
-    // damage. Read the same entries again with a byte limit: that code path checks for damage too.
+    // `beyond`, the entry after the requested ones, alone exceeded `bytesMax`. So the iterator stopped before its
+    // limit, where LevelDB would have reported damage. Read the requested entries again with a byte limit: that code
+    // path checks for damage too.
     return await readRange(database, { ...read, bytesMax: sizeBytes - 1 }, snapshot)
   } finally {
     await iterator.close()

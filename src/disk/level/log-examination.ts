@@ -4,7 +4,7 @@ import { beginsSegment, HEADER_BYTES } from '../log/index.js'
 import { ignoreMissing } from './disk-errors.js'
 import { logDirectory } from './marker.js'
 
-/** The time limit in ms for checking the log's files, which are checked from newest to oldest. */
+/** The time limit in ms for checking the headers of the log's segment files. The newest files are checked first. */
 const READ_MS_MAX = 2000
 
 /**

@@ -18,7 +18,7 @@ const markerFile = (directory: string): string => join(directory, 'database-exis
 /** The directory of LevelDB's files. */
 export const databaseDirectory = (directory: string): string => join(directory, 'db')
 
-/** The directory of the log's files. */
+/** The subdirectory of the data directory that holds the segment files of the node's own write-ahead log. */
 export const logDirectory = (directory: string): string => join(directory, 'log')
 
 /**

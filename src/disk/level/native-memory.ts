@@ -10,8 +10,8 @@
  */
 const STAND_IN_BYTES = 1024 * 1024
 /**
- * The most dummy buffers (see `STAND_IN_BYTES`) that are kept: several times as many as V8 accumulates before it starts
- * a full collection.
+ * The maximum number of dummy buffers that are allocated to make V8 notice native garbage. It is several times as many
+ * as V8 lets accumulate before it starts a full collection.
  */
 const STAND_IN_COUNT_MAX = 256
 /**

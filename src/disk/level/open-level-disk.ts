@@ -82,8 +82,8 @@ async function openClaimed(
     )
   if (!hasFormat) await writeFormat(directory)
   const ballast = await BallastFile.find(directory, BALLAST_SHARE * options.reserveBytes)
-  // If space is short, shrink the ballast file first. LevelDB may start a compaction as soon as it is open, and if that
-  // compaction fails for lack of space, LevelDB accepts no more writes.
+  // If space is short, first shrink the ballast, a filler file that reserves disk space. LevelDB may start a compaction
+  // as soon as it is open, and if that compaction fails for lack of space, LevelDB accepts no more writes.
   const { availableBytes } = await measureSpace(directory)
   if (availableBytes < BALLAST_SHARE * options.reserveBytes)
     await ballast.shrinkForOpen(availableBytes, await measureOpeningBytes(directory))

@@ -46,8 +46,9 @@ export interface LevelDiskOptions {
 }
 
 /**
- * By default, a write buffer is 1/256 of the disk and a table is 1/512, each clamped to a fixed range. The default
- * reserve depends on the size of the write buffer, so it is also smaller on a small disk.
+ * By default, a LevelDB write buffer is 1/256 of the disk and a table file is 1/512, each clamped to a fixed range. The
+ * free space that the node reserves by default depends on the size of the write buffer, so it is also smaller on a
+ * small disk.
  */
 const BUFFERS_PER_DISK = 256
 const TABLES_PER_DISK = 512

@@ -18,13 +18,16 @@ const MEBIBYTE = 1024 * 1024
 const SEARCH_INTERVAL_MS_MAX = 600_000
 const SEARCH_INTERVAL_MS_MAX_SHORT = 60_000
 
-/** The database counts as quiet if at most this many bytes were written since the last search. */
+/**
+ * The database counts as quiet if at most this many bytes were written since the last search for reclaimable disk
+ * space.
+ */
 const QUIET_BYTES_MAX = MEBIBYTE
 
 /**
- * If the node was idle since the last search, the next search comes after this many intervals. Searches continue even
- * without writes: a search sees only data in table files (SSTables), and LevelDB may have moved more data there since
- * the previous search.
+ * If the node was idle since the last search for reclaimable disk space, the next search comes after this many times
+ * the usual interval. Searches continue even without writes: a search sees only data in table files (SSTables), and
+ * LevelDB may have moved more data there since the previous search.
  */
 const IDLE_FACTOR = 6
 /**
@@ -48,8 +51,9 @@ const TOLERATED_BYTES_BUSY = 256 * MEBIBYTE
 const SLICE_BYTES = 32 * MEBIBYTE
 
 /**
- * After each slice, compacting pauses to leave the disk and the processor to clients' requests. The pause is the time
- * that the slice took, multiplied by this factor. The pause is shorter if space is short.
+ * A key range is compacted in slices of `SLICE_BYTES`, with a pause after each that leaves the disk and the processor
+ * to clients' requests. The pause is the time that the slice took, multiplied by this factor. It is shorter if disk
+ * space is short.
  */
 const PAUSE_FACTOR = 4
 const REST_FACTOR_SHORT = 0.5
@@ -99,7 +103,10 @@ export class SpaceReclaimer {
     this.#wait()
   }
 
-  /** Searches for garbage at once if space is short. To be called after a range was deleted. */
+  /**
+   * If free disk space is low, starts the next search for reclaimable space (deleted or overwritten data) at once. To
+   * be called after a key range was deleted.
+   */
   searchSoon(): void {
     if (this.#running !== undefined || this.#isClosed || !this.#free.isShort) return
     clearTimeout(this.#timer)

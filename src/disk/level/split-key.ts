@@ -1,7 +1,7 @@
 import type { KeyRange } from '../../ports/index.js'
 import type { Database } from './level-entries.js'
 
-/** The search for a cut point compares only this many leading bytes of each key. */
+/** `findSplitKey` compares only this many leading bytes of each key when it searches for where to split a key range. */
 const CUT_BYTES = 64
 
 /**

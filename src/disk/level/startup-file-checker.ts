@@ -31,7 +31,10 @@ export class StartupFileChecker {
   readonly #directory: string
   readonly #disk: CheckedDisk
   readonly #log: Logger
-  /** The contents of small files that never change, by path. */
+  /**
+   * The original contents of small files that never change, by path. A file that a check finds changed is restored from
+   * here.
+   */
   readonly #kept = new Map<string, Buffer>()
   #running: Promise<string | undefined> | undefined
   #isClosed = false
@@ -74,8 +77,8 @@ export class StartupFileChecker {
       await pause(PAUSE_MS)
       error = await this.#findError()
     }
-    // Do not restore any file after an error, because the error may mean that the directory now belongs to another
-    // node.
+    // After an error, do not rewrite any of the files that were read at startup: the error may mean that the directory
+    // now belongs to another node.
     if (error !== undefined || this.#isClosed) return error
     const rewritten = (file: string): void => this.#log.warn('a damaged file is written again', { file })
     if (!(await inspectDirectory(this.#directory)).hasFormat) {

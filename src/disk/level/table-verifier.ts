@@ -75,7 +75,8 @@ export class TableVerifier {
       }
       for (const offset of offsets) await this.#correct(path, file, offset)
     } catch (thrown) {
-      // A compaction has replaced the table. If it is really missing, LevelDB reports that.
+      // Ignore a missing file: a compaction has replaced this table. If LevelDB still needs the table, it reports the
+      // loss itself.
       if (hasCode(thrown, 'ENOENT')) return
       if (!(thrown instanceof DecodeError) && !hasCode(thrown, 'EIO')) throw thrown
       const reason = `${path}: ${(thrown as Error).message}`

@@ -14,8 +14,8 @@ export interface Checkpoint extends Position {
 }
 
 /**
- * A key whose value was written at `offset` of a segment. `sizeBytes` counts the key and the value. The key may have
- * been overwritten since.
+ * A key that refers to a segment file: its value was written at `offset` of that segment. `sizeBytes` counts the key
+ * and the value. The key may have been overwritten since.
  */
 export interface Referrer {
   readonly key: Uint8Array
@@ -76,13 +76,19 @@ function referrersKey(segment: number, checkpoint: Position = { segment: 0, offs
  */
 export const segmentOfList = (key: Uint8Array): number => Buffer.from(key).readUInt32BE(1)
 
-/** The key range of the referrer lists of the segments `first` to `last`, both included. */
+/**
+ * The key range of the referrer lists of the segment files `first` to `last`, both included. A referrer list names the
+ * keys whose values are stored in a segment.
+ */
 export const referrersRange = (first: number, last: number): KeyRange => ({
   from: referrersKey(first),
   to: referrersKey(last + 1)
 })
 
-/** Builds a checkpoint's referrer lists: for each segment, the keys in `operations` whose values are stored there. */
+/**
+ * Returns the puts that store a checkpoint's referrer lists. There is one list per log segment: the keys in
+ * `operations` whose values are stored in that segment.
+ */
 export function putReferrers(operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
   const lists = new Map<number, Referrer[]>()
   for (const operation of operations) {
@@ -106,8 +112,8 @@ export function putReferrers(operations: readonly DiskOperation[], checkpoint: P
 const LENGTH_FIELD = 2
 
 /**
- * Builds the write that stores a segment's final length. The length is stored under the key of the segment's first
- * referrer list (its lists of keys), so it is deleted together with those lists.
+ * Builds the database write that stores a log segment's final length. Its key is in the same range as the segment's
+ * referrer lists (the lists of keys that point into the segment), so it is deleted together with them.
  */
 export function putLength({ segment, offset }: Position): DiskOperation {
   const key = referrersKey(segment)

@@ -22,9 +22,9 @@ import type { LogWriter } from './writer.js'
  */
 const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 } as const
 /**
- * How many segments the cleaner surveys (samples for live data): per newly filled segment, and per tick in each of its
- * modes. Completely dead segments do not count. With 8 per filled segment, the log grows by an eighth during one pass
- * over all segments.
+ * How many segments the cleaner samples for live data. `segment`: for each newly filled segment. `tick`: per timer
+ * tick, depending on whether the node is busy or quiet, or its disk is short of space or full. Segments without live
+ * data do not count. With 8 per filled segment, the log grows by an eighth during one pass over all segments.
  */
 const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
 /**
@@ -35,8 +35,8 @@ const SAMPLE_COUNT = 64
 /** The usual limit on key lookups per step while emptying a segment. Each lookup blocks the event loop. */
 const LOOKUPS = 512
 /**
- * To keep up, the cleaner processes its segment this many times as fast as other writes fill one, with at most
- * `LOOKUPS_MAX` lookups per step.
+ * The cleaner empties old segment files. To keep up, it works through a segment this many times as fast as new writes
+ * fill one, with at most `LOOKUPS_MAX` key lookups per step.
  */
 const KEEP_UP_FACTOR = 2
 const LOOKUPS_MAX = 4096
@@ -57,14 +57,15 @@ const SHORT_STEPS_SHARE = 1 / 8
  */
 const QUIET_TICKS = 10
 /**
- * A tick does not count towards `QUIET_TICKS` if other writes append at least this share of a segment during it.
- * Otherwise the log of a slow machine at full load would count as quiet, because it needs more than `QUIET_TICKS` to
- * fill a segment.
+ * The cleaner works more eagerly once no segment was filled for `QUIET_TICKS` one-second ticks. A tick does not count
+ * if other writes append at least this fraction of a segment during it. Otherwise a slow machine at full load would
+ * count as quiet, because it needs more than `QUIET_TICKS` to fill a segment.
  */
 const BUSY_TICK_SHARE = 1 / 32
 /**
- * A move of live values times out after this many ticks, because it is probably waiting for disk space. The cleaner
- * then continues with other segments: releasing dead ones may free that space.
+ * Copying live values out of a log segment times out after this many ticks (one per second), because the copy is
+ * probably waiting for disk space. The cleaner then continues with other segments: deleting those without live values
+ * may free that space.
  */
 const MOVE_TICKS_MAX = 3
 const NO_LIMIT = 2 ** 30
@@ -76,7 +77,10 @@ interface Reference extends DiskEntry {
 interface CleaningJob {
   readonly segment: number
   readonly lists: readonly DiskEntry[]
-  /** The keys that have not been looked up yet. A key that was written several times appears once for each write. */
+  /**
+   * The keys that may still have a live value in the segment being cleaned, and have not been looked up yet. A key that
+   * was written several times appears once for each write.
+   */
   readonly keys: Uint8Array[]
   /** The number of keys that had to be looked up when this cleaning job began. */
   readonly keyCount: number
@@ -86,7 +90,10 @@ interface CleaningJob {
    */
   appendedBytes: number
   hasMoved: boolean
-  /** Why a live value could not be read. The segment then stays, but its other values are moved. */
+  /**
+   * Why a live value in the segment being emptied could not be read. The segment's file is then kept, but its other
+   * values are still moved out.
+   */
   damage?: string | undefined
 }
 
@@ -126,17 +133,17 @@ export class SegmentCleaner {
   #move: { readonly segment: number; tickCount: number } | undefined
   #isShort = false
   /**
-   * How many more segments the cleaner examines in its `full` mode, in which it empties even mostly live segments. The
-   * mode lasts for one more pass over all segments after the disk is no longer full, because an incoming snapshot may
-   * need more space.
+   * How many more log segments the cleaner examines in its `full` mode, which it enters on a full disk, and in which it
+   * reclaims even segments with little garbage. The mode lasts for one more pass over all segments after the disk has
+   * space again, because an incoming snapshot may need more.
    */
   #fullSurveysLeft = 0
   #quietTicks = 0
   /** The total bytes appended to the log (`LogWriter.appendedBytes`) as of the last tick. */
   #tickAtBytes = 0
   /**
-   * How many segments other writes had filled at the last checkpoint. The cleaner's own moves do not count, or it could
-   * keep itself busy.
+   * How many log segments had been filled at the last checkpoint. Values that the cleaner itself has copied do not
+   * count, or its own writes could trigger more cleaning forever.
    */
   #filledCount = 0
   readonly #reported = new Set<number>()
@@ -169,7 +176,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Lets the cleaner examine more segments, and times out a move that is stuck. To be called once a second.
+   * Lets the cleaner examine more segments for garbage, and times out a copy of live values that is stuck. To be called
+   * once a second.
    * @param isShort whether disk space is low
    * @param isFull whether the disk is so full that the node takes no new values
    */
@@ -305,9 +313,9 @@ export class SegmentCleaner {
   }
 
   /**
-   * Whether live values may be moved out of the segment now. While a read view keeps the segment's file from being
-   * freed, moving them only takes more space. Under load, read views are ignored, because most of them end within
-   * milliseconds.
+   * Whether live values may be moved out of the segment now. While a read view (disk snapshot) keeps the segment's file
+   * from being freed, moving them only takes more space. Under load, read views are ignored, because most of them end
+   * within milliseconds.
    */
   #mayMoveFrom(segment: number): boolean {
     const { segments } = this.#writer
@@ -318,7 +326,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Whether little enough of the segment is live to empty it. Estimated from a size-weighted sample of its keys.
+   * Whether a segment file holds so little live data that it is worth reclaiming, by copying that data elsewhere.
+   * Estimated from a size-weighted sample of the keys that point into it.
    * @throws {DiskError}
    */
   #isWorthEmptying(segment: number, referrers: readonly Referrer[]): boolean {
@@ -328,8 +337,8 @@ export class SegmentCleaner {
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
     const isFull = this.#mode === 'full'
     let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
-    // On a full disk, sample the keys in sorted order. That is slower, but the keys of a deleted range are then
-    // adjacent, so their share is measured to within one sample.
+    // On a full disk, sample the segment's keys in sorted order. That is slower, but the keys of a deleted key range
+    // are then adjacent, so the estimate of their total size is off by at most one sample.
     for (const referrer of isFull
       ? referrers.toSorted((one, other) => Buffer.compare(one.key, other.key))
       : referrers) {
@@ -365,8 +374,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * One step of emptying a segment: copies its next live values to the end of the log. A step copies `moveBytes`, or as
-   * many bytes as other writes have appended since the last step if that is more.
+   * Does one step of reclaiming a segment file: copies its next live values to the end of the log. A step copies
+   * `moveBytes`, or as many bytes as other writes have appended since the last step if that is more.
    * @throws {DiskError}
    */
   #step(emptying: CleaningJob): boolean {

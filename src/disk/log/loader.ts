@@ -115,8 +115,9 @@ export class ValueLoader {
   }
 
   /**
-   * Replaces each entry whose value could not be loaded with one that describes the damage. Call it after `loadAsync`.
-   * @param givesDamage whether the caller accepts such entries
+   * Returns `entries`, with a description of the damage in place of each value that could not be loaded. Call it after
+   * `loadAsync`.
+   * @param givesDamage whether damaged entries are returned to the caller. If false, damage is an error
    * @throws {DamageError} if a value is damaged and `givesDamage` is false
    */
   markDamaged(entries: readonly RangeEntry[], givesDamage = false): readonly RangeEntry[] {

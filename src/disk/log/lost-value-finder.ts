@@ -9,8 +9,9 @@ import { getStoredValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
 /**
- * How many database ranges are searched in one call for the key lists of missing or truncated segments. Most of these
- * ranges are empty, so they are read in batches.
+ * For each segment file, the database lists the keys whose values are stored in it. One read call fetches the lists of
+ * missing or truncated segments from at most this many key ranges. Most of these ranges are empty, so they are read in
+ * batches.
  */
 const RANGES_MAX = 64
 /** One step of the search for lost values looks up at most this many keys, because lookups block the event loop. */
@@ -26,9 +27,9 @@ interface Suspect extends KeyRange {
 }
 
 /**
- * Finds the keys whose values are in segment files that are missing or too short. Neither a gap in the file numbers nor
- * a referrer list without a file proves such a loss: a crash can leave behind the lists of segments that were just
- * emptied.
+ * Finds the keys whose values are in segment files that are missing or too short. A gap in the file numbers does not
+ * prove that values are lost. Nor does a referrer list (the stored list of keys that point into a segment) whose
+ * segment file is gone: a crash can leave behind the list of a segment that was just emptied and deleted.
  */
 export class LostValueFinder {
   readonly #writer: LogWriter
@@ -84,9 +85,10 @@ export class LostValueFinder {
   }
 
   /**
-   * Handles `list`, the first referrer list (keys that point into a segment) found in the suspect's range. It becomes
-   * the list being checked, and the rest of the range is queued again. If a list is being checked already, the whole
-   * range is queued again instead, so that only one list is in memory.
+   * Begins checking `list`, a referrer list: the stored list of keys that point into a segment. It is the first such
+   * list in `suspect`, a range of database keys for missing or truncated segments. The rest of that range is queued
+   * again. If another list is being checked already, the whole range is queued again instead, so that only one list is
+   * in memory.
    * @throws {DiskError}
    */
   #take(suspect: Suspect, list: DiskEntry | undefined): void {

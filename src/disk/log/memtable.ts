@@ -7,7 +7,8 @@ import { decodeOperations, encodeOperations } from './record.js'
 const CHANGE_OVERHEAD_BYTES = 64
 
 /**
- * The operations of a record: encoded, or as they were given if it is a bulk record (`SegmentLogOptions.bulkCountMin`).
+ * The operations of one log record, as the memtable keeps them. They are usually encoded, but a record with at least
+ * `SegmentLogOptions.bulkCountMin` operations keeps the original array.
  */
 type KeptRecord = Uint8Array | readonly DiskOperation[]
 
@@ -20,9 +21,9 @@ class MemtableLayer {
   /** The log records that are not decoded and indexed yet, because no read has needed them. */
   readonly #records: KeptRecord[] = []
   /**
-   * Unindexed changes by key group (`groupOf`): those from very large log records, and all later changes in the same
-   * groups. A read indexes only the group of its key, so the keys of an import usually reach the database without being
-   * indexed.
+   * Changes that are not in the per-key index yet, grouped by `groupOf(key)`. They come from very large log records, or
+   * are later changes in the same groups. A read indexes only the group of its key, so the keys of an import usually
+   * reach the database without ever being indexed.
    */
   readonly #groups = new Map<number, DiskOperation[]>()
   readonly #decoded: DiskOperation[] = []
@@ -50,8 +51,9 @@ class MemtableLayer {
   }
 
   /**
-   * Decodes the oldest `recordCount` log records, and indexes their changes by key. Changes of bulk (very large)
-   * records, and later changes in the same key groups, are put in `#groups` instead, to be indexed on demand.
+   * Decodes the oldest `recordCount` log records, and indexes their changes by key. The changes of very large records
+   * are only sorted into `#groups` by `groupOf(key)`, and indexed on demand. So are later changes to keys in those
+   * groups, to keep their order.
    */
   #open(recordCount: number): void {
     if (recordCount === 0) return
@@ -97,7 +99,10 @@ class MemtableLayer {
     })
   }
 
-  /** Removes all changes. Merely dropping the layer would keep its changes alive until a full garbage collection. */
+  /**
+   * Removes all changes from this memtable layer. Merely dropping the reference to the layer would keep its changes in
+   * memory until a full garbage collection.
+   */
   clear(): void {
     this.#records.length = this.#decoded.length = 0
     this.#groups.clear()
@@ -117,7 +122,7 @@ const operationsOf = (record: KeptRecord): readonly DiskOperation[] =>
 /** The changes that are durable in the log, but may not be in the database yet: the newest one of each key. */
 export class Memtable {
   #waiting = new MemtableLayer()
-  /** The changes of the checkpoint that is being written. */
+  /** The changes that a checkpoint has taken, and is now writing to the database. */
   #taken = new MemtableLayer()
   #waitingBytes = 0
   readonly #bulkCountMin: number
@@ -144,7 +149,10 @@ export class Memtable {
     return this.#waiting.get(key, text) ?? this.#taken.get(key, text)
   }
 
-  /** Returns the pending changes for a checkpoint. They stay readable in the memtable until `release`. */
+  /**
+   * Returns the pending changes, so that a checkpoint can write them to the database. They stay readable in the
+   * memtable until `release` is called.
+   */
   take(): DiskOperation[] {
     const taken = (this.#taken = this.#waiting)
     this.#waiting = new MemtableLayer()

@@ -13,9 +13,9 @@ export interface SegmentLogOptions {
    */
   readonly largeValueBytes: number
   /**
-   * The minimum size of data that stays in its segment, with only a reference in the database. Used instead of
-   * `largeValueBytes` for records of Raft logs and histories, which are rarely read, and for each part of a multipart
-   * value. For smaller data, a reference saves too little.
+   * Data of at least this many bytes stays in its log segment file (as an extent), and the database stores only a
+   * reference to it. Used instead of `largeValueBytes` for records of Raft logs and of watch histories, which are
+   * rarely read, and for each part of a multipart value. For smaller data, a reference saves too little.
    */
   readonly extentBytesMin: number
   /**
@@ -29,16 +29,19 @@ export interface SegmentLogOptions {
    * same number as its limit on the keys that it decodes in one step.
    */
   readonly bulkCountMin: number
-  /** Writes stall once the memtable holds this many bytes. A higher value absorbs longer stalls of the database. */
+  /**
+   * Writes stall once the memtable, which holds logged writes that are not in the LevelDB database yet, has this many
+   * bytes. A higher value absorbs longer stalls of LevelDB.
+   */
   readonly memtableBytesMax: number
   /** Writes stall while a restart would have to replay this many segments. */
   readonly replayedSegmentsMax: number
-  /** How many emptied segments are kept to be recycled. */
+  /** How many emptied segment files are kept for reuse. */
   readonly spareCountMax: number
   /**
-   * Under load, the cleaner moves nothing out of this many of the newest segments, because most of their data is about
-   * to be deleted anyway. A higher value saves moves and costs space, so the default grows with the disk. On a disk of
-   * more than 16 GiB, these segments take at most 1/256 of it.
+   * Under load, the cleaner copies no live values out of this many of the newest segments, because most of their data
+   * is about to be deleted anyway. A higher value saves copying and costs space, so the default grows with the disk. On
+   * a disk of more than 16 GiB, these segments take at most 1/256 of it.
    */
   readonly youngCount: number
   /**

@@ -16,7 +16,11 @@ import { divideAfter, readMerged } from './range-reads.js'
 import type { RangesDone } from './range-reads.js'
 import { isReference, loadedSizeOf } from './reference.js'
 
-/** Looks up a key's stored form: its value or a reference. @throws {DiskError} */
+/**
+ * Returns what is stored for a key, in the memtable or else in the database: the value itself, or a reference to the
+ * value's location in a segment file.
+ * @throws {DiskError}
+ */
 export function getStoredValue(
   memtable: Pick<FrozenMemtable, 'get'>,
   database: Pick<Disk, 'get'>,
@@ -27,7 +31,11 @@ export function getStoredValue(
   return change.kind === 'put' ? change.value : undefined
 }
 
-/** Returns `stored` itself or, if it refers to a segment, reads the value synchronously. @throws {DiskError} */
+/**
+ * Returns `stored` itself if it is a value. If it is a reference to a segment file, reads the value from there
+ * synchronously.
+ * @throws {DiskError}
+ */
 export function loadValue(
   files: SegmentFiles,
   key: Uint8Array,

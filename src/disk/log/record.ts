@@ -28,7 +28,7 @@ export interface LogRecord {
   readonly operations: readonly DiskOperation[]
   /** The operations, as encoded by `encodeOperations`. */
   readonly encoded: Uint8Array
-  /** The record's bytes. */
+  /** The whole encoded record, as a list of consecutive buffers. */
   readonly parts: readonly Uint8Array[]
 }
 
@@ -94,7 +94,10 @@ export function encodeRecord(
   return { at, next: after(at.segment, end, end >= endsAt), operations, encoded, parts: [header, ...extents, encoded] }
 }
 
-/** The position for which the header at `offset` was written, or undefined if no intact header of this log is there. */
+/**
+ * Returns the log position (segment and offset) that is stored in the record header at `offset` of `file`. Undefined if
+ * no intact header of this log is there.
+ */
 function claimedPosition(salt: number, file: Buffer, offset: number): Position | undefined {
   if (offset + HEADER_BYTES > file.length || file.readUInt32BE(offset + SALT) !== salt) return undefined
   if (file.readUInt32BE(offset + HEADER_CRC) !== crc32(file, 0, offset, offset + HEADER_CRC)) return undefined

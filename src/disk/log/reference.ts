@@ -16,7 +16,7 @@ export interface Position {
 export const isBefore = (one: Position, other: Position): boolean =>
   (one.segment - other.segment || one.offset - other.offset) < 0
 
-/** Consecutive bytes of a segment, and their CRC-32. */
+/** A range of bytes in a segment file of the log, and the CRC-32 of those bytes. */
 export interface Extent extends Position {
   readonly length: number
   readonly crc: number
@@ -29,9 +29,10 @@ export const isExtent = (chunk: Chunk): chunk is Extent => !(chunk instanceof Ui
 export const sizeOf = (chunks: readonly Chunk[]): number => chunks.reduce((sum, { length }) => sum + length, 0)
 
 /**
- * The byte that identifies a stored value as a reference into the segments: checksum(4), `MARK`, chunks. Other records
- * have a format byte or a protobuf tag there, which never equals `MARK`. A value that has this byte by chance is itself
- * stored through a reference, however small it is.
+ * The marker byte that identifies a database value as a reference to data in segment files. A reference is laid out as
+ * a 4-byte checksum, `MARK`, and the list of chunks. Other records have a format byte or a protobuf tag at that offset,
+ * which never equals `MARK`. A value that has this byte there by chance is itself stored through a reference, however
+ * small it is.
  */
 const MARK = 0x7f
 const MARK_AT = 4
@@ -83,8 +84,8 @@ function chunksOrBytes(stored: DiskEntry): Chunk[] {
 }
 
 /**
- * Returns the first part of a value and the size of the rest. Undefined unless that part is in the database and the
- * rest is in a segment.
+ * A large value may be stored with its first bytes (its head) in LevelDB and the rest in a segment file. For such a
+ * value, returns the head and the size of the rest. Otherwise undefined.
  */
 export function headOf(stored: DiskEntry): ValueHead | undefined {
   if (!isReference(stored.value)) return undefined
@@ -92,12 +93,18 @@ export function headOf(stored: DiskEntry): ValueHead | undefined {
   return head === undefined || isExtent(head) || rest.length === 0 ? undefined : { head, restBytes: sizeOf(rest) }
 }
 
-/** Describes a reference whose value cannot be loaded. */
+/**
+ * Builds the damage report for a database entry that points to a value in a segment file, when that value cannot be
+ * loaded.
+ */
 export function describeDamage(stored: DiskEntry, reason: string): Damage {
   const head = headOf(stored)
   return { key: stored.key, reason, ...(head === undefined ? { bytes: stored.value } : { head }) }
 }
 
-/** The bytes of an entry's key and value, once the value is loaded. */
+/**
+ * The size in bytes of an entry's key plus its value. If the entry only refers to a value in a segment file, the size
+ * of that value counts.
+ */
 export const loadedSizeOf = (entry: DiskEntry): number =>
   entry.key.length + (isReference(entry.value) ? sizeOf(chunksOrBytes(entry)) : entry.value.length)

@@ -57,7 +57,7 @@ export class SegmentLog implements Disk {
   readonly #writer: LogWriter
   readonly #cleaner: SegmentCleaner
   #listener: ((found: readonly Damage[]) => void) | undefined
-  /** Calls the listener with what `findLostValues` has found, and continues the search. */
+  /** Reports the keys that `findLostValues` has found so far to the damage listener, and continues the search. */
   #reportLost: (() => void) | undefined
   #tickCount = 0
 
@@ -147,8 +147,8 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Returns the error with which replay would fail at the next start, if any. In that case it begins a checkpoint, so
-   * that the damaged segments may no longer need replay.
+   * Returns the error with which replaying the segment log would fail at the next start, if any. In that case it also
+   * begins a checkpoint, after which the damaged segments may no longer need to be replayed.
    */
   findReplayError(): string | undefined {
     const error = attempt(() => this.#writer.checkReplay())
@@ -158,8 +158,8 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Reads a value without verifying it, with zeros for unreadable bytes. Undefined if its reference is missing or
-   * damaged.
+   * Reads a large value from the log's segment files without verifying its checksum. Unreadable bytes are returned as
+   * zeros. Returns undefined if the database record that says where the value is stored is missing or damaged.
    */
   readUnverified(
     key: Uint8Array,
@@ -206,7 +206,7 @@ export class SegmentLog implements Disk {
     return this.#parts.database.freeSpace(pendingBytes + this.#writer.memtable.waitingBytes)
   }
 
-  /** Bytes of the changes that wait for a checkpoint to begin. */
+  /** Bytes of the logged changes that wait in the memtable for the next checkpoint to write them to the database. */
   get waitingBytes(): number {
     return this.#writer.memtable.waitingBytes
   }

@@ -10,7 +10,10 @@ import type { Position } from './reference.js'
  */
 const OVERSIZE_SHARE = 1 / 4
 
-/** A read view or a range read. It may refer to every segment that was in use when it began. */
+/**
+ * An open point-in-time view, or a range read in progress. It may still read from any segment file that was in use when
+ * it began.
+ */
 interface Reader {
   readonly newestSegment: number
 }
@@ -24,7 +27,9 @@ export class SegmentManager {
   end: Position
   /** The position of the last checkpoint: all log records before it have been written to the database. */
   checkpoint: Position
-  /** The segment that the cleaner is emptying. */
+  /**
+   * The number of the segment whose live data the cleaner (the log's garbage collector) is copying elsewhere, if any.
+   */
   emptying: number | undefined
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
@@ -35,7 +40,10 @@ export class SegmentManager {
    */
   readonly #inUse = new Map<number, Position | undefined>()
   readonly #readers = new Set<Reader>()
-  /** Emptied segments whose files must stay, each with the readers that may still need it. */
+  /**
+   * Segments that have no live data any more, but whose files cannot be deleted yet. Each maps to the readers that may
+   * still read from it.
+   */
   readonly #held = new Map<number, Set<Reader>>()
   readonly #spares: number[] = []
   #spareCountMax: number
@@ -138,7 +146,10 @@ export class SegmentManager {
     return false
   }
 
-  /** Releases a segment to which no key refers any more. */
+  /**
+   * Marks a segment file of the log as unused, because no key refers to it any more. The file is recycled or deleted
+   * once no open reader can need it.
+   */
   release(segment: number): void {
     if (!this.#inUse.delete(segment)) return // no file, only referrer lists
     this.#held.set(segment, new Set([...this.#readers].filter(({ newestSegment }) => segment <= newestSegment)))

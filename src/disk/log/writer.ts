@@ -13,8 +13,8 @@ import { replay } from './replay.js'
 import { SegmentManager } from './segment-manager.js'
 
 /**
- * The most jobs that may be queued. A node has one batch in progress, plus clears for the replicas that it has lost, so
- * thousands would be a bug.
+ * The most jobs (writes and range deletions) that may be queued. A node has one write batch in progress, plus deletions
+ * for the replicas that it no longer holds, so thousands would be a bug.
  */
 const JOBS_WAITING_MAX = 4096
 
@@ -35,13 +35,16 @@ export type Job =
   | { readonly kind: 'move'; readonly build: (record: RecordBuilder) => void; readonly done: DiskDone }
 
 /**
- * Appends batches to the log, one at a time, and meanwhile hands earlier ones to the database, many at once: that is a
- * checkpoint.
+ * Appends write batches to the segment log, one at a time. Meanwhile it runs checkpoints, each of which writes many
+ * earlier batches to the database at once.
  */
 export class LogWriter {
   readonly memtable: Memtable
   readonly segments: SegmentManager
-  /** Bytes that this process has appended, excluding the cleaner's moves. */
+  /**
+   * Bytes that this process has appended to the log, excluding live values that garbage collection has copied out of
+   * old segments.
+   */
   appendedBytes = 0
   readonly #database: Disk
   readonly #files: SegmentFiles
@@ -52,11 +55,14 @@ export class LogWriter {
   /** Pending jobs in FIFO order. A batch stays here until it is durable. */
   readonly #jobs: Job[] = []
   /**
-   * The range deletions in progress. Each maps to the log position that the database must reach before it can start, or
-   * to undefined once it has started.
+   * The range deletions in progress. Each maps to the position in the segment log up to which writes must be in the
+   * LevelDB database before the deletion can start, or to undefined once it has started.
    */
   readonly #clears = new Map<Clear, Position | undefined>()
-  /** Setup writes that must be durable before the first job. Until that job arrives, the disk is only read. */
+  /**
+   * Setup writes that must be durable before the first queued write or deletion runs. Until one is queued, the disk is
+   * only read.
+   */
   readonly #preparations: Array<(done: DiskDone) => void> = []
   /**
    * The database writes that record the final lengths of the segments completed since the last checkpoint began. The
@@ -124,8 +130,8 @@ export class LogWriter {
   }
 
   /**
-   * Whether background work, such as cleaning, may change the disk: the first job has arrived, and the writer has
-   * neither failed nor been closed.
+   * Whether background work, such as reclaiming log segments, may change the disk. True from the first job submitted to
+   * this writer until the writer fails or is closed.
    */
   get isRunning(): boolean {
     return this.#hasBegun && this.#rejection === undefined
@@ -282,7 +288,10 @@ export class LogWriter {
       )
   }
 
-  /** Begins a checkpoint, unless one is in progress or the database has everything. */
+  /**
+   * Begins a checkpoint, which writes the logged changes to the database. Does nothing if one is in progress, or if the
+   * database already has all changes.
+   */
   checkpoint(): void {
     const hasNews = this.memtable.waitingBytes > 0 || isBefore(this.segments.checkpoint, this.segments.end)
     if (!hasNews || !this.#hasBegun || this.#failure !== undefined || this.#isCheckpointing) return

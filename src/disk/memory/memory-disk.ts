@@ -33,7 +33,7 @@ const MARGIN_SHARE = 1 / 32
  * job queue, and so free space, still write their locks and results.
  */
 const RESERVE_SHARE = 1 / 8
-/** A clear deletes this many keys at once. */
+/** A range deletion (clear) removes at most this many keys per step. */
 const CLEAR_KEYS_MAX = 1024
 
 /** Converts bytes to a Latin-1 string, which sorts in the same order. */
@@ -64,7 +64,10 @@ export class MemoryDisk implements Disk {
   #usedBytes = 0
   #isShort = false
 
-  /** @param memoryBytesMax the capacity. Writes beyond it succeed: the node rejects them before they get here */
+  /**
+   * @param memoryBytesMax the capacity, in bytes. This class does not enforce it: the node rejects writes beyond it
+   * before they get here
+   */
   constructor(memoryBytesMax: number) {
     this.memoryBytesMax = memoryBytesMax
   }

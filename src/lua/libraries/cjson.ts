@@ -129,7 +129,7 @@ class JsonDecoder {
   readonly #text: ByteString
   readonly #depthMax: number
   #at = 0
-  /** The current token: its offset, its name or an error message, and its value. */
+  /** The offset of the current JSON token. `#token` is its name or an error message, and `#value` is its value. */
   #start = 0
   #token = ''
   #value: ByteString | number | boolean = ''

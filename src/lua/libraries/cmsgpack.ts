@@ -30,7 +30,10 @@ const CODE = {
 
 const byte = String.fromCharCode
 
-/** Encodes an integer in the smallest MessagePack format that fits, starting at type byte `code` (`width` bytes). */
+/**
+ * Encodes an integer in the smallest MessagePack format that fits. The first format tried has the type byte `code` and
+ * `width` bytes; each next one is twice as wide.
+ */
 function packNarrowest(code: number, width: number, number: number): ByteString {
   const fits = number < 0 ? number >= -(2 ** (8 * width - 1)) : number < 2 ** (8 * width)
   return fits ? byte(code) + encodeInteger(number, width) : packNarrowest(code + 1, 2 * width, number)

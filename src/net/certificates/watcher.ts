@@ -37,7 +37,10 @@ export class CredentialsWatcher {
   readonly #log: Logger
   readonly #onChange: (credentials: Credentials) => void
   #credentials: Credentials
-  /** Summaries (`summaryOf`) of the files at the last poll, and of the last version that was validated. */
+  /**
+   * `#seen` summarizes (`summaryOf`) the certificate and key files as of the last poll, to detect changes. `#checked`
+   * is the summary of the last version that was validated.
+   */
   #seen = ''
   #checked = ''
   #reloadError: string | undefined

@@ -21,8 +21,8 @@ interface SocketInternals extends Socket {
 }
 
 /**
- * The handle of an open TCP socket. Undefined for any subclass, such as a TLS socket, and for the TCP socket beneath
- * one.
+ * Node.js's internal handle (`_handle`) of an open, plain TCP socket. Undefined for any subclass, such as a TLS socket,
+ * and for a TCP socket that carries a TLS socket.
  */
 export const plainHandleOf = (socket: SocketInternals): Handle | undefined =>
   Object.getPrototypeOf(socket) === Socket.prototype && socket[CARRIES_TLS] === undefined

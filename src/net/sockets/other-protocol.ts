@@ -5,7 +5,10 @@ import type { Socket } from 'node:net'
  * speaks.
  */
 export interface OtherProtocol {
-  /** The number of this protocol's connections. They count against the server's limit. */
+  /**
+   * The number of open connections that speak this protocol. They count against the connection limit of the server
+   * whose port it shares.
+   */
   readonly connectionCount: number
   /**
    * Whether the connection is for this protocol, or undefined if more bytes are needed to tell.

@@ -65,7 +65,10 @@ export class SocketReader {
     if (this.#usesStream) socket.on('data', take)
   }
 
-  /** Whether the socket is read into the shared buffer. */
+  /**
+   * Whether the socket's input is read into one buffer that is shared with other sockets, instead of a new buffer for
+   * each read.
+   */
   get isShared(): boolean {
     return this.#isShared
   }

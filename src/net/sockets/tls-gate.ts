@@ -33,7 +33,7 @@ export const tlsGateOptionsDefault: TlsGateOptions = {
   mayBePlain: isLoopbackAddress
 }
 
-/** Where a port's connections go once they have passed the gate. */
+/** The server that receives a port's connections once the TLS handshake is complete, or plain TCP is allowed. */
 export interface Destination {
   /**
    * Hands a connection over to the port's server. `socket` is the TLS socket or, without TLS, the TCP socket. `unread`
@@ -47,7 +47,10 @@ export interface Destination {
   plainRejection(bytes: Buffer): string | undefined
 }
 
-/** With `network.tls`, each connection of a client begins here. Its first byte says whether it speaks TLS. */
+/**
+ * Accepts client connections when `network.tls` is set. It tells from a connection's first byte whether the client
+ * speaks TLS.
+ */
 export class TlsGate {
   readonly #options: TlsGateOptions
   readonly #handshakes: TlsHandshakeQueue

@@ -19,7 +19,10 @@ export const CHUNK_BYTES = 65_519 - 12
 const UNSENT_BYTES_MAX = 64 * 1024
 /** A reader pauses its stream once it has buffered more than this many bytes. */
 const READ_HIGH_BYTES = 256 * 1024
-/** A reader also pauses at this many chunks, because even a chunk of one byte takes some 300 bytes of memory. */
+/**
+ * A reader pauses its stream once it has buffered this many chunks, however small, because even a chunk of one byte
+ * takes some 300 bytes of memory.
+ */
 const READ_HIGH_CHUNKS = 256
 /** A reader resumes its paused stream once its buffer has shrunk to this many bytes and chunks. */
 const READ_LOW_BYTES = 64 * 1024
@@ -96,8 +99,8 @@ export class StreamSource implements AsyncIterable<Chunks> {
   }
 
   readonly #onClose = (event: { readonly error?: Error }): void => {
-    // when a connection ends, its streams close without an error, so the data are complete only if the writer closed
-    // its end before
+    // When a connection ends, its streams close without an error. So the data is complete only if the sender closed its
+    // end of the stream before that.
     if (event.error !== undefined || !this.#ended)
       this.#error = event.error ?? new Error('the connection closed before the end')
     this.#notify()

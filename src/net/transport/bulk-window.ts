@@ -32,9 +32,15 @@ const MARKERS_MAX = 256
 
 interface Marker {
   readonly sentMs: number
-  /** The bytes that were sent between the previous marker and this one. */
+  /**
+   * The bytes that were sent between the previous marker and this one. A marker is a byte that the peer echoes to
+   * confirm receipt.
+   */
   readonly bytes: number
-  /** The total bytes that were in flight when this marker was sent. */
+  /**
+   * The total bytes in flight on the connection when this marker was sent. A marker is a small message that the peer
+   * echoes, to confirm all earlier bytes.
+   */
   readonly inFlightBytes: number
 }
 
@@ -114,7 +120,9 @@ export class BulkCongestionWindow {
 export class BulkFlowController {
   readonly #openStream: () => Promise<Stream>
   readonly #onFree: () => void
-  /** Undefined until bulk data are sent. */
+  /**
+   * The congestion window, which limits the bulk bytes in flight to the peer. Created when bulk data are first sent.
+   */
   #window: BulkCongestionWindow | undefined
   #stream: Stream | undefined
 
@@ -183,7 +191,10 @@ export function echo(stream: Stream): void {
   })
 }
 
-/** Sends `count` one-byte markers. Resets the stream if too many are still unsent. */
+/**
+ * Sends `count` markers: single bytes that the peer echoes to confirm receipt. Resets the stream if too many are still
+ * unsent.
+ */
 function sendMarkers(stream: Stream, count: number): void {
   try {
     if (stream.writeBufferLength + count > MARKERS_MAX) throw new Error('too many markers')

@@ -127,7 +127,7 @@ export class ChannelReceiver {
     this.#isMember = false
   }
 
-  /** Whether long frames and snapshots of the peer are accepted. */
+  /** Whether the peer is trusted, so that it may send snapshots and frames over 64 KiB. */
   get isTrusted(): boolean {
     return this.#isTrusted
   }

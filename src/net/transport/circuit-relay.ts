@@ -107,8 +107,9 @@ export class CircuitRelay {
   }
 
   /**
-   * Makes or renews a reservation. The package's listener is not used for it: it abandons a relay permanently after
-   * some failures, and times renewals by comparing the wall clocks of two machines.
+   * Makes or renews a reservation at a circuit relay. The listener of libp2p's circuit relay package is not used for
+   * this: it abandons a relay permanently after some failures, and times renewals by comparing the wall clocks of two
+   * machines.
    * @throws {Error} if the relay does not grant it
    */
   async reserve(relay: Connection, signal: AbortSignal): Promise<void> {
@@ -198,7 +199,8 @@ function applyBackpressure(from: Stream, to: Stream): void {
     else if (to.writableNeedsDrain && from.readStatus === 'readable') from.pause()
   })
   to.addEventListener('drain', () => {
-    // deferred, because the relay package first forwards its queued data, which may fill `to` again
+    // Resume `from` only after the relay package has handled this `drain` event too. It forwards its queued data, which
+    // may fill `to` again.
     setImmediate(() => {
       if (!to.writableNeedsDrain && from.readStatus === 'paused') from.resume()
     })

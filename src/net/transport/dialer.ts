@@ -23,7 +23,7 @@ interface PendingDial {
  */
 const HEAD_START_MS = 250
 
-/** The reason of a dial that failed because this node is stopping. */
+/** The failure that is reported for a dial that is aborted because this node is stopping. */
 const STOPPING = { reason: 'this node is stopping', refused: false } as const
 
 /** Dials a limited number of targets at a time. The timeout of a dial starts when the dial leaves the queue. */

@@ -8,18 +8,21 @@ import type * as Packages from './libp2p-packages.js'
  * "no secret".
  */
 export interface Prologues {
-  /** Used for every inbound connection. Outbound connections try it before `fallback`. */
+  /**
+   * The Noise handshake prologue for this node's own cluster secret. Used for every inbound connection. Outbound
+   * connections try it before `fallback`.
+   */
   readonly own: Uint8Array
   /**
-   * Used for outbound connections to addresses at which `own` was rejected. Undefined unless the secret is being
-   * changed.
+   * The Noise prologue derived from the fallback secret. Used for outbound connections to addresses that have rejected
+   * the normal prologue (`own`). Undefined unless the cluster secret is being changed.
    */
   readonly fallback: Uint8Array | undefined
 }
 
 /**
- * Maximum number of addresses that are remembered as needing the fallback prologue. A forgotten address costs one more
- * handshake.
+ * While the cluster's secret is rotated, the maximum number of addresses that are remembered as needing the fallback
+ * secret. A forgotten address costs one more handshake.
  */
 const ADDRESSES_MAX = 4096
 

@@ -43,14 +43,17 @@ export class HandshakeGuard implements ConnectionProtector {
  * and never keeps a message in thousands of small buffers.
  */
 class GuardedConnection extends WrappedConnection {
-  /** The encrypter uses this address to decide whether to try the fallback secret. */
+  /**
+   * The peer's address. The Noise encrypter uses it to decide whether to try the fallback cluster secret instead of the
+   * current one.
+   */
   readonly remoteAddr: unknown
   readonly #isolator: NetworkIsolator | undefined
   #lines = 0
   #isNoiseAgreed = false
   /** The first byte of a two-byte length prefix that was split across chunks. */
   #halfLength: Uint8Array | undefined
-  /** A line or message that arrives in several chunks. */
+  /** Buffers an incomplete line or message of the connection's handshake until the rest arrives. */
   #partial: Buffer | undefined
   #partialBytes = 0
 

@@ -18,7 +18,10 @@ export interface Identity {
    * interrupted.
    */
   readonly created: boolean
-  /** Moves a new identity to its final file, durably. Must be called only after the node's first record is durable. */
+  /**
+   * Moves a newly created key pair to its final file, durably. Must be called only after the node's first write to its
+   * database is durable.
+   */
   makePermanent(): Promise<void>
 }
 

@@ -78,8 +78,8 @@ export async function lanRoute(): Promise<{ readonly from: string } | { readonly
 }
 
 /**
- * Uses mDNS to find the nodes on the local network that have this node's secret or its fallback, and responds to their
- * queries.
+ * Uses mDNS to find the nodes on the local network that share this node's cluster secret or fallback secret, and
+ * responds to their queries.
  */
 export class MdnsDiscovery {
   readonly #secrets: readonly string[]

@@ -34,14 +34,14 @@ export const COALESCED_BYTES_MAX = 192 * 1024
 /** Outgoing data up to this size is copied into one buffer, which costs less than calling the cipher for each part. */
 const COPIED_BYTES_MAX = 32 * 1024
 /**
- * A connection is reset if this many frames are sent while it is full. Stream data obeys back-pressure, but responses
- * to pings and to new streams do not, and would pile up for a peer that never reads.
+ * A connection is reset if this many frames are sent while its write buffer is full. Stream data obeys back-pressure,
+ * but responses to pings and to new streams do not, and would pile up for a peer that never reads.
  */
 export const FRAMES_WHILE_FULL_MAX = 4096
 /**
- * How many streams a peer may open without using them, per `UNUSED_STREAMS_MS`. `STREAMS_MAX` does not limit streams
- * that are reset at once, yet libp2p starts a negotiation and a timer for each. Our channels retry with a backoff, and
- * together reach a quarter of this number.
+ * How many streams a peer may open without using them, per `UNUSED_STREAMS_MS`. The limit on concurrent streams
+ * (`STREAMS_MAX`) misses streams that are reset at once, yet libp2p starts a negotiation and a timer for each. A
+ * well-behaved node reopens its streams with a backoff, and reaches at most a quarter of this number.
  */
 export const UNUSED_STREAMS_MAX = 512
 const UNUSED_STREAMS_MS = 30_000
@@ -88,7 +88,10 @@ class MuxedConnection extends WrappedConnection {
   #framesWhileFull = 0
   /** The receive limit of each stream, by stream id. */
   readonly #allowances = new Map<number, StreamReceiveLimiter>()
-  /** The streams that the peer has opened since `#countedSinceMs`, except for those that it has used and closed. */
+  /**
+   * The number of streams that the peer has opened since `#countedSinceMs`, not counting those that it has both used
+   * and closed.
+   */
   #unusedStreams = 0
   #countedSinceMs = performance.now()
   #goodbyeTimer: NodeJS.Timeout | undefined
@@ -149,8 +152,8 @@ class MuxedConnection extends WrappedConnection {
   }
 
   /**
-   * Writes the buffered frames and any window updates that are due. Does nothing while the connection is full, or
-   * updates would pile up for a peer that never reads.
+   * Writes the buffered frames and any window updates that are due. Does nothing while the connection's send buffer is
+   * full; otherwise window updates would pile up for a peer that never reads.
    */
   readonly #flush = (): void => {
     this.#isFlushRequested = false
@@ -203,8 +206,8 @@ class MuxedConnection extends WrappedConnection {
 
   /**
    * Passes a chunk of stream data on to yamux as a data frame of its own.
-   * @param frame `bytes` together with their original header, if the frame arrived in one piece. Passing that saves the
-   * separate event for a new header
+   * @param frame `bytes` together with their original header, if the frame arrived in one piece. It is then passed on
+   * whole, which is cheaper than passing a new header and the bytes separately
    */
   #passData(streamId: number, bytes: Uint8Array, frame: Uint8Array | undefined): void {
     if (this.#allowanceOf(streamId)?.take(bytes.length) !== true) return

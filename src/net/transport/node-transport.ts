@@ -57,11 +57,14 @@ export interface Libp2pTransport extends Transport {
   stop(): Promise<void>
 }
 
-/** Inbound streams per protocol and connection: one in use, one that replaces it, and some that are being reset. */
+/**
+ * The maximum number of inbound streams per protocol and connection: one in use, one that replaces it, and some that
+ * are being reset.
+ */
 const CHANNEL_STREAMS_MAX = 4
 /**
- * The limit on the unread bytes of a stream whose connection is not in use yet. It is twice the window with which yamux
- * starts.
+ * The limit on a stream's unread bytes while the transport has not started to use the stream's connection. It is twice
+ * yamux's initial receive window.
  */
 const WAITING_BYTES_MAX = 512 * 1024
 /** How long, in ms, a stopping node waits for its peers to read its last frames. */
@@ -95,7 +98,10 @@ export class NodeTransport implements Libp2pTransport {
     string,
     { readonly connection: WeakRef<Connection>; readonly host: Promise<string | undefined> }
   >()
-  /** Inputs that are held until `createTransport` has returned the transport to its caller. Undefined from then on. */
+  /**
+   * Transport events (inputs for the node) that are buffered until `createTransport` has returned the transport to its
+   * caller. Undefined from then on.
+   */
   #inputsBeforeStart: TransportInput[] | undefined = []
   #stopped: Promise<void> | undefined
 
@@ -249,8 +255,8 @@ export class NodeTransport implements Libp2pTransport {
     const link = this.#links.get(peer)
     const shutOut = isMember ? undefined : link?.memberConnection
     link?.trust(isMember)
-    // Deferred, because evicting the peer closes connections, and the transport must not deliver an input to the node
-    // during this call.
+    // A peer that is no longer a member is evicted from this node's circuit relay. That is deferred, because it closes
+    // connections, and the transport must not report an event to the node during this call.
     if (shutOut !== undefined) queueMicrotask(() => this.#node.services.relay.evictPeer(shutOut))
     else this.#links.relays.reserve()
   }
@@ -381,9 +387,9 @@ export class NodeTransport implements Libp2pTransport {
   }
 
   /**
-   * Accepts a stream as soon as its connection is in use. If a peer is already connected, a second connection with its
-   * peer id may come from another process, so this node does not use the new connection until it knows which process is
-   * at the other end. If the connection is closed instead, its waiting streams are reset.
+   * Accepts an inbound stream, but only once this node has approved the stream's connection. A second connection from a
+   * connected peer id may come from a different process, so it is not approved until that process is identified. If the
+   * connection is closed instead, its waiting streams are reset.
    */
   #accept(stream: Stream, connection: Connection, accept: (link: PeerLink) => void): void {
     const link = this.#links.get(connection.remotePeer.toString())

@@ -1,11 +1,11 @@
 /**
- * A queue to a peer that is not a member may always hold this many bytes. That is enough for handshakes, probes and
- * small responses.
+ * The bytes that each send queue to a non-member may hold on its own, without using the budget that these queues share.
+ * That is enough for handshakes, probes and small responses.
  */
 const OWN_BYTES = 64 * 1024
 /**
- * The combined limit in bytes for those send queues to non-members that exceed `OWN_BYTES`. It is large enough for any
- * frame that a non-member needs.
+ * Each send queue to a non-member may hold `OWN_BYTES`. All queues that hold more share this limit, in bytes. It is
+ * large enough for any frame that a non-member needs.
  */
 const SHARED_BYTES_MAX = 8 * 1024 * 1024
 
@@ -40,7 +40,7 @@ export class NonMemberQueueLimiter {
     return true
   }
 
-  /** Stops counting a queue, because its peer has become a member. */
+  /** Exempts a send queue from the limit for non-members, because its peer has become a member. */
   release(queue: Queue): void {
     this.#long.delete(queue)
   }

@@ -61,7 +61,7 @@ export interface TransportLimits {
   readonly handshakeTimeoutMs: number
   /** Maximum number of known peers, connected or not; further ones are ignored. */
   readonly peersMax: number
-  /** Addresses kept per peer. */
+  /** The maximum number of addresses that are kept for each peer. */
   readonly addressesPerPeerMax: number
   /**
    * Maximum number of simultaneous dials; further ones wait in a queue. With a higher value, a node joins a large

@@ -39,7 +39,7 @@ export interface LinkHost {
    * Returns the sequence number for the next `peer-connected` input. All peers share one counter, which starts at 1.
    */
   nextAnnouncement(): number
-  /** Removes the link of a peer. */
+  /** Removes `link`, with all its state about the peer, from the transport's table of peers. */
   forget(link: PeerLink): void
 }
 
@@ -54,8 +54,8 @@ const STABLE_AFTER_MS = 1000
  */
 const MOVE_MS = 1000
 /**
- * A relayed connection that a direct one has replaced stays open for up to this many times `MOVE_MS`, so that snapshots
- * can finish and the peer can move its channels.
+ * A relayed connection that a direct one has replaced stays open for up to this many intervals of `MOVE_MS`, so that
+ * snapshots can finish and the peer can move its streams to the direct connection.
  */
 const MOVE_CHECKS_MAX = 600
 
@@ -85,9 +85,12 @@ export class PeerLink implements ChannelHost {
   #addresses: Libp2pMultiaddr[] = []
   /** The address at which this node last reached the peer. */
   #lastReachedAddress: string | undefined
-  /** The peer's end of the last direct connection, whichever side dialled. */
+  /** The remote address of the last direct connection to the peer, whichever side dialled. */
   #lastSeenAt: Libp2pMultiaddr | undefined
-  /** The connection whose address `peer-connected` reports, or undefined if the peer is not connected. */
+  /**
+   * The connection whose address was reported to the node in the `peer-connected` event. Undefined if the peer is not
+   * connected.
+   */
   #announcedConnection: Connection | undefined
   #announcement = 0
   #connectedAtMs = 0
@@ -96,7 +99,8 @@ export class PeerLink implements ChannelHost {
   /** The relayed connections that are being replaced by a direct one. */
   readonly #leaving = new Set<Connection>()
   /**
-   * Settles once the peer has drained the old relayed streams. New streams wait for it, so that frames stay in order.
+   * While the link moves from a relayed connection to a direct one: settles once the peer has read everything from the
+   * old relayed streams. New streams wait for it, so that frames stay in order.
    */
   #moved: Promise<void> | undefined
   #dialing = false
@@ -220,11 +224,12 @@ export class PeerLink implements ChannelHost {
     const { processIdentifier, deliver } = this.#host
     const [incumbent] = this.#connections
     const relation = incumbent === undefined ? 'same' : await processIdentifier.compare(incumbent, connection)
-    // The older connection has ended in the meantime, and `#remove` has already taken this one into use.
+    // The peer's older connection has closed during the comparison, and `#remove` has already put the new `connection`
+    // into use.
     if (!this.#waiting.has(connection)) return
     if (incumbent !== undefined && !this.#connections.has(incumbent)) {
-      // The connection that this one was compared with has ended. The one now in use may lead to another process, so
-      // compare again.
+      // `incumbent` has closed while it was being compared with the new `connection`. The connection that replaced it
+      // may lead to another process of the peer, so compare again.
       await this.#identify(connection)
       return
     }
@@ -288,7 +293,10 @@ export class PeerLink implements ChannelHost {
     connection.abort(new Error('replaced by a newer connection'))
   }
 
-  /** Takes a waiting connection into use, and accepts the streams that the peer has opened on it. */
+  /**
+   * Starts to use a connection to the peer that was kept waiting (in `#waiting`), and accepts the streams that the peer
+   * has opened on it meanwhile.
+   */
   #admit(connection: Connection): void {
     const streams = this.#waiting.get(connection)
     if (streams === undefined) return
@@ -299,8 +307,8 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Calls `accept` as soon as a connection is in use. Returns false if the connection is neither in use nor waiting to
-   * be used.
+   * Calls `accept` as soon as this link has approved `connection` for traffic with the peer. Returns false if the
+   * connection is neither approved nor waiting for approval.
    */
   whenInUse(connection: Connection, accept: () => void): boolean {
     if (this.#connections.has(connection)) accept()
@@ -346,8 +354,8 @@ export class PeerLink implements ChannelHost {
     const stream = await connection.newStream(protocol, {
       signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs)
     })
-    // a peer at its stream limit just resets the new stream, and `newStream` does not throw
-    // (docs/internals/measurements.md, "Streams beyond a limit")
+    // If the peer is at its stream limit, it just resets the new stream, and `newStream` does not throw. So check the
+    // stream's status (docs/internals/measurements.md, "Streams beyond a limit").
     if (stream.status !== 'open') throw new Error('the other side takes no more streams of this kind')
     return stream
   }
@@ -443,7 +451,10 @@ export class PeerLink implements ChannelHost {
     )
   }
 
-  /** False for a loopback address of a peer that was last seen on another machine: here it reaches another process. */
+  /**
+   * Whether to dial this address of the peer. False for a loopback address if the peer was last seen on another
+   * machine, because from here that address would reach a different process.
+   */
   mayDial(address: Libp2pMultiaddr): boolean {
     const seenAt = this.#lastSeenAt
     return seenAt === undefined || !isLoopbackMultiaddr(address.toString()) || !isOnAnotherMachine(seenAt)

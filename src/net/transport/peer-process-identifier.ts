@@ -57,14 +57,18 @@ export class PeerProcessIdentifier {
     })
   }
 
-  /** Compares the processes on the connection in use and on a new one. */
+  /**
+   * Determines whether a second connection from a peer (`candidate`) comes from the same process as the connection in
+   * use (`incumbent`), from a restarted process, or from a second live process with the same peer id.
+   */
   async compare(incumbent: Connection, candidate: Connection): Promise<Relation> {
     const agent = await this.#agentOf(candidate)
     if (agent === undefined) return 'silent'
     if (agent === this.#identities.get(incumbent)?.agent) return 'same'
     const isAlive = await this.isResponsive(incumbent)
     if (!isAlive) return 'successor'
-    // Identify runs only once per connection, so wait for it: a busy process can respond late.
+    // Wait for the result of libp2p's identify protocol on the existing connection. It runs only once per connection,
+    // and a busy process can respond late.
     const known = await this.#agentOf(incumbent)
     return known === undefined ? 'silent' : agent === known ? 'same' : 'rival'
   }
@@ -95,7 +99,7 @@ export class PeerProcessIdentifier {
       stream.send(chunk)
       await awaitPeersRead([connection], REJECTION_READ_MS)
     } catch {
-      // Ignore the error: the other process has exited, or will reconnect and be rejected then.
+      // Ignore a failure to send the rejection: the peer's process has exited, or will reconnect and be rejected then.
     }
     await closeConnection(connection)
   }

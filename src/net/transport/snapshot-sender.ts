@@ -82,11 +82,11 @@ function lengthPrefixed(
 
 /** Reads the receiver's response, which comes at the end of the snapshot, or earlier if there is an error. */
 class SnapshotAckReader {
-  /** Resolves once the receiver has confirmed. */
+  /** Resolves once the receiver has acknowledged the complete snapshot. */
   readonly received: Promise<void>
   /** A promise that rejects when `received` does, but never resolves. It is raced against sending. */
   readonly failure: Promise<never>
-  /** The receiver's reason, if it gave one. */
+  /** The error that the receiver reported when it aborted the snapshot transfer, if it did. */
   reason: Error | undefined
 
   constructor(stream: Stream) {

@@ -18,7 +18,10 @@ export interface ReceivingDisk {
    * of clients.
    */
   isBehind(): boolean
-  /** The longest wait for the disk, in ms. It must be shorter than the time after which a sender times out. */
+  /**
+   * The longest time for which an incoming snapshot is paused to let the disk catch up, in ms. It must be shorter than
+   * the sender's timeout.
+   */
   readonly waitMsMax: number
 }
 

@@ -7,7 +7,9 @@ const STOP_TIMEOUT_MS = 600
 /** libp2p's ping protocol: the other side echoes the bytes. */
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
 const PING_BYTES = 32
-/** The timeout of the ping that `respondsWithin` sends, and how often it polls for the result, both in ms. */
+/**
+ * The timeout of the ping that `respondsWithin` sends, in ms. The next constant is how often it polls for the result.
+ */
 const RESPONSE_MS_MAX = 10_000
 const RESPONSE_CHECK_INTERVAL_MS = 100
 

@@ -21,7 +21,9 @@ export class WindowUpdateBatcher {
   #grants = new Map<number, number>()
   #bytes = 0
 
-  /** Whether the updates should be sent now. */
+  /**
+   * Whether the queued flow control window updates should be sent now, because they cover too many bytes or streams.
+   */
   get areDue(): boolean {
     return this.#bytes >= HELD_WINDOW_BYTES_MAX || this.#grants.size >= HELD_STREAMS_MAX
   }

@@ -38,7 +38,7 @@ export abstract class WrappedConnection extends AbstractMessageStream {
     })
   }
 
-  /** Takes bytes that have arrived. @throws {Error} to reset the connection */
+  /** Handles bytes that have arrived on the connection. @throws {Error} to reset the connection */
   protected abstract read(chunk: Uint8Array): void
 
   /** Passes bytes to the layer above: directly if it is reading, otherwise through the read buffer. */

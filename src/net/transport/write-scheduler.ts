@@ -4,7 +4,7 @@ import { CHUNK_BYTES } from './backpressure.js'
 import { BulkFlowController } from './bulk-window.js'
 import { inMicrotask } from './microtask.js'
 
-/** A source of bytes for one peer. */
+/** A producer of outgoing bytes for one peer. `WriteScheduler` decides when it may write. */
 export interface Writer {
   /**
    * Passes one chunk of at most `bytesMax` bytes to the writer's stream, and returns its size. Returns 0 if the writer

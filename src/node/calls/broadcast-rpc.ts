@@ -9,7 +9,7 @@ import { PendingCallTable } from './pending-call-table.js'
 
 interface Declaration<Name extends RpcName> extends Access, Schedule {
   readonly callback: RpcHandler<Name, PeerId>
-  /** Receives late replies, for which no poll is waiting. */
+  /** Receives replies that arrive after the broadcast request has stopped waiting for them. */
   readonly onLateReply?: (member: MemberId, reply: RpcReply<Name> & { readonly id: number }, nowMs: number) => void
 }
 
@@ -20,7 +20,10 @@ export interface Poll<Name extends RpcName> {
   readonly awaited: Set<MemberId>
   /** Checked at every tick: whether to stop waiting for a member. */
   readonly shouldStopWaiting?: (member: MemberId) => boolean
-  /** Sends the request to the members that are due now. `send` returns false if there is no route to the member. */
+  /**
+   * Calls `send` for each member to which the request has to be sent or resent now. `send` returns false if there is no
+   * route to the member.
+   */
   attempt(send: (member: MemberId, request: RpcRequest<Name>) => boolean): void
   take(member: MemberId, reply: RpcReply<Name>, nowMs: number): void
   /** Called once when the poll (a request to several members) ends, at the latest at the poll's deadline. */
@@ -50,8 +53,8 @@ export class BroadcastRpc<Name extends RpcName> {
   }
 
   /**
-   * Starts a poll: sends its request to the members, and collects their replies.
-   * @returns the id that all requests of this poll carry
+   * Sends the request of `poll` to its target members, and collects their replies until its deadline.
+   * @returns the id that all of these requests carry
    */
   request(poll: Poll<Name>, nowMs: number): number {
     const attempt = (id: number): void =>

@@ -69,8 +69,8 @@ export class MessageRelay {
   }
 
   /**
-   * Handles a message that was sent through a helper. If this node is the helper, it passes the message on to its
-   * receivers. A message that comes from a helper is not passed on again.
+   * Handles a message between two members that is relayed through a third one. If this node is the relay, it forwards
+   * the message to its receivers. A message that was already relayed is not forwarded again.
    * @returns the message and its original sender, if the message is for this node
    */
   step(
@@ -91,7 +91,7 @@ export class MessageRelay {
     return own !== undefined && to.includes(own) ? { from: origin, message } : undefined
   }
 
-  /** A random connected member that can pass messages on. */
+  /** Picks a random connected member through which to relay a message. Undefined if there is none. */
   #helper(): PeerId | undefined {
     const helpers = (this.#node.cluster.map?.members ?? [])
       .flatMap(({ peer }) => peer ?? [])

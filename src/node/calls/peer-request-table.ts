@@ -9,7 +9,10 @@ import type { Call } from './pending-call-table.js'
 
 /** A request to one peer. */
 interface PeerRequest extends Call {
-  /** Undefined if this node handles the request locally, with `PeerRequestTable.settle`. */
+  /**
+   * The peer to which the request is sent. Undefined if this node handles the request itself, and delivers the result
+   * with `PeerRequestTable.settle`.
+   */
   readonly peer: PeerId | undefined
   /** Whether a result is final and ends the request. If this is not given, every result is. */
   readonly accepts?: (result: RequestResult) => boolean
@@ -17,8 +20,8 @@ interface PeerRequest extends Call {
 }
 
 /**
- * The pending requests to specific peers. They share the key-value streams with the gateway's requests, so their ids
- * must come from the gateway's generator. The owner must call `tick`.
+ * Tracks this node's pending requests to specific peers. They use the same streams as the client requests that
+ * `Gateway` forwards, so their ids must come from the gateway's id generator. The owner must call `tick`.
  */
 export class PeerRequestTable extends PendingCallTable<PeerRequest> {
   constructor(calls: RpcDispatcher, ids: { nextId(): number }, everyMs: number) {

@@ -11,7 +11,10 @@ export interface Schedule {
    * tick. Deadlines are only noticed in a round.
    */
   readonly startMode: 'at-once' | 'at-tick' | 'in-rounds'
-  /** In mode `in-rounds`, called before each round of attempts, even if no call is pending. */
+  /**
+   * With the `startMode` `in-rounds`, all pending calls are attempted together at intervals. This is called before each
+   * such round, even if no call is pending.
+   */
   readonly beforeRound?: (nowMs: number) => void
 }
 
@@ -20,13 +23,16 @@ export interface Call {
   readonly deadlineMs: number
   /** Makes one attempt to get a response. */
   attempt(id: number, nowMs: number): void
-  /** Called instead of `attempt` when no response is expected any more. The call is closed by then. */
+  /**
+   * Called instead of `attempt` when the call is given up without a response. By then it has been removed from the
+   * table of pending calls.
+   */
   abort(nowMs: number): void
 }
 
 /**
- * Ids that count up from `first`. It should be random. Otherwise a late response to a request from before a restart
- * could match a new request.
+ * Returns a generator of ids that count up from `first`, which should be random. Otherwise a late response to a request
+ * from before a restart could match a new request.
  */
 export function createIdGenerator(first: number): () => number {
   let next = first
@@ -54,8 +60,8 @@ export class PendingCallTable<Kept extends Call = Call> {
   }
 
   /**
-   * In start mode `in-rounds`: when the pending calls are next attempted together. Such a round is due even if no call
-   * is pending.
+   * In start mode `in-rounds`, all pending calls are sent together, periodically. This is the time of the next such
+   * round, which is scheduled even if no call is pending.
    */
   get nextRoundMs(): number {
     return this.#roundMs
@@ -67,7 +73,8 @@ export class PendingCallTable<Kept extends Call = Call> {
   }
 
   /**
-   * Registers a new call. Its first attempt is made as `Schedule.startMode` says.
+   * Registers a new outgoing RPC. Its first attempt is made at once or at the next tick, depending on
+   * `Schedule.startMode`.
    * @returns the call's id
    */
   open(call: Kept, nowMs: number): number {

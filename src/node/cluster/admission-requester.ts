@@ -6,8 +6,8 @@ import type { ClusterView } from '../context/cluster-view.js'
 /** Milliseconds between two requests to be admitted. */
 const REQUEST_EVERY_MS = 1000
 /**
- * How soon to retry after a peer connects, in ms. The new peer may be the coordinator, the only node that can admit
- * this one.
+ * How soon this node repeats its request to be admitted to the cluster after a peer connects, in ms. The new peer may
+ * be the coordinator, the only node that can admit this one.
  */
 const REQUEST_SOON_MS = 20
 /**
@@ -59,13 +59,19 @@ export class AdmissionRequester {
     return this.#requestAtMs
   }
 
-  /** Called when this node gets its first cluster map, which might not list it. */
+  /**
+   * Starts requesting membership in the cluster. Called when this node gets its first cluster map, which might not list
+   * the node yet.
+   */
   begin(nowMs: number): void {
     this.#requestAtMs = nowMs
     this.#voterSeenMs = nowMs
   }
 
-  /** Called when a peer that might be the coordinator has connected. */
+  /**
+   * Makes this node repeat its request to join the cluster soon. Called when a peer has connected that might be the
+   * coordinator, which admits new members.
+   */
   requestSoon(nowMs: number): void {
     this.#requestAtMs = Math.min(this.#requestAtMs, nowMs + REQUEST_SOON_MS)
   }

@@ -10,13 +10,16 @@ import type { PeerAuthorizer } from './peer-authorizer.js'
 import type { ClusterVersionTracker } from './cluster-version-tracker.js'
 import type { MapExchange } from './map-exchange.js'
 
-/** The coordinator's part in an admission. `EventRouter` implements it. */
+/**
+ * Passes a new node's request to become a member to the coordinator, which decides on it. `EventRouter` implements this
+ * interface.
+ */
 export interface AdmissionHandler {
   /** Called on the coordinator: decides whether a peer that requests admission becomes a member. */
   decideAdmission(map: ClusterMap, joining: JoinRequest): Admission
   /**
-   * Passes a peer's request to become a member on to the coordinator. The peer's earlier requests had no effect, so it
-   * probably cannot reach the coordinator itself.
+   * Forwards a peer's request to become a member to the coordinator. Used when the peer's earlier requests had no
+   * effect, so that it probably cannot reach the coordinator itself.
    */
   forwardAdmission(joining: JoinRequest): void
 }
@@ -45,8 +48,8 @@ export function admit(
   const map = system.coordinatorMap
   const hello = handshakes.helloOf(peer)
   const isMember = cluster.memberOf(peer) !== undefined
-  // Reject a release that is too old. Compare with `required`, not with the map's cluster version, because the command
-  // that raises the version may be in the log already.
+  // Reject a joining peer whose software release is too old. Compare with `clusterVersions.required`, not with the
+  // cluster version in the map, because a command that raises the version may be in the log but not applied yet.
   if (!isMember && hello !== undefined && clusterVersionKnownBy(hello) < clusterVersions.required) {
     handshakes.rejectOlder(clusterVersions.required, nowMs, peer)
     return

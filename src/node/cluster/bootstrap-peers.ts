@@ -28,9 +28,15 @@ const MEMBER_REMEMBERED_MS = 10_000
 export class BootstrapPeers {
   readonly #node: NodeContext
   readonly #handshakes: HandshakeManager
-  /** When each connected bootstrap peer was last heard, and its last status, if one has arrived. */
+  /**
+   * For each connected peer that is also waiting to bootstrap a cluster: when this node last heard from it, and its
+   * last status, if one has arrived.
+   */
   readonly #heard = new Map<PeerId, { readonly atMs: number; readonly status: BootstrapStatus | undefined }>()
-  /** The nodes that bootstrap peers have reported: when each was first reported, and when it was last dialled. */
+  /**
+   * The nodes that this node's peers have named while bootstrapping the cluster: when each was first named, and when it
+   * was last dialled.
+   */
   #neighbours = new Map<PeerId, { readonly sinceMs: number; dialledMs: number }>()
   #member: { readonly blocker: string; readonly atMs: number } | undefined
   #inputs: ExpectingInput[] = []

@@ -75,7 +75,10 @@ export class ClusterBootstrapper {
     return describeBootstrap(this.#setup, this.#state)
   }
 
-  /** How many nodes this one expects for bootstrapping a cluster. Undefined without `expect`, or with a durable map. */
+  /**
+   * How many nodes this one waits for before it bootstraps a cluster. Undefined without the option `expect`, or once
+   * this node has stored a cluster map.
+   */
   get expected(): number | undefined {
     const isWaiting = this.#node.cluster.clusterId === undefined && this.#state.phase.kind !== 'promised'
     return isWaiting ? this.#setup.expected?.count : undefined
@@ -131,8 +134,8 @@ export class ClusterBootstrapper {
   }
 
   /**
-   * Caps the version with which a new cluster begins. Called before a peer that knows only `clusterVersion` is counted
-   * as a bootstrap member.
+   * Lowers the cluster version (protocol level) with which a new cluster begins to at most `clusterVersion`. Called
+   * before a peer whose release supports no higher version is counted as a bootstrap member.
    */
   limitClusterVersion(clusterVersion: number): void {
     if (clusterVersion < (this.#setup.clusterVersion ?? 1)) this.#setup = { ...this.#setup, clusterVersion }

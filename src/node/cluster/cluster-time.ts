@@ -30,8 +30,8 @@ const ROUND_TRIP_MS_MAX = 2000
  */
 const READING_AGE_MS_MAX = 300_000
 /**
- * Without a full mesh, a node samples only the clocks of connected members, and computes majorities as if those were
- * the whole cluster. This is the smallest cluster size that it assumes.
+ * In a large cluster, a node is connected to only some members. It samples only their clocks, and computes majorities
+ * as if they were the whole cluster. This is the smallest cluster size that it assumes.
  */
 const SAMPLE_COUNT_MIN = 5
 /**
@@ -39,7 +39,10 @@ const SAMPLE_COUNT_MIN = 5
  * difference is down to half of this.
  */
 const FAR_MS = 2000
-/** How often old readings are dropped, and the own clock is compared with the estimate, in ms. */
+/**
+ * How often, in ms, this node drops old readings of other members' clocks, and compares its own clock with the
+ * estimated cluster time.
+ */
 const CHECK_EVERY_MS = 1000
 
 const clamp = (timeMs: number): number => Math.min(TIME_MS_MAX, Math.max(0, Math.floor(timeMs)))
@@ -77,8 +80,8 @@ export class ClusterTime implements TimeEstimate {
   #ownOffsetMs: number
   #offsetMs: number
   /**
-   * Where the estimate comes from. `own`: the cluster has one or two members, so no clock can be outvoted. `guess`: too
-   * few clocks have been sampled.
+   * The source of this node's estimate of the cluster's time. `own`: its own clock, because with one or two members no
+   * clock can be outvoted. `guess`: too few members' clocks have been sampled.
    */
   #source: TimeReport['source'] = 'guess'
   #isFar = false
@@ -143,7 +146,10 @@ export class ClusterTime implements TimeEstimate {
     return nowMs < 0 ? {} : { requestedMs: Math.floor(nowMs) }
   }
 
-  /** The value of `clock` for the response to a handshake or a ping. Absent if the peer has not requested it. */
+  /**
+   * Returns this node's clock reading, to be added to its response to a handshake or a ping. Returns `{}` if the peer
+   * has not requested a reading (`requestedMs` is undefined).
+   */
   createClockResponse(requestedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
     if (requestedMs === undefined) return {}
     const estimateMs = this.timeMs(nowMs)
@@ -171,8 +177,8 @@ export class ClusterTime implements TimeEstimate {
       atMs: nowMs
     })
     this.#update()
-    // If this node can only guess the time, adopt the member's estimate. That member sampled enough clocks earlier,
-    // even if too few are running now.
+    // If this node has too few clock samples for its own time estimate, adopt the estimate in the member's response.
+    // That member sampled enough clocks earlier, even if too few members are running now.
     if (this.#source !== 'guess' || estimateMs === undefined || !this.#members.has(peer)) return
     this.#offsetMs = offsetOf(estimateMs, this.#ownOffsetMs)
     this.#source = 'median'
@@ -228,8 +234,8 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /**
-   * Recomputes the time estimate. If the clocks that are sampled now cannot be trusted, an earlier median stays in
-   * force.
+   * Recomputes the cluster time estimate, normally the median of the members' clocks. If the current clock samples give
+   * no trustworthy median, the last trustworthy one stays in use.
    */
   #update(): void {
     const { size } = this.#members

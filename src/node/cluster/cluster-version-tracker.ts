@@ -6,7 +6,7 @@ import { clusterVersionKnownBy } from '../connections/handshake-manager.js'
 import type { HandshakeManager } from '../connections/handshake-manager.js'
 import type { NodeContext } from '../context/node-context.js'
 
-/** At most this many members are named in one sentence. */
+/** A message that lists the members blocking a cluster upgrade names at most this many of them. */
 const NAMES_MAX = 8
 
 /**
@@ -38,8 +38,9 @@ export class ClusterVersionTracker {
   }
 
   /**
-   * The highest cluster version that this node has recorded as required (see `promise`), whether or not that record is
-   * durable yet. This node does not help to admit a peer whose release supports only lower versions.
+   * The cluster version (protocol level) that this node has recorded on its disk as the minimum, whether or not that
+   * record is durable yet (see `promise`). This node does not help to admit a peer whose release supports only lower
+   * versions.
    */
   get required(): number {
     return this.#required
@@ -54,8 +55,8 @@ export class ClusterVersionTracker {
   }
 
   /**
-   * Records in the next disk batch that no release below `clusterVersion` may start here. Does nothing if that is
-   * recorded already, or if this release does not know the cluster version.
+   * Records in the next disk batch that this node may never again be started with a release that lacks support for
+   * `clusterVersion`. Does nothing if that is recorded already, or if this release does not know the cluster version.
    * @returns whether a record is written
    */
   promise(clusterVersion: number): boolean {

@@ -72,8 +72,8 @@ export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
 ] as const)
 
 /**
- * A member without replicas takes no part in bootstrapping, admissions and map changes, so these messages from it are
- * ignored.
+ * The kinds of messages that bootstrap a cluster, admit members or change the cluster map. They are ignored if the
+ * sender is a member without replicas, because such a member takes no part in these decisions.
  */
 const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
   'reject',
@@ -237,7 +237,10 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return new Set(members.flatMap((member) => this.peerOf(member) ?? []))
   }
 
-  /** Peers that may admit this node; empty once it is admitted, or before it knows a map. */
+  /**
+   * The peers that this node may request to admit it to the cluster. Empty once it is admitted, or before it knows a
+   * cluster map.
+   */
   admitters(): PeerId[] {
     return this.#admission.admitters()
   }
@@ -246,7 +249,10 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return this.#handshakes.isAccepted(peer)
   }
 
-  /** Connected peers of this cluster, except members without replicas. */
+  /**
+   * The connected peers whose handshake was accepted as that of a node of this cluster. Excludes members that only
+   * serve clients and hold no replicas.
+   */
   get acceptedPeers(): readonly PeerId[] {
     return this.#handshakes.accepted()
   }
@@ -275,14 +281,14 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     }
   }
 
-  /** Peers for which this node keeps information about the peer's disk (`disks`). */
+  /** The peers for which this node remembers the identity of their disks, as exchanged in handshakes. */
   get knownDisks(): ReadonlySet<PeerId> {
     return this.#handshakes.knownDisks
   }
 
   /**
-   * To be called when gossip no longer lists a peer. Drops the information about that peer's disk, unless the peer is
-   * still in the cluster map.
+   * To be called when gossip no longer lists a peer. Forgets the identity of that peer's disk, as exchanged in
+   * handshakes, unless the peer is still in the cluster map.
    */
   forget(peer: PeerId): void {
     if (!this.isMember(peer)) this.#handshakes.forget(peer)
@@ -392,7 +398,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
 
   /**
    * A second process with this node's identity has connected to another node, so it must be running on a copy of this
-   * node's disk. This node writes a new mark to its own disk, so that the two disks can be told apart.
+   * node's disk. This node writes a new random number (mark) to its own disk, so that the two disks can be told apart.
    */
   onCloneDetected(by: string, multiaddr: Multiaddr): void {
     this.notices.onSelfDuplicated(by, multiaddr)
@@ -427,8 +433,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   /**
-   * A peer has announced the epoch of its map and its newest durable batch, in a failure detector probe or in the
-   * response to such a probe.
+   * Called when a SWIM probe or its ack arrives from a peer. It carries the epoch (version) of the peer's cluster map,
+   * and the number of the peer's newest durable disk batch.
    */
   onProbe(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
     this.#handshakes.recordBatch(peer, durableBatch)
@@ -476,7 +482,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   /**
-   * A peer's map has this epoch. If the epochs of the two maps differ, the node with the older map gets the newer one.
+   * Compares the version (`epoch`) of a peer's cluster map with this node's. Requests the peer's map if it is newer,
+   * and offers this node's map if the peer's is older.
    */
   compare(peer: PeerId, epoch: Epoch): void {
     if (epoch > this.epoch && this.#trusts(peer, epoch))
@@ -559,8 +566,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         this.#bootstrapper.onStatus(from, hello, message, nowMs)
         return
       case 'map-request':
-        // Accepted peers of this cluster get only the changes since their epoch. A node that is still joining needs the
-        // full map.
+        // A peer that is already accepted as a node of this cluster gets only the changes since its version (epoch) of
+        // the cluster map. A node that is still joining needs the full map.
         if (message.epoch === undefined || this.epoch > message.epoch)
           this.#exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
         return
@@ -614,8 +621,9 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         peer: from,
         name: hello.name,
         clusterId: hello.clusterId,
-        // If either node has no cluster name, or this node has a cluster id to compare instead, the names must not be
-        // checked. Passing our own name as the peer's makes that check pass.
+        // The bootstrapper compares the peer's cluster name with this node's. That check must be skipped if either node
+        // has no cluster name, or if this node has a cluster id to compare instead. So in those cases, pass this node's
+        // own name as the peer's.
         clusterName:
           hello.clusterName === '' || this.#setup.clusterName === '' || this.#clusterId !== undefined
             ? this.#setup.clusterName

@@ -121,7 +121,7 @@ export class ConnectionDiagnostics {
     return `${names.join(', ')} cannot be reached${names.some((name) => this.#withOtherSecret.has(name)) ? `: ${WRONG_SECRET}` : ''}`
   }
 
-  /** To be called once nothing keeps this node from being a member. */
+  /** Forgets the recorded reasons why this node could not join a cluster. To be called once they no longer apply. */
   clearBlocker(): void {
     this.#blocker = undefined
     this.#ownInviteError = undefined
@@ -216,7 +216,10 @@ export class ConnectionDiagnostics {
     })
   }
 
-  /** An unknown peer has a newer map of the same cluster, and none of the members that this node knows is connected. */
+  /**
+   * Warns once that this node's cluster map is outdated: an unknown peer has a newer map of the same cluster, and none
+   * of the members that this node knows is connected.
+   */
   onOutdatedMap(peer: PeerId, name: NodeName | undefined): void {
     this.#logOnce(`outdated ${peer}`, () => {
       this.#log.warn(

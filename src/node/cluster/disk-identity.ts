@@ -12,20 +12,23 @@ import type { OwnNodeRecord } from './own-record.js'
  */
 const UNCONTRADICTED_MS = 10_000
 /**
- * If a member rejects this process as a copy, the process normally exits. But if the process was first accepted at
- * least this many ms ago and other members are connected, it ignores the rejection. Those members would have rejected a
- * real copy immediately.
+ * If a member rejects this process because it seems to run on a copy of a node's disk, the process normally exits. But
+ * it ignores the rejection if it was first accepted at least this many ms ago and other members are connected. Those
+ * members would have rejected a real copy immediately.
  */
 const ESTABLISHED_MS = 10_000
 /**
- * When a node hears of a copy of its disk, it writes a new mark (a random number) to its own disk, but at most once in
- * this many ms.
+ * A node writes a new random number (a mark) to its disk when it hears that a copy of the disk is in use, so that peers
+ * can tell the two apart. It does so at most once in this many ms.
  */
 const MARK_EVERY_MS = 600_000
 
 /** The part of the cluster that `DiskIdentity` uses. `Cluster` implements it. */
 export interface IdentityOwner extends MemberContacts {
-  /** Sends every connected peer a new handshake, which contains the current lineage (list of marks). */
+  /**
+   * Sends every connected peer a new handshake. It contains the disk's current lineage: a list of random numbers that
+   * distinguishes this disk from copies of it.
+   */
   introduceAgain(): void
 }
 
@@ -46,8 +49,9 @@ export class DiskIdentity {
    */
   #lineage: Lineage
   /**
-   * Whether an earlier process of this node announced the same lineage (the disk's list of random marks). If the disk
-   * was copied since then, the copy could announce this lineage too.
+   * Whether this disk's lineage is unchanged since an earlier process of this node announced it to peers. The lineage
+   * is a list of random numbers that distinguishes a disk from its copies. If it is unchanged, a copy of the disk that
+   * was made in the meantime could announce the same lineage.
    */
   readonly #isLineageInherited: boolean
   /**
@@ -61,8 +65,8 @@ export class DiskIdentity {
    */
   #markedMs = -Infinity
   /**
-   * The time at which a member first accepted this process as the node that it claims to be, or Infinity if none has
-   * yet.
+   * The time at which a cluster member first accepted this process's claim to be this node, rather than a copy of its
+   * disk. Infinity if none has yet.
    */
   #welcomeMs = Infinity
 
@@ -83,9 +87,10 @@ export class DiskIdentity {
     this.#startedMs = nowMs
     this.#lineage = lineage
     this.#unrecognisedSince = unrecognisedSince
-    // At startup, `claimDisk` wrote this process's first batch, `durableBatch`. Normally it also added a mark and set
-    // `unrecognisedSince` to `durableBatch - 1`. But if no member accepted the previous process, it left both the
-    // lineage and `unrecognisedSince` unchanged.
+    // At startup, `claimDisk` wrote this process's first disk batch, number `durableBatch`. Normally it also added a
+    // random number (a mark) to the disk's list of marks (its lineage), and set `unrecognisedSince` to `durableBatch -
+    // 1`. But if no member accepted the previous process, it changed neither, and this process inherits that process's
+    // lineage.
     this.#isLineageInherited = unrecognisedSince !== durableBatch - 1
   }
 
@@ -94,18 +99,19 @@ export class DiskIdentity {
   }
 
   /**
-   * The number of the newest durable storage batch that this node may announce. It does not grow until a member has
-   * accepted this process. Otherwise a copy could catch up with the original's number just by restarting, because each
-   * start writes a batch.
+   * The sequence number of the newest durable write batch, as this node announces it to peers. Peers use it to tell the
+   * original disk from an outdated copy. It does not grow until a member has accepted this process. Otherwise a node
+   * that runs on a copy could catch up with the original's number just by restarting, because each start writes a
+   * batch.
    */
   get announcedBatch(): BatchNumber {
     return this.#unrecognisedSince ?? this.#commit.durable
   }
 
   /**
-   * Whether this process counts as the original node: a member has accepted it, there are no other members, or
-   * `UNCONTRADICTED_MS` have passed and no member is connected. Members reject a process on a copy of a running node's
-   * disk.
+   * Whether this process counts as the real node, and not as one that runs on a copy of its disk. It does if a member
+   * has accepted it, if there are no other members, or if `UNCONTRADICTED_MS` have passed and no member is connected.
+   * Members reject a process on a copy of a running node's disk.
    */
   isRecognised(nowMs: number): boolean {
     if (this.#welcomeMs !== Infinity || !this.#cluster.hasOthers) return true
@@ -120,7 +126,10 @@ export class DiskIdentity {
     return nowMs - this.#welcomeMs >= ESTABLISHED_MS && this.#cluster.isAmongMembers(without)
   }
 
-  /** A member has accepted this process. */
+  /**
+   * Called when a member has accepted this process as the original node, and not as one that runs on a copy of its
+   * disk.
+   */
   onWelcome(nowMs: number): void {
     if (this.#welcomeMs !== Infinity) return
     this.#welcomeMs = nowMs
@@ -156,8 +165,8 @@ export class DiskIdentity {
 
   /**
    * A process on a copy of this disk has announced this generation (number of starts), and other members believe that
-   * the copy is the newest process of this node. If this process is established (`isEstablished`), it moves to
-   * generation `announced + 1`, so that the members accept it again.
+   * the copy is the newest process of this node. If members have accepted this process for long enough to show that it
+   * is the original, it moves to generation `announced + 1`, so that they accept it again.
    */
   supersedeClone(announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
     if (announced < this.#record.now.generation || !this.isEstablished(nowMs)) return

@@ -31,7 +31,7 @@ export class LocalMapStore {
     return this.#map
   }
 
-  /** Starts from a map that is on disk already. */
+  /** Initializes this store with a cluster map that is already on disk, so nothing is written. */
   begin(map: ClusterMap): void {
     this.#map = map
     this.history.begin(map.epoch)

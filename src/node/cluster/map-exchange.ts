@@ -8,7 +8,7 @@ import type { LocalMapStore, MapEpoch } from './local-map-store.js'
  * `requestThrottled` queries a peer at most once in this many ms. Keeps a faulty peer from causing an endless loop.
  */
 const REQUEST_INTERVAL_MS_MIN = 100
-/** How many peers `requestOldChanges` queries at one time. */
+/** The maximum number of peers from which this node requests older changes of the cluster map at one time. */
 const OLD_CHANGES_PEERS_MAX = 5
 
 /**
@@ -20,7 +20,7 @@ export class MapExchange {
   readonly #mapStore: LocalMapStore
   readonly #outbox: Outbox
   readonly #handshakes: HandshakeManager
-  /** The time at which each peer was last queried by `requestThrottled`. */
+  /** The time at which `requestThrottled` last requested the cluster map from each peer. */
   readonly #requestedMs = new Map<PeerId, number>()
   /** The position in the list of connected peers from which `requestOldChanges` continues. */
   #nextPeerAt = 0
@@ -31,7 +31,7 @@ export class MapExchange {
     this.#handshakes = handshakes
   }
 
-  /** Number of connected peers that were queried by `requestThrottled`. */
+  /** The number of connected peers to which `requestThrottled` has sent a request for the cluster map. */
   get requestedCount(): number {
     return this.#requestedMs.size
   }
@@ -53,8 +53,8 @@ export class MapExchange {
   }
 
   /**
-   * Returns one map for each new change that a peer sent. If the changes cannot be applied, queries the peer for the
-   * missing ones or the full map.
+   * Applies the cluster map changes that a peer sent, and returns the map after each new one. If they cannot be
+   * applied, requests the missing changes or the full map from the peer.
    */
   follow(
     from: PeerId,
@@ -69,8 +69,8 @@ export class MapExchange {
   }
 
   /**
-   * Like `request`, but rate-limited, for callers that may run on every frame. If a request is lost, another one follows
-   * when gossip announces the newer epoch.
+   * Like `request`, but rate-limited, for callers that may run on every frame. If a request is lost, another one
+   * follows when gossip announces the newer epoch.
    */
   requestThrottled(peer: PeerId, epoch: Epoch | undefined, nowMs: number): void {
     if (nowMs - (this.#requestedMs.get(peer) ?? -Infinity) < REQUEST_INTERVAL_MS_MIN) return
@@ -78,7 +78,7 @@ export class MapExchange {
     this.request(peer, epoch)
   }
 
-  /** Requests the changes after an epoch, or the full map if `epoch` is undefined. */
+  /** Requests from a peer the cluster map's changes after version `epoch`, or the full map if `epoch` is undefined. */
   request(peer: PeerId, epoch: Epoch | undefined): void {
     this.#outbox.cluster(peer, { kind: 'map-request', epoch, changesOnly: false })
   }

@@ -15,14 +15,14 @@ interface KeptChange {
  * starts without them.
  */
 export class MapHistory {
-  /** The epoch of the map that the oldest kept change was applied to. */
+  /** The epoch (version) of the cluster map just before the oldest change in this history. */
   #since = toEpoch(0)
   #changes: KeptChange[] = []
   #sizeBytes = 0
   /** The names of removed members whose removals are still in the history. */
   readonly #removed = new Map<MemberId, NodeName>()
 
-  /** The epoch after which every change is known. */
+  /** The epoch (version) of the cluster map at which this history starts. Every later change of the map is known. */
   get since(): Epoch {
     return this.#since
   }
@@ -38,7 +38,8 @@ export class MapHistory {
   }
 
   /**
-   * @param command the change that led to the next epoch
+   * Appends a change of the cluster map to the history, and drops the oldest changes beyond the size limits.
+   * @param command the change that led to the map's next version (epoch)
    * @param before the map that the change was applied to
    */
   add(command: MapCommand, before: ClusterMap): void {

@@ -15,7 +15,10 @@ import type { MemberContacts } from './member-contacts.js'
  * gossip says that the voters are present.
  */
 const OUTDATED_MS = 60_000
-/** Milliseconds between two checks whether the map has a quorum. */
+/**
+ * Milliseconds between two checks of whether this node reaches a quorum of the Raft group that replicates the cluster
+ * map.
+ */
 const CHECK_EVERY_MS = 1000
 /**
  * A peer that this node's map does not list may claim to have a newer map. This node remembers such a claim for this
@@ -38,14 +41,20 @@ export class MapTrustPolicy {
   readonly #events: NodeEvents
   readonly #system: SystemPartition
   /**
-   * The last time at which this node reached a quorum of its map, or the node had no map. Initially the start time of
-   * this process.
+   * The last time at which this node was in contact with a quorum of the Raft group that maintains the cluster map, or
+   * had no map. Initially the start time of this process.
    */
   #quorumSeenMs: number
   #checkAtMs: number
-  /** The last time at which this node, while its map had no quorum, rejected a peer's claim to have a newer map. */
+  /**
+   * The last time at which this node rejected a peer's claim to have a newer cluster map, while the Raft group that
+   * maintains this node's map had no quorum.
+   */
   #doubtedMs = -Infinity
-  /** The time since which this node has been rejecting claims of a newer map while no other member is connected. */
+  /**
+   * The time since which this node has been rejecting peers' claims to have a newer cluster map while no other member
+   * is connected.
+   */
   #contradictedSinceMs = Infinity
 
   constructor(cluster: MemberContacts & ClusterView, events: NodeEvents, system: SystemPartition, nowMs: number) {
@@ -66,16 +75,17 @@ export class MapTrustPolicy {
   /** Whether to believe a peer that claims to have a newer map. */
   trusts(peer: PeerId, nowMs: number): boolean {
     const isTrusted = this.#cluster.memberOf(peer) !== undefined || this.#isOutdated(nowMs)
-    // Remember a rejected claim only if this node's map has no quorum. With a quorum, this node would already know of
-    // any newer map.
+    // Record that a peer's claim of a newer cluster map was rejected, but only if this node cannot reach a quorum of
+    // its own map's voters. With a quorum, this node would already know of any newer map.
     if (!isTrusted && !this.#hasQuorum) this.#doubtedMs = nowMs
     if (!isTrusted && this.#isAlone) this.#contradictedSinceMs = Math.min(this.#contradictedSinceMs, nowMs)
     return isTrusted
   }
 
   /**
-   * Whether this node recently rejected a claim of a newer map while its own map had no quorum. The claim might be
-   * true: the peer could be a member that joined while this node was away.
+   * Whether an untrusted peer has recently claimed to have a newer cluster map, at a time when this node could not
+   * reach a quorum for its own map. The claim was rejected, but might be true: the peer could have joined while this
+   * node was away.
    */
   hasDoubted(nowMs: number): boolean {
     return nowMs - this.#doubtedMs < DOUBT_MS
@@ -94,7 +104,10 @@ export class MapTrustPolicy {
     return this.#cluster.hasOthers && !this.#cluster.isAmongMembers()
   }
 
-  /** Whether most of the members that decide on changes of this node's map are present. */
+  /**
+   * Whether a majority of the voters of the Raft group that replicates the cluster map are alive or suspect. True if
+   * this node has no map.
+   */
   get #hasQuorum(): boolean {
     const { map } = this.#cluster
     return map === undefined || this.#events.isMajorityPresent(map.systemVoters)
@@ -107,8 +120,8 @@ export class MapTrustPolicy {
   }
 
   /**
-   * Whether this node has reached no quorum of its map for so long that the map is probably outdated. Never true on the
-   * coordinator (the leader of the Raft group that replicates the map).
+   * Whether this node's cluster map is probably outdated, because for `OUTDATED_MS` the node has not reached a quorum
+   * of the Raft group that replicates the map. Never true on that group's leader (the coordinator).
    */
   #isOutdated(nowMs: number): boolean {
     return (

@@ -9,13 +9,14 @@ import { mapChange, mapReport, unnamed } from './map-report.js'
 
 /**
  * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry.
- * The HTTP port lets fewer wait, and shares those among its clients (`src/server/http/connection/long-lived-requests.ts`).
+ * The HTTP port lets fewer wait, and shares those among its clients
+ * (`src/server/http/connection/long-lived-requests.ts`).
  */
 export const MAP_WATCHERS_MAX = 4096
 /**
- * A client may need changes that were made before this process started. They are requested from other nodes every
- * `REQUEST_EVERY_MS`. The client waits up to `OLD_CHANGES_MS_MAX`, because a process that has just started has to find
- * the other nodes first.
+ * How long a client that watches the cluster map waits for changes that were made before this process started, in ms.
+ * This node requests them from other nodes every `REQUEST_EVERY_MS`. The wait allows a process that has just started to
+ * find those nodes first.
  */
 const OLD_CHANGES_MS_MAX = 2000
 const REQUEST_EVERY_MS = 100
@@ -24,8 +25,8 @@ interface Watcher {
   readonly after: Epoch
   readonly deadlineMs: number
   /**
-   * The time until which this watcher waits for changes that only other nodes know, or undefined if it needs no such
-   * changes.
+   * If this client needs cluster map changes that this node does not have: the time until which it waits for other
+   * nodes to supply them. Otherwise undefined.
    */
   requestUntilMs: number | undefined
   readonly callback: MapCallback
@@ -43,7 +44,10 @@ export class MapWatchRegistry {
   #map: ClusterMap | undefined
   /** The time at which `tick` next checks the watchers, or Infinity if there are none. */
   #nextAtMs = Infinity
-  /** The earliest time at which this node queries the other nodes for old changes again. */
+  /**
+   * The earliest time at which this node may again query other nodes for past changes of the cluster map, on behalf of
+   * its watchers.
+   */
   #requestAtMs = -Infinity
   #isClosed = false
 
@@ -105,8 +109,8 @@ export class MapWatchRegistry {
   }
 
   /**
-   * Handles changes sent by another node. If a watcher is waiting for old changes, this node uses them to extend its
-   * history further back.
+   * Handles cluster map changes that another node has sent. If a watcher is waiting for changes that are older than
+   * this node's history of the map, they are prepended to that history.
    */
   onChanges(after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
     const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
@@ -144,7 +148,9 @@ export class MapWatchRegistry {
   }
 
   /**
-   * @param responses a cache of the responses built in this call of `tick`, keyed by the watcher's epoch
+   * Builds the response to a node that is long-polling for a newer cluster map.
+   * @param responses a cache of the responses built in this call of `tick`, keyed by the map version (epoch) that the
+   * watcher already has
    * @returns the response, or undefined if the watcher has to keep waiting
    */
   #buildResponse(

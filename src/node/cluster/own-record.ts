@@ -12,7 +12,10 @@ export class OwnNodeRecord {
   readonly #commit: GroupCommit
   readonly #cluster: ClusterView
   readonly #startedMs: number
-  /** The longest lease promise that a replica can make in the current process, in ms. */
+  /**
+   * The longest time, in ms, for which a replica in this process can promise its master not to vote for another
+   * candidate. Such promises make up the master's lease.
+   */
   readonly #promiseMs: number
   #record: NodeRecord
 
@@ -45,8 +48,9 @@ export class OwnNodeRecord {
   }
 
   /**
-   * Lowers the stored `promiseMs` to this process's value, once all promises made before the restart have expired. The
-   * stored value is how long replicas must wait after a start before they vote or campaign.
+   * The stored `promiseMs` is how long replicas must wait after a restart before they vote or campaign, so that the
+   * leases that they granted to masters expire first. Lowers it to this process's own value, once all leases granted
+   * before the restart have expired.
    */
   tick(nowMs: number): void {
     const { promiseMs } = this.#record

@@ -54,7 +54,7 @@ export class PeerAuthorizer {
     this.#invite = invite
   }
 
-  /** The epoch of the last revocation of a token or a node, or 0 if there was none. */
+  /** The cluster map version (epoch) in which a token or a node was last revoked, or 0 if none ever was. */
   get revokedEpoch(): number {
     return this.#node.cluster.map?.revokedEpoch ?? 0
   }
@@ -84,7 +84,8 @@ export class PeerAuthorizer {
   }
 
   /**
-   * Starts the grace period of removed members. To be called when the cluster map `map` replaces `before`.
+   * To be called when the cluster map `map` replaces `before`. Starts the grace period in which removed members keep
+   * their permissions, so that they can finish their requests.
    * @returns the members whose nodes `map` has revoked
    */
   onMapChanged(before: ClusterMap, map: ClusterMap): MemberId[] {
@@ -102,7 +103,10 @@ export class PeerAuthorizer {
     )
   }
 
-  /** Whether it is time to check the accepted peers again. True once in each interval. */
+  /**
+   * Whether it is time to check again that the connected, accepted peers are still authorized. Returns true at most
+   * once every `CHECK_EVERY_MS`.
+   */
   isCheckDue(): boolean {
     const { nowMs } = this.#node.turn
     if (nowMs < this.#checkAtMs) return false
@@ -121,7 +125,8 @@ export class PeerAuthorizer {
     // Reject a forged invite at once, which ends the connection. Otherwise each repeated handshake would cost a
     // signature check.
     if (error === FORGED) return notInvited(FORGED)
-    // This node's map may just be too old to show that the peer was admitted or invited.
+    // Do not reject the peer yet if this node's cluster map may just be too old to show that the peer was admitted or
+    // invited.
     const { invite: proof } = hello
     const isNewer =
       proof !== undefined &&
@@ -147,8 +152,8 @@ export class PeerAuthorizer {
   #validateInvite(map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
     if (proof === undefined) return validateInvite(map, undefined)
     const { key, expiresAtMs } = proof.certificate
-    // The map forgets expired invites, so fall back on the certificate's expiry time. That only affects which error is
-    // given.
+    // The cluster map drops expired invites, so if it lacks this one, use the expiry time in the invite's certificate.
+    // That only affects which error is given.
     const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
     if (known.state === 'unused' && known.expiresAtMs <= this.#node.time.timeMs(this.#node.turn.nowMs))
       return `the invite has expired, or the members' clocks disagree: ${NEW_INVITE_ADVICE}`
@@ -160,9 +165,9 @@ export class PeerAuthorizer {
   }
 
   /**
-   * Accepts a peer whose invite is newer than this node's map, if a member listed in the map has signed the invite. If
-   * none of the listed members is left to send the newer map, that signature is the only way to tell a node that joined
-   * in the meantime from an outsider.
+   * Accepts a peer whose invite is too new to be in this node's cluster map, if a member listed in that map has signed
+   * the invite. If none of the listed members is left to send the newer map, that signature is the only way to tell a
+   * node that joined in the meantime from an outsider.
    */
   #authorizeByIssuer(map: ClusterMap, peer: PeerId, proof: InviteProof): AuthorizationResult {
     const { cluster, signatures } = this.#node
@@ -193,11 +198,11 @@ export class PeerAuthorizer {
     const isAuthoritative =
       cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
     if (!isAuthoritative || code !== 'not_invited') return isAuthoritative && code === 'revoked'
-    // If this node is a member, the rejection is final only if the peer's map is newer: this node has then been removed
-    // from the map. An older map may not list this node yet.
+    // If this node is a member, a `not_invited` rejection is final only if the peer's cluster map is newer: this node
+    // has then been removed from the map. An older map may not list this node yet.
     if (cluster.selfMember !== undefined) return epoch > cluster.epoch
-    // This process sends its invite, so a rejection for a missing invite was meant for an earlier process, and is not
-    // final.
+    // This process sends its invite to every peer. So a rejection for a missing invite was meant for an earlier process
+    // of this node, and is not final.
     return this.#invite !== undefined && epoch >= cluster.epoch && reason !== NO_INVITE_TEXT
   }
 }

@@ -79,7 +79,8 @@ export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> 
    */
   readonly durableBatch: BatchNumber
   /**
-   * The random marks that distinguish the node's disk from copies of it. Marks that are not durable yet are left out.
+   * Random numbers that the node adds to its disk at startup, so that peers can tell the disk from copies of it.
+   * Numbers that are not durable yet are left out.
    */
   readonly lineage: Lineage
 }
@@ -100,7 +101,8 @@ export interface HandshakeOwner {
   /** Decides whether a peer may talk to this node, or is rejected because it is revoked or has no invite. */
   authorizePeer(peer: PeerId, hello: Hello): AuthorizationResult
   /**
-   * The message with which this node accepts a handshake. It carries the clock reading that the handshake requested.
+   * The message with which this node accepts the peer's handshake `hello`. It includes this node's clock reading, which
+   * the handshake requested.
    */
   welcomeFor(hello: Hello): ClusterMessage
   /** A peer has sent a valid handshake, so this node can now send it messages. */
@@ -110,8 +112,9 @@ export interface HandshakeOwner {
   /** A connected peer belongs to the same cluster as this node. */
   onPeerAccepted(peer: PeerId, hello: Hello): void
   /**
-   * This node has learned a mark (`LineageMark`) that should be stored: a newer mark of a member's disk, or the mark of
-   * a disk that this node rejected.
+   * Called when this node has learned a mark of a peer's disk that should be stored. A mark (`LineageMark`) is a random
+   * number that distinguishes a disk from its copies. This one is either a newer mark of a member's disk, or the mark
+   * of a disk that this node rejected.
    */
   onMemberMarked(peer: PeerId): void
   /**
@@ -150,7 +153,8 @@ export class HandshakeManager {
    */
   readonly #marks = new Map<PeerId, LineageMark>()
   /**
-   * For each peer whose disk was rolled back, the newest mark of that disk. This node recognises the disk by that mark.
+   * For each peer whose disk was rolled back to an older state, that disk's newest mark: the random number that a node
+   * adds to its disk at startup. This node recognises the disk by that mark.
    */
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
@@ -190,7 +194,9 @@ export class HandshakeManager {
     return [...this.#links.keys()]
   }
 
-  /** Peers about whose disks something is remembered. */
+  /**
+   * The peers for which this node keeps facts about their disks, which it uses to detect a rolled-back or copied disk.
+   */
   get knownDisks(): ReadonlySet<PeerId> {
     return new Set(
       [this.#heard, this.#marks, this.#rolledBack, this.#knownBefore, this.#copied].flatMap((records) => [
@@ -236,7 +242,10 @@ export class HandshakeManager {
     return this.#heard.get(peer) ?? (0 as BatchNumber)
   }
 
-  /** A peer has accepted this process as the original node. */
+  /**
+   * Called when a peer has accepted this process as the original node, as opposed to one that runs on a copy of the
+   * node's disk.
+   */
   onWelcome(by: PeerId): void {
     const link = this.#links.get(by)
     if (link !== undefined) link.hasWelcomed = true
@@ -258,21 +267,27 @@ export class HandshakeManager {
     return this.#marks.get(peer)
   }
 
-  /** The newest mark of a member's rolled-back disk, or undefined if no rollback was detected. */
+  /**
+   * If the peer's disk was found to be rolled back to an older state, returns the newest of the random numbers that
+   * identify that disk (`LineageMark`). Otherwise undefined.
+   */
   rolledBackOf(peer: PeerId): LineageMark | undefined {
     return this.#rolledBack.get(peer)
   }
 
   /**
-   * Whether an accepted peer has been connected for `ADMITTED_WITHIN_MS`: long enough to have been admitted if it could
-   * reach the coordinator.
+   * Whether a peer whose handshake was accepted has been connected for `ADMITTED_WITHIN_MS`. That is long enough to
+   * have become a cluster member if it could reach the coordinator.
    */
   isAdmissionOverdue(peer: PeerId, nowMs: number): boolean {
     const link = this.#links.get(peer)
     return link?.accepted === true && nowMs - link.sinceMs >= ADMITTED_WITHIN_MS
   }
 
-  /** A peer has announced this batch as durable, in a handshake or a probe. */
+  /**
+   * Records the number of a peer's newest durable disk batch, which the peer has announced in a handshake or a probe. A
+   * lower number later on shows that its disk was rolled back.
+   */
   recordBatch(peer: PeerId, durableBatch: BatchNumber): void {
     if (durableBatch > this.heardBatch(peer)) this.#heard.set(peer, durableBatch)
   }
@@ -337,8 +352,8 @@ export class HandshakeManager {
   }
 
   /**
-   * This node's cluster or lineage has changed: sends all peers a new handshake, and accepts those that belong to the
-   * same cluster.
+   * Sends all peers a new handshake, and accepts those that belong to the same cluster. Called when this node's cluster
+   * has changed, or its lineage (the random numbers that distinguish its disk from copies).
    */
   repeatAll(nowMs: number): void {
     this.#checkAtMs = nowMs + REPEAT_MS
@@ -458,8 +473,8 @@ export class HandshakeManager {
     // A peer may repeat its handshake because it did not get this node's, or because it restarted while its old
     // connection still seemed open.
     if (link.hello !== undefined && nowMs - link.sentMs >= REPEAT_MS / 2) this.#introduce(from, link, nowMs)
-    // The time limit for a member of another cluster is not extended when it repeats its handshake: otherwise it could
-    // stay connected for ever.
+    // A repeated handshake normally restarts the time limit after which an unaccepted peer is disconnected. Not so for
+    // a member of another cluster, which could otherwise stay connected for ever.
     const isStillForeign =
       !link.accepted &&
       link.hello?.clusterId !== undefined &&
@@ -485,8 +500,8 @@ export class HandshakeManager {
   }
 
   /**
-   * Whether to act on what a connected peer says about this node: only if it is a member of this node's cluster. False
-   * before its handshake.
+   * Whether to trust what a connected peer says about this node. True only if the peer has completed its handshake and
+   * is a member of this node's cluster.
    */
   isAuthoritative(peer: PeerId): boolean {
     const hello = this.helloOf(peer)
@@ -504,9 +519,9 @@ export class HandshakeManager {
   }
 
   /**
-   * Rejects a peer whose disk lacks a batch that the peer had announced as durable. From then on, this node recognises
-   * the disk by its marks. The batch number is not enough for that: later writes raise it again without restoring the
-   * lost data.
+   * Rejects a peer whose disk was rolled back: it lacks a write batch that the peer had announced as durable. From then
+   * on, this node recognises the disk by its marks, the random numbers that a node adds to its disk at startup. The
+   * batch number is not enough for that: later writes raise it again without restoring the lost data.
    * @returns whether the peer was rejected
    */
   #rejectIfRolledBack(peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
@@ -523,8 +538,8 @@ export class HandshakeManager {
         : 'your disk was found to be rolled back earlier, and still lacks the lost data'
     )
     const newest = lineage === undefined ? undefined : newestMark(lineage)
-    // Only a disk mark that is newer than the one in `#marks` can identify the rolled-back disk. Any other mark may be
-    // on the original disk too.
+    // A disk gets a new random mark at each start. Only a mark newer than the last one known for this peer (`#marks`)
+    // can identify the rolled-back disk. An older mark may be on the original disk too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
       this.#rolledBack.set(peer, newest)
       this.#parts.cluster.onMemberMarked(peer)
@@ -533,8 +548,9 @@ export class HandshakeManager {
   }
 
   /**
-   * Rejects a peer whose disk lacks the newest mark that this node knows of that peer. Either the disk is an older
-   * state, or it was copied and the known mark was written to the other disk.
+   * A node adds a random number (a mark) to its disk at each start. Rejects a peer whose disk lacks the newest mark
+   * that this node has seen from that peer. Such a disk was either rolled back to an older state, or was copied, and
+   * the mark was then written to the other copy.
    * @returns whether the peer was rejected
    */
   #rejectIfOtherDisk(peer: PeerId, hello: Hello): boolean {
@@ -584,8 +600,9 @@ export class HandshakeManager {
   }
 
   /**
-   * What this node knew about a peer's disk before the peer's newest process connected. Undefined if no process of the
-   * peer has connected, or if the newest one already counts as the original node.
+   * What this node knew about a peer's disk before the peer's newest process connected. It is kept in case that process
+   * turns out to run on a copy of the disk. Undefined if no process of the peer has connected, or if the newest one has
+   * gone unchallenged for `UNCONTRADICTED_MS`.
    */
   #knownBeforeOf(peer: PeerId, nowMs: number): KnownBefore | undefined {
     const earlier = this.#knownBefore.get(peer)
@@ -593,10 +610,11 @@ export class HandshakeManager {
   }
 
   /**
-   * Another member reports the newest mark of `peer`'s disk. This node might not know the mark if it joined recently,
-   * or was disconnected when `peer` last started. If a process with the identity of `peer` is connected here and its
-   * disk lacks the mark, the process is rejected, and what it has announced is forgotten. But if the process was
-   * accepted here at least `UNCONTRADICTED_MS` ago, the report is ignored.
+   * Handles another member's report of the newest mark on `peer`'s disk. A mark is a random number that tells a disk
+   * from an older copy of it. This node might not know the mark if it joined recently, or was disconnected when `peer`
+   * last started. If a process with the identity of `peer` is connected here and its disk lacks the mark, the process
+   * is rejected, and what it has announced is forgotten. But if the process was accepted here at least
+   * `UNCONTRADICTED_MS` ago, the report is ignored.
    */
   learnMark(peer: PeerId, mark: LineageMark, nowMs: number): void {
     const { cluster, transport } = this.#parts
@@ -633,7 +651,8 @@ export class HandshakeManager {
     const isMember = this.#parts.cluster.isMember(peer)
     this.#parts.effects.emit({ kind: 'trust', peer, isMember: isMember || hello.hasNoReplicas === true })
     this.#remember(peer, hello)
-    // The `welcome` is also sent after a repeated handshake, since the first one may be lost.
+    // Reply with a `welcome` message even if this handshake is a repeat, because the first `welcome` may have been
+    // lost.
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
     if (!isNew) return
     // Send the peer the known disk marks (random numbers that tell a disk from its copies). A new node needs the marks
@@ -668,9 +687,10 @@ export class HandshakeManager {
   }
 
   /**
-   * Sends the peer a rejection.
-   * @param mark the newest mark (a random number added at each start) of the rejected disk. A process whose disk has a
-   * different newest mark ignores the rejection. Without `mark`, the rejection applies to every process.
+   * Tells the peer that this node rejects its connection, and why.
+   * @param mark restricts the rejection to one disk, if several processes have the peer's identity. It is the random
+   * number that the peer added to that disk at its last start. A process whose disk has a different newest number
+   * ignores the rejection. Without `mark`, the rejection applies to every process.
    */
   reject(peer: PeerId, code: RejectionCode, reason: string, mark?: number): void {
     this.#parts.cluster.onPeerRejected(peer, code, reason)
@@ -722,9 +742,9 @@ export class HandshakeManager {
   }
 
   /**
-   * Broadcasts a member's newest disk mark (a random number added at each start), after a process on another disk has
-   * connected here with that member's identity. Members that were disconnected when the original last started would
-   * otherwise accept the copy.
+   * To be called after a process on a copied disk has connected with a member's identity. Broadcasts that member's
+   * newest mark: a random number that a node adds to its disk at each start, and that older copies therefore lack.
+   * Without the broadcast, members that were disconnected when the original node last started would accept the copy.
    */
   #announceMark(peer: PeerId): void {
     const { cluster, transport, outbox } = this.#parts

@@ -16,8 +16,8 @@ export interface Link {
   hello: Hello | undefined
   /**
    * The time from which the connection's timeouts are measured. It is reset when the connection opens, when the peer
-   * sends a handshake, and when this node's cluster or lineage (see `HandshakeManager`) changes. Repeated handshakes of a
-   * member of another cluster do not count.
+   * sends a handshake, and when this node's cluster or the identity of its disk (its lineage, see `HandshakeManager`)
+   * changes. Repeated handshakes of a member of another cluster do not count.
    */
   sinceMs: number
   /** The time at which this node last sent its handshake. */
@@ -45,6 +45,6 @@ export interface Link {
 export interface KnownBefore {
   readonly mark: LineageMark | undefined
   readonly heardBatch: BatchNumber
-  /** The time at which the first handshake of the newest process arrived. */
+  /** The time at which the first handshake from the peer's most recently started process arrived. */
   readonly sinceMs: number
 }

@@ -10,9 +10,9 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/repli
 import type { ChannelName, Effects, TransportReader } from '../../ports/index.js'
 
 /**
- * At most this many replication messages are sent per turn to a peer that is still being dialled. The rest are dropped;
- * Raft groups resend their messages anyway. Without this limit, a restarted node would first receive all the vote
- * requests that a thousand groups had sent while it was down.
+ * In each iteration of the node's main loop, at most this many replication messages are sent to a peer that is still
+ * being dialled. The rest are dropped; Raft groups resend their messages anyway. Without this limit, a restarted node
+ * would first receive all the vote requests that a thousand groups had sent while it was down.
  */
 const WAITING_REPLICATION_MAX = 32
 
@@ -25,7 +25,11 @@ export const SMALL_VALUE_BYTES_MAX = 16 * 1024
 /** The two streams that carry requests and their responses. */
 export type RequestChannel = Extract<ChannelName, 'kv' | 'values'>
 
-/** Tells which peers are untrusted or revoked, and which revocations a receiver must know first (`PeerAuthorizer`). */
+/**
+ * What the outbox needs to know about its recipients (from `PeerAuthorizer`): which peers are trusted or revoked, and
+ * the version of the cluster map with the latest revocation (`revokedEpoch`), which a receiver must have before it
+ * handles a frame.
+ */
 interface Audience {
   readonly revokedEpoch: number
   isTrusted(peer: PeerId): boolean
@@ -41,11 +45,11 @@ class PeerOutbox {
   readonly urgent: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly kv: KvMessage[] = []
   /**
-   * Messages whose value is longer than `SMALL_VALUE_BYTES_MAX`, and those that must not overtake them. Usually
-   * undefined.
+   * Messages for the separate `values` stream: those whose value is longer than `SMALL_VALUE_BYTES_MAX`, and those that
+   * must not overtake them. Undefined if there are none, which is usual.
    */
   values: KvMessage[] | undefined
-  /** Encoded pub/sub frames. Usually undefined. */
+  /** The encoded pub/sub frames that are queued for this peer. Undefined if there are none, which is the usual case. */
   pubsub: Bytes[] | undefined
 
   /**
@@ -62,7 +66,10 @@ class PeerOutbox {
     )
   }
 
-  /** The messages that an untrusted peer may get: none about keys. A revoked peer only learns why it is rejected. */
+  /**
+   * Returns a copy of this outbox with only the messages that an untrusted peer may get: cluster and membership
+   * messages, but none about stored keys. A revoked peer only gets the handshake and the reason for its rejection.
+   */
   filterForUntrusted(isRevoked: boolean): PeerOutbox {
     const box = new PeerOutbox()
     for (const message of this.cluster)

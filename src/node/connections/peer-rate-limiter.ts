@@ -1,13 +1,16 @@
 import type { PeerId } from '../../base/index.js'
 
-/** Requests are counted in periods of this many ms. */
+/** Costly requests from peers are rate-limited in periods of this many ms. */
 const PERIOD_MS = 250
 /**
  * How many costly requests from one cluster member are served per period. That is enough, because a member requests the
  * cluster map only once per change of the map, and operators send one request at a time.
  */
 const MEMBER_REQUESTS_MAX = 32
-/** The lower limit for a peer that is not a member. A joining node needs only the cluster map and the member list. */
+/**
+ * How many costly requests are served per period for a peer that is not a member. Few are enough, because a joining
+ * node needs only the cluster map and the member list.
+ */
 const NON_MEMBER_REQUESTS_MAX = 4
 
 /**

@@ -4,7 +4,8 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/repli
 import type { Hello } from '../connections/link.js'
 
 /**
- * How the replicas and the cluster reach the parts above them, which they cannot import. `EventRouter` implements it.
+ * The callbacks through which the replicas and the cluster component notify or query the node's higher layers, which
+ * they may not import. `EventRouter` implements them.
  */
 export interface NodeEvents {
   /**
@@ -45,16 +46,19 @@ export interface NodeEvents {
    * or all of them already.
    */
   onMapChanges(after: Epoch, commands: readonly MapCommand[]): void
-  /** A peer of this cluster has sent a message for `RpcDispatcher`. */
+  /** Called when a peer of this cluster has sent an RPC request or response, which is meant for `RpcDispatcher`. */
   onCall(from: PeerId, message: RebalancingMessage): void
-  /** Whether a member has a peer that has neither died nor left, according to membership (the failure detector). */
+  /** Whether the member's node is alive or suspect, according to the SWIM failure detector. */
   isPresent(member: MemberId): boolean
   /**
    * Whether most of these members are present, according to membership (the failure detector). This node counts as
    * present.
    */
   isMajorityPresent(members: readonly MemberId[]): boolean
-  /** Whether most of these members are this node, or connected to it. Always true without a full mesh. */
+  /**
+   * Whether this node is connected to a majority of `members`, counting itself as connected. Always true in a cluster
+   * that is too large for all nodes to stay connected to each other.
+   */
   isMajorityConnected(members: readonly MemberId[]): boolean
   /** A new map has revoked this member's node. Its frames are ignored from now on. */
   memberRevoked(member: MemberId): void

@@ -16,9 +16,14 @@ export interface RecordName {
  */
 export type FetchResult =
   | { readonly kind: 'record'; readonly record: Uint8Array }
-  /** Every member has responded that it has no good copy. */
+  /**
+   * Every member has responded that it has no good copy of the record. `hole` is the placeholder for the lost value.
+   */
   | { readonly kind: 'lost'; readonly hole: Uint8Array }
-  /** A write has replaced the record since it was read. The reader has to begin again with a newer state. */
+  /**
+   * A write has replaced the damaged record since it was read, so no repair is needed. The caller has to repeat its
+   * read on a newer state.
+   */
   | { readonly kind: 'overwritten' }
   /**
    * The result is not known yet, for example because a member is unresponsive. The repair continues, and the reader may
@@ -57,16 +62,16 @@ export interface RecordRepairs {
    */
   reportDamage(bucket: Bucket, key: Uint8Array, reason: string, source: DamageSource): void
   /**
-   * Like `reportDamage`, but also fetches the record for a reader of a point-in-time view. Calls `done` once, within a
-   * few seconds and never before this call returns. May be called between turns. Calls that are made together share
-   * their network messages.
-   * @param damage what the reader got. A hole (the placeholder of a lost value) is passed as `bytes`, as `RangeReader`
-   * does
+   * Reports a damaged record, like `reportDamage`, and also fetches an intact copy for a reader of a point-in-time view
+   * of the disk. Calls `done` once, within a few seconds and never before this call returns. May be called from outside
+   * the node's main loop. Calls that are made together share their network messages.
+   * @param damage what the reader found on the disk. The placeholder record of a lost value is passed as `bytes`, as
+   * `RangeReader` does
    */
   readonly fetch: (damage: Damage, source: DamageSource, done: (fetched: FetchResult) => void) => void
   /**
-   * Like `reportDamage`, but also tells a reader of the current state how the repair has ended. A reader of a
-   * point-in-time view uses `fetch` instead.
+   * Reports a damaged record so that it is repaired, and calls `done` with the outcome. For readers of the current
+   * state; a reader of a point-in-time view uses `fetch` instead.
    */
   repair(record: RecordName, reason: string, source: DamageSource, done: (outcome: RepairOutcome) => void): void
   /** Whether any record is being repaired. */
@@ -87,7 +92,10 @@ export interface RecordRepairs {
   markRescanned(bucket: Bucket): void
 }
 
-/** A reader fetches at most this many records at once. Each may have 1 MiB. */
+/**
+ * The maximum number of damaged records for which one caller fetches intact copies from other replicas at once. Each
+ * record may take 1 MiB.
+ */
 export const FETCHED_TOGETHER_MAX = 16
 
 /** Fetches one record or more, and calls `done` once with the results in the same order. */
@@ -106,7 +114,10 @@ export function fetchAll(
     })
 }
 
-/** Returns the error message for a failed fetch, after which the reader of a frozen state has to start over. */
+/**
+ * Returns the error message for a damaged record whose intact copy could not be fetched from another replica. A caller
+ * that was reading a point-in-time snapshot then has to start over.
+ */
 export const describeFetchFailure = (fetched: FetchResult & { readonly kind: 'overwritten' | 'unknown' }): string =>
   fetched.kind === 'overwritten'
     ? 'a damaged record has been overwritten meanwhile'

@@ -6,13 +6,16 @@ import type { AdmissionChange, CallOptions, ChangeCallback } from '../../ports/i
 import { changeAndAwaitMap } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
-/** This node and all nodes that it knows of, including dead ones and members without replicas. */
+/**
+ * This node's peer id (`self`), and all nodes that it knows of (`known`), including dead ones and members without
+ * replicas.
+ */
 interface Peers {
   readonly self: PeerId
   readonly known: { members(): ReadonlyArray<{ readonly name: string; readonly peer: string }> }
 }
 
-/** How many peer ids an error lists. */
+/** The maximum number of peer ids that an error message lists. */
 const NAMED_MAX = 8
 
 /** Adds or cancels invites, or revokes a node (`NodeApi.changeAdmission`). */

@@ -23,7 +23,10 @@ export class BrokenLinkTracker {
     this.#links.report([master, silent], nowMs)
   }
 
-  /** Drops links that were reported long ago, because members do not report when they can reach each other again. */
+  /**
+   * Forgets the links that were reported as broken long ago, because members do not report when they can reach each
+   * other again.
+   */
   tick(nowMs: number): void {
     this.#links.tick(nowMs)
   }

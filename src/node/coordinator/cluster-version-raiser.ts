@@ -10,8 +10,8 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 /** How often the coordinator checks whether the cluster version can rise, and repeats its requests, in ms. */
 const CHECK_EVERY_MS = 500
 /**
- * The most members that are queried at one time. In a large cluster each request may open a connection, and one silent
- * member keeps the cluster version from rising anyway.
+ * The maximum number of members that are queried at once about the cluster version. In a large cluster each request may
+ * open a connection. Querying more would not help, because a single unresponsive member blocks the upgrade.
  */
 const QUERIED_MAX = 16
 
@@ -28,8 +28,8 @@ export class ClusterVersionRaiser {
   readonly #relay: MessageRelay
   readonly #clusterVersions: ClusterVersionTracker
   /**
-   * Each member's last reply. The cluster version that it has promised stays valid, but the highest version that it
-   * supports may change when it restarts.
+   * Each member's last reply about cluster versions. A member's promise never to run a release below some version stays
+   * valid, but the highest version that it supports may change when it restarts.
    */
   readonly #responses = new Map<PeerId, ClusterVersionReply & { readonly generation: Generation | undefined }>()
   #checkAtMs = Infinity
@@ -47,8 +47,8 @@ export class ClusterVersionRaiser {
   }
 
   /**
-   * Responds to a request for this node's cluster version, once the requested promise (never to run an older release)
-   * is durable.
+   * Responds to a request for the highest cluster version that this node supports. The request also makes this node
+   * promise never to run a release that lacks version `promise`. The response is sent once that promise is durable.
    */
   #request(from: PeerId, promise: number): void {
     const { commit } = this.#node
@@ -95,8 +95,8 @@ export class ClusterVersionRaiser {
         { kind: 'cluster-version-request', promise }
       )
     }
-    // Request promises only once all members are known to run the new release. A promise cannot be withdrawn, and until
-    // then the upgrade may still be rolled back.
+    // A member's promise never to run an older release cannot be withdrawn. So request these promises only once all
+    // members are known to run the new release. Until then, the upgrade may still be rolled back.
     const doubtful = lacking.filter(({ id, peer }) => (this.#knownBy(id, peer) ?? 0) < clusterVersion)
     if (doubtful.length > 0) {
       if (doubtful.every(({ id }) => health.isRunning(id) && this.#clusterVersions.knownBy(id) === undefined))
@@ -110,8 +110,8 @@ export class ClusterVersionRaiser {
   }
 
   /**
-   * The cluster version that a member's running process knows, from its handshake or its response. Undefined if it has
-   * given neither, or is not running.
+   * The highest cluster version that a member's running process supports, according to its handshake or its response to
+   * a query. Undefined if it has sent neither, or is not running.
    */
   #knownBy(member: MemberId, peer: PeerId): number | undefined {
     const { health } = this.#node

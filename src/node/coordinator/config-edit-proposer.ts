@@ -12,8 +12,8 @@ import type { SettingsResponse } from './settings-service.js'
 /** Milliseconds to wait for the coordinator's response. */
 const RESPONSE_TIMEOUT_MS = 10_000
 /**
- * How often this node checks its copy of the cluster map while an edit of its configuration file is open (unfinished),
- * in ms.
+ * How often this node checks its copy of the cluster map, in ms, while an edit of its configuration file has not taken
+ * effect in the cluster yet.
  */
 const CHECK_EVERY_MS = 1000
 /** How long to wait before proposing a postponed edit again, in ms. A change of the map ends the wait early. */
@@ -46,20 +46,25 @@ export class ConfigEditProposer {
   /** The cluster-wide settings in this node's configuration file. Undefined if this node was started without a file. */
   readonly #file: (Omit<FileSettings, 'edits'> & { readonly values: SettingValues }) | undefined
   #edits: readonly SettingEdit[]
-  /** The last outcome that was logged for each setting. */
+  /** For each setting that was edited in the configuration file, the last outcome of the edit that was logged. */
   readonly #outcomes = new Map<SettingName, EditOutcome>()
   /**
-   * The map epoch (version) in the coordinator's last response. Until this node's map is that new, no edit is marked
-   * completed or proposed again.
+   * The cluster map's epoch (version) in the coordinator's last response. Until this node's own map has reached that
+   * epoch, no edit of the configuration file is marked completed or proposed again.
    */
   #respondedEpoch = 0
   #requestedMs = -Infinity
-  /** The last time the coordinator abandoned a plan for an edit: the plan's epoch, and when this node noticed. */
+  /**
+   * Set when the coordinator has abandoned the scaling plan that an edit of the configuration file started: the cluster
+   * map epoch of the last such plan, and when this node noticed.
+   */
   #aborted: { readonly epoch: number; readonly sinceMs: number } | undefined
   #isSilenceLogged = false
   #checkAtMs: number
 
-  /** Loads the open edits from this node's record on disk. */
+  /**
+   * Loads from the node's disk the edits of its configuration file that the cluster has not applied or rejected yet.
+   */
   constructor(node: ClusterContext, rpc: CoordinatorRpc<'settings'>) {
     const { name, origin, clusterName } = node.options
     const file = configuredSettings(origin)
@@ -125,8 +130,8 @@ export class ConfigEditProposer {
   }
 
   /**
-   * Checks the acknowledged edits against this node's map and closes the completed ones. Returns whether to propose the
-   * others again now.
+   * Forgets the edits of the configuration file that the coordinator has accepted and that this node's cluster map
+   * shows as fully applied. Returns whether to propose the remaining edits again now.
    */
   #isRetryDue(map: ClusterMap, values: SettingValues, nowMs: number): boolean {
     const { health, log } = this.#node
@@ -173,7 +178,10 @@ export class ConfigEditProposer {
       this.#keep(open.map(({ setting }) => ({ setting, before: [] })))
   }
 
-  /** Logs an outcome, unless it is the same as the last one. */
+  /**
+   * Logs the outcome of a configuration file's edit of `setting`, unless it is the same as the last one logged for that
+   * setting.
+   */
   #report(setting: SettingName, values: SettingValues, found: EditOutcome): void {
     const { outcome, detail, isWarning } = found
     if (this.#outcomes.get(setting)?.detail === detail) return

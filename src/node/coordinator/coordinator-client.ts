@@ -16,14 +16,15 @@ import { planReport } from './plan-report.js'
  */
 const ADMIT_MS = 900
 /**
- * While this many changes are in progress, requests for admission are not forwarded, to leave room for changes that
- * clients request.
+ * While this many cluster map changes are in flight to the coordinator, further requests of new nodes to join the
+ * cluster are not forwarded. That leaves room for changes that clients request.
  */
 const ADMISSIONS_MAX = 32
 
 /**
- * The error for a client with a token whose recovery request declares at least half of the map's voters lost. If that
- * were allowed, a revoked administrator could undo the revocation at a node that was isolated when it was made.
+ * The error for a token-authenticated client that requests a recovery which declares at least half of the cluster map's
+ * voters lost. The remaining nodes may have missed the revocation of that token. So if the request were allowed, its
+ * sender could use a node that was isolated at the time to undo the revocation.
  */
 const NOT_BY_TOKEN: KvErrorDetail = {
   code: 'change_rejected',
@@ -43,7 +44,8 @@ export class CoordinatorClient {
   readonly #generation: Generation
   #exitRequestCount = 0
   /**
-   * Converts the coordinator's plan reply to a report. Memoized, because all clients of one turn get the same reply.
+   * Converts the coordinator's reply about the plan to change the number of partitions into a report for operators.
+   * Memoized, because concurrent clients share the same reply.
    */
   readonly #reportOf = memoize(({ plan }: RpcReply<'plan'>) => {
     const { map } = this.#node.cluster
@@ -51,7 +53,7 @@ export class CoordinatorClient {
     return planReport(plan, map)
   })
 
-  /** @param rpc queries the coordinator about plans */
+  /** @param rpc queries the coordinator about resharding plans (changes to the number of partitions) */
   constructor(node: ClusterContext, changes: MapChangeProposer, rpc: CoordinatorRpc<'plan'>) {
     this.#node = node
     this.#changes = changes
@@ -97,7 +99,10 @@ export class CoordinatorClient {
     })
   }
 
-  /** Whether this process has requested to leave before it stops, and the map may not show that yet. */
+  /**
+   * Whether this node has requested to leave the cluster as part of its shutdown, and the cluster map may not show that
+   * yet.
+   */
   get isRequestingExit(): boolean {
     return this.#exitRequestCount > 0
   }
@@ -123,9 +128,9 @@ export class CoordinatorClient {
         options,
         nowMs,
         (given) => {
-          // A recovery may take a minute. A node that was away may have an old cluster map, and at first accepts newer
-          // maps only from the peers listed in that old map. It accepts them from any peer only after its own map has
-          // had no quorum for a minute.
+          // A timeout leaves the outcome open, because a recovery may take a minute. A node that was away may have an
+          // old cluster map, and at first accepts newer maps only from the peers listed in it. It accepts them from any
+          // peer only after it has reached no quorum of the old map's voters for a minute.
           callback(
             given.kind === 'timeout' && !this.#isWithoutMembers
               ? { code: 'change_unknown', reason: RECOVERY_OPEN }
@@ -149,7 +154,7 @@ export class CoordinatorClient {
       )
   }
 
-  /** Requests that the running plan is cancelled. */
+  /** Requests that the coordinator cancels the running plan (a change to the number or placement of partitions). */
   cancelPlan(options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     this.change(
       { kind: 'cancel', epoch: undefined, reason: 'an operator cancelled it', byOperator: true },
@@ -187,7 +192,8 @@ export class CoordinatorClient {
   }
 
   /**
-   * Requests the progress of the plan or, with a number of partitions, a preview of a plan that leads to that number.
+   * Requests the progress of the current resharding plan from the coordinator or, if `partitionCount` is given, a
+   * preview of a plan that leads to that many partitions.
    */
   plan(partitionCount: number | undefined, options: CallOptions, nowMs: number, callback: PlanCallback): void {
     const error = partitionCount === undefined ? undefined : validatePartitionCount(partitionCount)

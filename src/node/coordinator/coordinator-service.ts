@@ -40,15 +40,19 @@ export class CoordinatorService implements ChangeReview {
     this.#replaceAfterMs = node.options.tuning.replaceAfterMs
   }
 
-  /** Whether the decision about a change has to wait for facts that will be known in a moment. */
+  /**
+   * Whether the coordinator's decision on a requested change of the cluster map has to wait for facts that will be
+   * known in a moment, such as whether a member has just failed.
+   */
   isUndecided(map: ClusterMap, command: MapCommand, nowMs: number): boolean {
     const { health } = this.#node
     if (command.kind === 'recover') return this.#recovery.isUndecided(map, command, nowMs)
     if (command.kind !== 'leave') return false
     if (!health.isPresent(command.member))
       return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)
-    // The member may have been killed a moment ago, or its machine may have lost power. Within seconds, the failure
-    // detector will know whether the member is lost, or is still running and can hand over its replicas.
+    // Postpone the decision on a leave if the member seems present but does not respond: it may have been killed a
+    // moment ago, or its machine may have lost power. Within seconds, the failure detector will know whether the member
+    // is lost, or is still running and can hand over its replicas.
     return !health.isRunning(command.member) || health.isSilent(command.member, nowMs)
   }
 
@@ -76,7 +80,10 @@ export class CoordinatorService implements ChangeReview {
       : undefined
   }
 
-  /** Completes a command with details that only the coordinator knows, or rejects the command. */
+  /**
+   * Fills in the details of a cluster map command that only the coordinator (the node that decides on changes of the
+   * map) knows, or rejects the command.
+   */
   complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Rejected {
     const { health } = this.#node
     switch (command.kind) {
@@ -117,8 +124,9 @@ export class CoordinatorService implements ChangeReview {
       }
       case 'leave':
         if (health.isPresent(command.member)) return command
-        // `generation` is set if the member requests to leave because its process is being stopped. Do not declare such
-        // a member lost: it may have the newest replicas, and a disk that hangs may work again later.
+        // The member that is to leave is absent, so it would normally be declared lost. Do not do that if the member
+        // itself has requested to leave because its process is being stopped (`generation` is set). It may have the
+        // newest replicas, and a disk that hangs may work again later.
         if (command.generation !== undefined)
           return {
             kind: 'rejected',
@@ -153,7 +161,8 @@ export class CoordinatorService implements ChangeReview {
   }
 
   /**
-   * Handles a plan request. All requests of one turn share the response. Undefined if this node is not the coordinator.
+   * Handles a request for the status of a resharding plan. All requests in one iteration of the main loop share the
+   * response. Undefined if this node is not the coordinator.
    * @param partitionCount requests a preview of a plan for that many partitions. If undefined, the request is about the
    * current or last plan.
    */

@@ -47,7 +47,10 @@ const RECHECK_MS = 20
  * after weeks is more likely to have been removed.
  */
 const CLEANUP_MEMBER_COUNT = (MAP_MEMBER_COUNT_MAX * 3) / 4
-/** The most members that are removed in one check because the map has too many. */
+/**
+ * When the cluster map nears its member limit, the coordinator removes members that have long been gone. This is the
+ * most that it removes at a time.
+ */
 const REMOVALS_MAX = 16
 
 /**
@@ -77,7 +80,7 @@ const REPORT_WAIT_MS = 5000
  * - A *plan* is a change of the number of partitions.
  */
 export class Coordinator {
-  /** Tells which changes of the cluster are impossible now. */
+  /** Checks whether a change of the cluster, such as removing a member, is safe now, and says why not. */
   readonly validator: MapChangeValidator
   readonly replacements: ReplacementPolicy
   readonly #node: ClusterContext
@@ -87,8 +90,9 @@ export class Coordinator {
   readonly #scaling: ScalePlanExecutor
   readonly #availability: AvailabilityTracker
   /**
-   * Leaving members that no desired placement contains any more, and the epoch (version) of the map in which this was
-   * first seen. Empty while another node coordinates, because that node may place replicas on them again.
+   * Maps each leaving member to which the cluster map no longer assigns any replica to the map epoch (version) in which
+   * this was first seen. Empty while another node is the coordinator, because that node may assign replicas to them
+   * again.
    */
   readonly #undesiredSince = new Map<MemberId, Epoch>()
   /**
@@ -147,14 +151,15 @@ export class Coordinator {
   }
 
   /**
-   * Takes a master's report on where its groups' replicas are. All voters of the system partition get it, since each
-   * may be the next coordinator.
+   * Records a master's report on which members hold the replicas of its Raft groups. All voters of the cluster map's
+   * Raft group get these reports, since each may become the next coordinator.
    */
   report(placements: readonly GroupPlacement[], master: MemberId): void {
     for (const placement of placements) {
       // The report of a deposed master may arrive after its successor's first report, and is then stale.
       if (!this.#reports.take(placement, master, this.#nowMs)) continue
-      // Check at once: a partition sealed for a merge serves no requests until the merge is decided.
+      // Run the coordinator's next check at once: a partition that is sealed for a merge serves no requests until the
+      // merge is decided.
       if (placement.slice?.seal !== undefined) this.#checkAtMs = 0
       this.#fullDisks.report(placement, this.#nowMs)
       if (this.#isCoordinating) {
@@ -176,7 +181,7 @@ export class Coordinator {
     this.#links.onConnected(self, member)
   }
 
-  /** Drops the reports of partitions that were merged into others. */
+  /** Drops the masters' status reports of partitions that no longer exist, because they were merged into others. */
   forgetMerged(map: ClusterMap): void {
     this.#reports.forgetMerged(map)
   }
@@ -191,8 +196,8 @@ export class Coordinator {
   }
 
   /**
-   * Brings the next check forward because the map or a partition has changed: it is due now if a plan is running, else
-   * `CHECK_EVERY_MS` after the last check.
+   * Brings the coordinator's next check of the cluster forward, because the cluster map or a partition has changed. The
+   * check is due now if a resharding plan is running, and otherwise `CHECK_EVERY_MS` after the last one.
    */
   checkSoon(): void {
     const map = this.#node.replicas.coordinatorMap
@@ -205,7 +210,8 @@ export class Coordinator {
     const map = this.#node.replicas.coordinatorMap
     this.#isCoordinating = map !== undefined
     if (map === undefined) {
-      // Test the size first: `clear` allocates a table each time, and this runs in every turn.
+      // Test the size first, because `clear` allocates a new hash table each time, and this runs in every iteration of
+      // the main loop.
       if (this.#undesiredSince.size > 0) this.#undesiredSince.clear()
       this.#trackAbsences(nowMs)
       return
@@ -258,7 +264,7 @@ export class Coordinator {
     else this.#availability.pause()
   }
 
-  /** The changes of the map that are needed now. */
+  /** The commands that the coordinator should propose now to change the cluster map. */
   #nextCommands(map: ClusterMap, nowMs: number): MapCommand[] {
     this.#fullDisks.tick(nowMs)
     this.#fullDisks.plan(
@@ -298,8 +304,8 @@ export class Coordinator {
   }
 
   /**
-   * Declares absent members lost if the map is nearly full, beginning with those that have been gone for the longest
-   * time. Only members without replicas are chosen, so they can be removed right afterwards.
+   * If the cluster map is close to its member limit, declares absent members permanently lost, beginning with those
+   * that have been gone the longest. Only members without replicas are chosen, so they can be removed right afterwards.
    */
   #removeLongGone(map: ClusterMap, nowMs: number): MapCommand[] {
     const surplus = Math.min(REMOVALS_MAX, stayingMembers(map).length - CLEANUP_MEMBER_COUNT)
@@ -316,7 +322,10 @@ export class Coordinator {
     return gone.slice(-surplus).map((member) => ({ kind: 'lose', member }))
   }
 
-  /** Keeps `#presentSinceMs` up to date. */
+  /**
+   * Records since when each member has been continuously present (`#presentSinceMs`), and forgets the members that are
+   * absent.
+   */
   #trackPresence(nowMs: number): void {
     const present = new Set(this.#members.filter(this.#availability.isPresent))
     for (const member of this.#presentSinceMs.keys()) if (!present.has(member)) this.#presentSinceMs.delete(member)
@@ -377,8 +386,8 @@ export class Coordinator {
       countMax: SYSTEM_VOTER_COUNT_MAX,
       zoneOf,
       preferredZone,
-      // Allow just three voters only if no partition has more: the cluster map must survive as many failures as the
-      // data.
+      // The Raft group that stores the cluster map may have as few as three voters only if no data partition has more
+      // than three: the map must survive as many failures as the data.
       mayBeThree: map.partitions.every(({ replicas }) => rolesOf(replicas).voters.length <= SAFE_VOTER_COUNT),
       isPresent: (member) =>
         this.#availability.isPresent(member) && this.#availability.isAwaited(map, member, nowMs) && isReached(member),
@@ -453,8 +462,8 @@ export class Coordinator {
   }
 
   /**
-   * The progress of the plan that runs or ran last, or a preview of a new one. Returns undefined if this node is not
-   * the coordinator.
+   * The progress of the current or last plan to change the number of partitions, or a preview of a new one. Returns
+   * undefined if this node is not the coordinator.
    * @param partitionCount the number of partitions to preview a plan for, or undefined to get the progress
    */
   plan(partitionCount: number | undefined, nowMs: number): PlanView | undefined {
@@ -484,7 +493,10 @@ export class Coordinator {
     return [...replicas, ...(this.#reports.of(id)?.voters ?? [])]
   }
 
-  /** Whether a group is still moving, and has an absent voter. It may not tolerate a failure before the move ends. */
+  /**
+   * Whether a Raft group has not finished moving its replicas to the desired members, and has an absent voter. It may
+   * not tolerate a failure before the move ends.
+   */
   #movesWithAbsentVoter({ id, replicas }: Group): boolean {
     const voters = this.#reports.of(id)?.voters ?? []
     return !this.#reports.isPlaced(id, replicas) && !voters.every(this.#availability.isPresent)
@@ -506,8 +518,8 @@ export class Coordinator {
   }
 
   /**
-   * Like `countUnderReplicated`, without the cache.
-   * @param unconfirmed members that may be about to stop permanently. Their partitions count too
+   * Counts the partitions that lack replicas. Unlike `countUnderReplicated`, this does not cache the result.
+   * @param unconfirmed members that may be about to stop permanently. Their partitions are counted too
    */
   countMissing(map: ClusterMap, nowMs: number, unconfirmed: ReadonlySet<MemberId>): number {
     const repairs =
@@ -519,7 +531,7 @@ export class Coordinator {
     for (const group of map.replicaCount === PLACED_BY_FILE ? [] : groupsOf(map))
       if (this.#movesWithAbsentVoter(group) || this.#membersOf(group).some((member) => unconfirmed.has(member)))
         toRepair.add(group.id)
-    // A partition whose quorum is permanently lost cannot be copied.
+    // Leave out partitions whose quorum is permanently lost: no new replicas can be created for them.
     const partitions = map.partitions.filter((partition) => !this.validator.isBeyondRepair(map, partition, nowMs))
     return countUnderReplicated({
       map: { ...map, partitions },
@@ -529,7 +541,7 @@ export class Coordinator {
     })
   }
 
-  /** Approximate number of steps, and of bytes to move, of a plan for this many partitions. */
+  /** Estimates the number of steps, and the bytes to move, for scaling the cluster to `partitionCount` partitions. */
   estimate(
     map: ClusterMap,
     partitionCount: number,

@@ -8,7 +8,10 @@ import type { SettingsResponse } from './settings-service.js'
  * proposes it to the cluster.
  */
 export interface EditOutcome {
-  /** An edit that is `waiting` is proposed again. One that is `dropped` is not. */
+  /**
+   * What became of the edit of a setting in the configuration file. A `waiting` edit is proposed to the cluster again
+   * later, and a `dropped` one is not.
+   */
   readonly outcome: 'accepted' | 'waiting' | 'dropped'
   /** What happened, and what an operator can do about it. */
   readonly detail: string

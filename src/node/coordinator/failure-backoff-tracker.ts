@@ -42,8 +42,8 @@ export class FailureBackoffTracker<Subject> {
   }
 
   /**
-   * Drops old failures. A failure that no longer counts is kept for some time: if a master reports it again in that
-   * time, it probably never ended.
+   * Forgets old failures. A failure whose backoff has expired is still remembered for some time: if a master reports it
+   * again in that time, it probably never ended.
    */
   tick(nowMs: number): void {
     this.#nowMs = nowMs
@@ -53,7 +53,10 @@ export class FailureBackoffTracker<Subject> {
       )
   }
 
-  /** A failure has probably ended. It does not count until it is reported again. */
+  /**
+   * Called when the failure of `subject` has probably ended. Removes it from the `current` failures until it is
+   * reported again.
+   */
   markResolved(subject: Subject): void {
     this.#known = this.#known.map((each) =>
       this.#isSame(each.subject, subject)

@@ -38,7 +38,8 @@ export class FailureToleranceCache {
   }
 
   /**
-   * Returns the last reported value, or undefined if there is no valid one. Also requests a newer value if that is due.
+   * Returns the cluster's failure tolerance as the coordinator last reported it, or undefined if there is no report or
+   * it has expired. Also schedules a request for a newer one if that is due.
    */
   at(nowMs: number): Reported | undefined {
     if (nowMs >= this.#requestAtMs) this.#isWanted = true

@@ -38,8 +38,8 @@ interface FullDisk {
    */
   readonly reportedMs: Map<PartitionId, number>
   /**
-   * The time since which the disk has been full. Having free space for less than the backoff (`avoided`) does not reset
-   * this time.
+   * The time since which the disk has been full. It is not reset if the disk has free space only briefly, for less than
+   * the backoff period in `avoided`.
    */
   sinceMs: number
   /** The time of the last report that the disk is nearly full. */
@@ -57,8 +57,8 @@ interface FullDisk {
   /** The number of replicas that the member held or was assigned at the last call of `plan`. */
   count: number
   /**
-   * How many replicas are moved off the disk the next time that it is still full. Doubles each time, so that all
-   * replicas soon leave a disk that other programs have filled.
+   * How many replicas to move off this disk in the next round of moves, if it is still full then. Doubles with each
+   * round, so that all replicas soon leave a disk that other programs have filled.
    */
   roundCount: number
   nextRoundMs: number
@@ -105,7 +105,8 @@ export class FullDiskTracker {
         nextRoundMs: 0
       }
       if (nowMs - disk.lastMs >= disk.avoided.delayMs) {
-        // the disk has filled up for the first time, or again after the backoff had ended
+        // The disk has filled up for the first time, or again after its backoff had ended. Start a new backoff, during
+        // which the member gets no further replicas.
         disk.avoided.recordFailure(nowMs)
         disk.sinceMs = nowMs
         disk.roundCount = 1
@@ -117,7 +118,7 @@ export class FullDiskTracker {
     }
   }
 
-  /** Drops old reports. */
+  /** Drops expired reports of nearly full disks, and forgets disks that have not been reported for a long time. */
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     for (const [member, disk] of this.#disks) {
@@ -137,8 +138,8 @@ export class FullDiskTracker {
       const count = replicasOn(member)
       disk.count = count
       const isFull = disk.reportedMs.size > 0
-      // Postpone the next change of `keptCount` in two cases: the disk is full and replicas are still moving off it, or
-      // the disk has free space and no replicas were added to it.
+      // `keptCount` is the number of replicas that should stay on this disk. Postpone its next change in two cases: the
+      // disk is full and replicas are still moving off it, or the disk has free space and no replicas were added to it.
       if (isFull ? count > disk.keptCount : count <= disk.keptCount) disk.nextRoundMs = nowMs + ROUND_MS
       else if (nowMs < disk.nextRoundMs) continue
       else if (!isFull) disk.keptCount = count // the newly added replicas have fitted on the disk for a whole round
@@ -151,9 +152,9 @@ export class FullDiskTracker {
   }
 
   /**
-   * Whether a member's disk is nearly full. Unless a master reports that the disk has free space again, it counts as
-   * full for the backoff after the last report. Without this delay, a replica could move back and forth between two
-   * full disks forever.
+   * Whether a member's disk is nearly full. Unless a master reports that the disk has free space again, it still counts
+   * as full for a backoff delay after the last report that it was full. Without this delay, a replica could move back
+   * and forth between two full disks forever.
    */
   isFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
@@ -204,7 +205,7 @@ export class FullDiskTracker {
 }
 
 /**
- * The current limit on the number of replicas on a disk: twice as many as it has had free space for so far, but at
- * least one.
+ * The limit on the number of replicas on a disk that has been full: twice the number that probably fit on it
+ * (`keptCount`), but at least one.
  */
 const replicasMax = ({ keptCount }: FullDisk): number => Math.max(1, 2 * keptCount)

@@ -5,13 +5,14 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Coordinator } from './coordinator.js'
 
 /**
- * A member that does not respond to the coordinator for this many probe intervals, but is not suspected, counts as
- * running: only the route to it is broken, and that must not block a deploy.
+ * A member that does not respond to the coordinator for this many SWIM probe intervals, but that SWIM does not suspect,
+ * counts as running. Only the route to it is broken, and that must not keep new nodes from becoming ready in a rolling
+ * deploy.
  */
 const UNREACHED_PROBES = 15
 /**
- * After this many ms without a poll, the record of unresponsive members is reset: they may have been reachable
- * meanwhile.
+ * If the coordinator has not polled the members for this many ms, it forgets which were unresponsive: they may have
+ * been reachable meanwhile.
  */
 const POLL_GAP_MS_MAX = 5000
 
@@ -21,16 +22,20 @@ type Conditions = ReadonlyMap<MemberId, NodeCondition>
 export type PollMembers = (isWanted: (member: MemberId) => boolean, callback: (conditions: Conditions) => void) => void
 
 /**
- * The coordinator's side of `JoinReadinessPoller`: tells a new node how many partitions it has to wait for
- * (`LOSSES.md`, "Rolling deploys"). The failure detector does not know of a member that is draining or was killed a
- * moment ago, so the result is 0 only if the members have confirmed, after the request arrived, that they keep running.
+ * Runs on the coordinator, and responds to a joining node's `JoinReadinessPoller` with the number of partitions that
+ * the node must still wait for before it is ready (`LOSSES.md`, "Rolling deploys"). The failure detector does not
+ * notice a member that is draining or was killed a moment ago. So the response is 0 only if the members have confirmed,
+ * after the request arrived, that they keep running.
  */
 export class JoinReadinessChecker {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   readonly #pollMembers: PollMembers
   readonly #unreachedMs: number
-  /** The newest request of each new node that waits for the next poll. */
+  /**
+   * For each joining node, the callback of its latest readiness request. These requests get their responses after the
+   * next status poll of all members.
+   */
   readonly #queued = new Map<MemberId, (missingCount: number) => void>()
   #isPolling = false
   #polledMs = -Infinity
@@ -45,8 +50,9 @@ export class JoinReadinessChecker {
   }
 
   /**
-   * Responds to a new member with the number of partitions that it has to wait for before it is ready.
-   * @param respond is not called if this node is not the coordinator, or the request is repeated meanwhile
+   * Handles a newly joined member's readiness query. Responds with the number of partitions that still lack replicas;
+   * the member is ready when that is 0.
+   * @param respond is not called if this node is not the coordinator, or if the member sends a newer query first
    */
   handle(newMember: MemberId, respond: (missingCount: number) => void, nowMs: number): void {
     const { replicas } = this.#node
@@ -94,12 +100,12 @@ export class JoinReadinessChecker {
     this.#polledMs = nowMs
   }
 
-  /** Whether a member may be stopping or stopped, while the placement still counts on it. */
+  /** Whether a member may be stopping or stopped, although the cluster map still relies on it to hold replicas. */
   #isUnconfirmed({ id, peer, leaving, leavingProcess, replacedBy }: MapMember, conditions: Conditions): boolean {
     const { health, turn } = this.#node
     if (peer === undefined) return false
-    // A member that is leaving during shutdown may stop at any time: the platform kills the process if leaving takes
-    // too long.
+    // A member that leaves the cluster as part of its shutdown may stop at any time: the platform kills the process if
+    // leaving takes too long.
     if (leavingProcess !== undefined) return true
     if (!health.isPresent(id)) return !leaving && replacedBy === undefined
     const condition = conditions.get(id)

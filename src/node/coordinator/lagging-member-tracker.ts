@@ -32,7 +32,10 @@ export class LaggingMemberTracker {
     this.#missed.clear()
   }
 
-  /** Reads the masters' last reports. Called regularly while a plan runs. */
+  /**
+   * Updates which members are lagging, from the masters' last reports. Called regularly while a plan (a change of the
+   * number of partitions) runs.
+   */
   update(map: ClusterMap, nowMs: number): void {
     const lagging = new Set(this.#missed)
     this.#full = new Set(map.partitions.flatMap(({ id }) => this.#reports.of(id)?.full ?? []))
@@ -83,9 +86,9 @@ export class LaggingMemberTracker {
   }
 
   /**
-   * Why a member is not expected to store a partition's seal, as text for operators. Returns undefined if the member is
-   * likely to store it. A nearly full disk may still have enough free space for the seal, so it only counts as a
-   * problem after the member has failed to store a seal in time.
+   * Why a member is not expected to store a partition's seal (the log entry that closes the partition before a merge),
+   * as text for operators. Returns undefined if the member is likely to store it. A nearly full disk may still have
+   * enough free space for the seal, so it only counts as a problem after the member has failed to store a seal in time.
    */
   findSealBlocker(map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { silent = [], unavailable = [], unusable = [] } = this.#reports.of(partition.id) ?? {}

@@ -127,8 +127,9 @@ export class MapChangeValidator {
     if (isInConfiguredGroup(map, member)) return true
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const awaited = others.filter(({ id }) => this.#availability.isAwaited(map, id, nowMs))
-    // A lost member is one that is both marked as leaving and absent. `others` omits all leaving members, so the lost
-    // ones are added back below: losing a member must not lower `neededCount`.
+    // Count the members that were declared lost (marked as leaving, and absent). `others` omits all leaving members, so
+    // the lost ones are added back below. Otherwise losing a member would lower the number of members that the cluster
+    // needs (`neededCount`).
     const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#availability.isPresent(id)).length
     const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
     const isIrreplaceable =
@@ -178,8 +179,8 @@ export class MapChangeValidator {
 
   /**
    * Checks that every Raft group keeps its quorum if `peer` is revoked. Returns an error text with a remedy if not.
-   * @param isRunning whether a voter counts. One whose replica awaits a repair must not, because the repair may need
-   * `peer`
+   * @param isRunning whether a voter counts towards the quorum. It must be false for a voter whose replica awaits a
+   * repair, because the repair may need data from `peer`
    */
   validateRevocation(
     map: ClusterMap,
@@ -188,7 +189,8 @@ export class MapChangeValidator {
   ): string | undefined {
     const member = memberByPeer(map, peer)
     if (member === undefined) return undefined
-    // The desired voters count too: a master may be promoting the member at this moment.
+    // Check the voters that the cluster map prescribes as well as the current ones: a master may be promoting the
+    // member to voter at this moment.
     const groups = [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].flatMap(
       ({ id, replicas }, at) => {
         const report = this.#reports.of(id)

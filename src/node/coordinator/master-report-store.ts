@@ -9,14 +9,17 @@ import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocol
  */
 const BYTES_PER_KEY = 1024
 
-/** A partition's last report, and the master that sent it. */
+/** The last report of a partition's master on its group's replicas and buckets, and the master that sent it. */
 export interface ReportedPlacement extends GroupPlacement {
   readonly master: MemberId
   /** When this node received the report. This time may be up to a second too early. */
   readonly receivedMs: number
 }
 
-/** Whether a member has a replica that is no longer being filled with data, according to a report. */
+/**
+ * Whether, according to a master's report, the member has a replica of the group that has finished receiving its
+ * initial data.
+ */
 export const hasData = ({ voters, learners, incomplete }: GroupPlacement, member: MemberId): boolean =>
   (voters.includes(member) || learners.includes(member)) && incomplete?.includes(member) !== true
 

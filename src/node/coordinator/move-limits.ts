@@ -12,18 +12,22 @@ const MOVES_PER_MEMBER_MAX = 16
  * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. That
  * is enough data to keep the receiving member occupied until the coordinator (the node that starts moves) next checks
  * the placement and can start more moves. The limit does not set the speed of moves: the transport throttles snapshots
- * while the sender or receiver is busy. Small partitions do not count towards the limit (`MasterReportStore.weightOf`). A
- * partition that is larger than the limit may still move to a member if only small partitions are moving there.
+ * while the sender or receiver is busy. Small partitions do not count towards the limit (`MasterReportStore.weightOf`).
+ * A partition that is larger than the limit may still move to a member if only small partitions are moving there.
  */
 const BYTES_PER_MEMBER_FACTOR = 512
 /**
- * The whole cluster's byte limit is the per-member byte limit times a factor: the number of members divided by 8,
- * rounded up, but at most 8. This way, most members are not slowed down by moves.
+ * Limits the bytes of replica moves in progress in the whole cluster. That limit is the per-member limit times the
+ * number of members divided by this constant, rounded up, but at most times `RECEIVERS_MAX`. This way, most members are
+ * not slowed down by moves.
  */
 const MEMBERS_PER_RECEIVER = 8
 const RECEIVERS_MAX = 8
 
-/** Used to find all missing replicas, including those that the limits would not allow to be created yet. */
+/**
+ * No limits on concurrent replica moves. Used to find all missing replicas, including those whose creation the normal
+ * limits would postpone.
+ */
 export const NO_LIMITS: MoveLimits = { movesMax: Infinity, perMemberMax: Infinity }
 
 /** The limits on moves in progress, for a cluster of this size. */

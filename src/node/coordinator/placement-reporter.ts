@@ -29,7 +29,10 @@ export class PlacementReporter {
   readonly #cluster: ClusterView
   readonly #relay: MessageRelay
   readonly #coordinator: Coordinator
-  /** Whether masters report to this node, cached with the cluster map from which it was computed. */
+  /**
+   * Whether this node is one of those to which the partitions' masters send their replica placement reports. It is
+   * cached with the cluster map from which it was computed.
+   */
   #listening: { readonly map: ClusterMap | undefined; readonly isListener: boolean } = {
     map: undefined,
     isListener: false
@@ -42,8 +45,9 @@ export class PlacementReporter {
   }
 
   /**
-   * Sends reports to all listeners, not only to the coordinator: the next coordinator needs them, and each node's
-   * `/status` shows how many more nodes the cluster can lose.
+   * Sends this master's reports on its partitions' replicas to all members that collect them (`listenersOf`), not only
+   * to the coordinator. A future coordinator needs them, and each node's `/status` shows how many more nodes the
+   * cluster can lose.
    * @param diskHangsMs how long this node's current disk write has been overdue, or undefined if its disk does not hang
    */
   send(placements: readonly GroupPlacement[], diskHangsMs?: number): void {
@@ -59,7 +63,7 @@ export class PlacementReporter {
     })
   }
 
-  /** Tells the listeners which of this node's own replicas are not intact. */
+  /** Tells the members that receive placement reports which of this node's own replicas are not intact. */
   sendFaults(faults: ReplicaFaults): void {
     const { map } = this.#cluster
     const peers = (map === undefined ? [] : listenersOf(map)).flatMap((member) => this.#cluster.peerOf(member) ?? [])
@@ -74,7 +78,7 @@ export class PlacementReporter {
     return this.isListener ? this.#coordinator.reportOf(partition) : undefined
   }
 
-  /** Whether masters report to this node. */
+  /** Whether the partitions' masters send this node their reports on where the replicas are (see `listenersOf`). */
   get isListener(): boolean {
     const { map } = this.#cluster
     if (map !== this.#listening.map) {

@@ -6,13 +6,13 @@ import type { ZoneOf } from '../../core/placement/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterShape, PlanStep } from '../../../protocols/cluster/index.js'
 
-/** A partition as it will be after the steps that have been computed so far. */
+/** A partition as it will be after the steps of a resharding plan that have been computed so far. */
 export interface PlannedPartition {
   readonly firstBucket: number
   readonly bucketCount: number
   /** The members that hold the partition's replicas. The first is the preferred master. */
   readonly replicas: readonly MemberId[]
-  /** Approximate bytes of keys and values. */
+  /** The approximate size of the partition's keys and values, in bytes. */
   readonly sizeBytes: number
 }
 

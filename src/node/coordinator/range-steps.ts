@@ -40,8 +40,8 @@ export function nextSliceCommand({
   const merge = neighbour?.merge?.sealedAt === undefined ? undefined : neighbour.merge
   const last = merge === undefined || neighbour === undefined ? placed.range.last : neighbour.range.last
   if (range.last > last) {
-    // The map may assign this partition's surplus buckets to several other partitions. They are split off one partition
-    // at a time, rightmost first.
+    // This replica has more buckets than the cluster map assigns to its partition, and the extra ones may belong to
+    // several other partitions. They are split off one partition at a time, rightmost first.
     const right = partitionAt(map, range.last)
     assert(
       right.id !== partition,

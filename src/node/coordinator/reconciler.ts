@@ -70,8 +70,8 @@ const REPORT_SETTLED_EVERY_MS = 30_000
 const UNHEARD_TIMEOUTS = 2
 
 /**
- * A running follower responds within this fraction of an election timeout, because even an idle follower is contacted
- * 2.5 times per timeout.
+ * A follower counts as responding if its last response is at most this fraction of an election timeout old. A running
+ * follower meets that even when idle, because it is contacted 2.5 times per timeout.
  */
 const JUST_RESPONDED_SHARE = 0.6
 
@@ -81,7 +81,10 @@ interface Progress {
   readonly desired: readonly MemberId[]
   readonly configuration: LoggedConfiguration
   readonly sliceVersion: number
-  /** How many replicas have not stored the sealed state yet, or undefined if the partition is not sealed. */
+  /**
+   * While the partition is sealed (closed to requests before a merge): how many of its replicas have not stored the
+   * sealed state yet. Otherwise undefined.
+   */
   readonly unconfirmedCount: number | undefined
   readonly full: readonly MemberId[]
   readonly silent: readonly MemberId[]
@@ -116,17 +119,23 @@ export class PlacementReconciler {
    * removed.
    */
   readonly #retryAtMs = new Map<PartitionId, number>()
-  /** For each group whose master is this node, how long each follower's replica has been useless (see `#unusable`). */
+  /**
+   * For each Raft group whose master is this node: how long each follower's replica has been unusable, or silent in
+   * Raft although its node is reachable.
+   */
   readonly #unusableTimes = new Map<PartitionId, UnusableReplicaTimes>()
-  /** The members that masters report to. */
+  /** The members to which partitions' masters send their reports on where the replicas are. */
   #listeners: readonly MemberId[] = []
   #checkAtMs = 0
-  /** The map at the last check. */
+  /** The cluster map as it was when the reconciler last ran. */
   #map: ClusterMap | undefined
-  /** The value of `activity` at the last call of `tick`. */
+  /** The `activity` argument of the last call of `tick`: a counter that rises whenever a replica is given work. */
   #activity = 0
   #checkedMs = 0
-  /** Whether a running plan or a leaving member is waiting for reports from every master. */
+  /**
+   * Whether a change of the number of partitions, or a member's leave, is in progress and needs reports from every
+   * master.
+   */
   #areReportsAwaited = false
 
   constructor(node: ClusterContext, reports: PlacementReporter, removals: ReplicaRemovalGuard) {
@@ -173,7 +182,7 @@ export class PlacementReconciler {
     if (this.#areReportsAwaited) this.#checkBy(nowMs + STEP_EVERY_MS)
     const listeners = listenersOf(map)
     if (!isSameList(this.#listeners, listeners)) {
-      // The members that receive reports have changed, so send all reports again.
+      // The set of members to which this master reports its partitions' state has changed, so send all reports again.
       this.#listeners = listeners
       for (const progress of this.#progress.values()) progress.reportedMs = -Infinity
     }
@@ -183,7 +192,8 @@ export class PlacementReconciler {
       const { partition } = replica
       const isLeading = replica.isMaster && replica.group.isLeaderReady
       if (!isLeading) {
-        // Do this before any `continue`, so that no old state is left if this node leads the group again much later.
+        // Drop the state that only a group's leader keeps. Do this before any `continue`, so that no stale state is
+        // left if this node leads the group again much later.
         this.#progress.delete(partition)
         this.#unusableTimes.delete(partition)
       }
@@ -218,7 +228,10 @@ export class PlacementReconciler {
     if (atMs < this.#checkAtMs) this.#checkAtMs = atMs
   }
 
-  /** Takes the next step for a group whose master is this node. Returns the group's report if one is due. */
+  /**
+   * For a partition whose master is this node, takes the next step towards the state that the cluster map prescribes.
+   * Returns a report on the partition's replicas if one is due.
+   */
   #reconcile(
     replica: Replica,
     map: ClusterMap,
@@ -269,14 +282,15 @@ export class PlacementReconciler {
     if (isCommitted && known?.desired[0] !== desired[0]) replica.prefer(desired[0])
     const committedRoles = this.#currentRoles(replica, map, desired, nowMs)
     const isSettled = isCommitted && this.#step(replica, map, desired, self, nowMs)
-    // With an even number of voters the group tolerates fewer failures: the next step follows soon.
+    // Schedule the next step of the membership change. It comes sooner while the number of voters is even, because the
+    // group then tolerates failures less well.
     if (!isSettled) this.#checkBy(nowMs + (configuration.voters.length % 2 === 0 ? SHORT_STEP_EVERY_MS : STEP_EVERY_MS))
     if (!isCommitted || !isDue) return undefined
     const latestRoles = this.#currentRoles(replica, map, desired, nowMs)
-    // A change of the voters is reported only once it is committed, because the coordinator uses these reports to
-    // decide when a new node is ready.
+    // Report a change of the voters to the coordinator only once it is committed, because the coordinator uses these
+    // reports to decide when a new node is ready.
     const roles = isSameList(latestRoles.voters, committedRoles.voters) ? latestRoles : committedRoles
-    // `#step` may just have added a learner, which has no data yet.
+    // Members without complete data. This includes any learner that `#step` has just added, which has no data yet.
     const incomplete = [
       ...lacking,
       ...roles.learners.filter(
@@ -334,12 +348,12 @@ export class PlacementReconciler {
   }
 
   /**
-   * Learners that do not have all data yet: their logs do not reach the group's latest Raft configuration, or they have
-   * no state. An absent learner is only listed if its node has never joined, or if it lacked data when it went away.
-   * Reporting it only once its node is up would be too late: the coordinator may hear from that node before this
-   * master's next report, and would assume that the learner has all data. While a live learner lacks data, the next
-   * check follows soon.
-   * @param known the members that this master has last reported as incomplete
+   * Returns the learners that do not have all data yet: their logs do not reach the group's latest Raft configuration,
+   * or they have no state. A learner whose node is down is listed only if the node has never joined, or if it lacked
+   * data when it went down. Waiting until its node is up would be too late: the coordinator may hear from that node
+   * before this master's next report, and would assume that the learner has all data. While a running learner lacks
+   * data, the next check is scheduled soon.
+   * @param known the members that this master last reported as incomplete
    */
   #incomplete(
     { group: { configuration, followers } }: Replica,
@@ -373,8 +387,8 @@ export class PlacementReconciler {
   #unusable({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
     const useless = followers
       .filter(({ member, hasState, mode, hasOldState, isReceivingSnapshot, silentSinceMs }) => {
-        // Whether this is a new replica that has received no snapshot, perhaps because the snapshot does not fit on its
-        // disk.
+        // Whether the follower's replica is new and has received no snapshot, perhaps because the snapshot does not fit
+        // on its disk.
         const lacksState = !hasState || (mode === 'snapshot' && !hasOldState)
         const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
         return (
@@ -444,8 +458,8 @@ export class PlacementReconciler {
   }
 
   /**
-   * The group's current voters and learners, for comparison with the desired ones. Learners that only keep spare
-   * replicas are left out.
+   * The Raft group's current voters and learners, for comparison with the desired ones. Learners that the group keeps
+   * only as spare copies of the data are left out.
    */
   #currentRoles(
     { partition, group: { configuration, followers } }: Replica,
@@ -461,10 +475,10 @@ export class PlacementReconciler {
   }
 
   /**
-   * Takes the next step of a partition towards its desired buckets and replicas. A partition splits before its replicas
-   * move, so that new replicas get only the buckets that the map assigns to the partition. It is sealed for a merge
-   * only after its replicas have moved. From then on, the set of replicas does not change until the merge is complete,
-   * so that all of them reach the seal in the log.
+   * Takes the next step of a partition towards the buckets and replicas that the cluster map assigns to it. A partition
+   * splits before its replicas move, so that new replicas get only the assigned buckets. For a merge, it is closed to
+   * requests by a log entry (the seal), but only after its replicas have moved. From then on, the set of replicas does
+   * not change until the merge is complete, so that all of them reach that entry.
    * @returns whether there is nothing left to do
    */
   #step(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): boolean {
@@ -491,8 +505,8 @@ export class PlacementReconciler {
   }
 
   /**
-   * Whether a partition may split now. All masters get the new map at the same moment, and each split keeps all nodes
-   * with a replica busy. So neighbours split one after another.
+   * Whether a partition may split now. All masters get the new cluster map at the same moment, and a split is costly
+   * for every node with a replica. So the splits of neighbouring partitions are staggered in time.
    */
   #isSplitDue(partition: PartitionId, map: ClusterMap, nowMs: number): boolean {
     const position = partitionById(map, partition)?.position ?? 0
@@ -512,7 +526,7 @@ export class PlacementReconciler {
     return false
   }
 
-  /** Takes the next step towards the desired replicas, if one is possible now. */
+  /** Takes the next step in moving the partition's Raft group to the `desired` members, if one is possible now. */
   #move(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): void {
     const { configuration } = replica.group
     const followers = replica.group.followers.map(

@@ -13,8 +13,8 @@ interface SurvivingReplica extends GroupReplica {
 }
 
 /**
- * The replicas that survive after some members were lost permanently. Works out how each partition's Raft group can
- * continue from these replicas.
+ * Plans a recovery after some members were lost permanently: works out how each partition's Raft group can continue
+ * from the surviving replicas.
  */
 export class RecoveryPlanner {
   readonly #byPartition = new Map<PartitionId, readonly SurvivingReplica[]>()
@@ -37,7 +37,10 @@ export class RecoveryPlanner {
     }
   }
 
-  /** The replica with the newest log, among those with a complete state, or undefined if there is none. */
+  /**
+   * The surviving replica of `partition` with the newest Raft log, among those with a complete state. Undefined if
+   * there is none.
+   */
   newest(partition: PartitionId): SurvivingReplica | undefined {
     return this.#newest.get(partition)
   }
@@ -54,7 +57,7 @@ export class RecoveryPlanner {
     return newest !== undefined && this.#hasQuorum(newest) && this.#isDeadlocked(newest)
   }
 
-  /** The term in which a group continues after a recovery. */
+  /** The Raft term in which a partition's group continues after it is recovered from a permanently lost quorum. */
   nextTerm({ id, recovery }: Pick<MapPartition, 'id' | 'recovery'>): Term {
     return recoveryTerm(this.#byPartition.get(id) ?? [], recovery?.term ?? toTerm(0))
   }
@@ -121,8 +124,8 @@ export class RecoveryPlanner {
   }
 
   /**
-   * Whether the newest replica of a partition has absorbed its right neighbour in a merge, although the map still lists
-   * that neighbour.
+   * Whether, according to its newest surviving replica, the first partition has already merged with the second (its
+   * right neighbour), although the cluster map still lists both.
    */
   #hasAbsorbed({ id }: MapPartition, { range, merge }: MapPartition): boolean {
     const newest = this.#newest.get(id)

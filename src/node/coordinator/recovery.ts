@@ -17,8 +17,9 @@ const REQUEST_EVERY_MS = 300
  */
 const RESPONSE_VALID_MS = 5000
 /**
- * A decision waits for up to this many ms if the requested recovery seems impossible, or if a group might still elect a
- * master. The failure detector needs this time to tell lost members from running ones.
+ * The decision on an operator's request to recover from quorum loss is delayed for up to this many ms if the recovery
+ * seems impossible, or if a Raft group might still elect a master. The failure detector needs this time to tell lost
+ * members from running ones.
  */
 const SETTLE_MS = 5000
 /**
@@ -57,8 +58,9 @@ export class QuorumRecovery {
   readonly #id: number
   #requestAtMs = -Infinity
   /**
-   * For each set of members to declare lost: when its recovery was first and last requested. The request is repeated
-   * until it is decided. Two operators may name different members at the same time.
+   * For each set of members that an operator wants declared lost: when this recovery from a lost quorum was first and
+   * last requested. The request is repeated until it is decided. There can be several sets, because two operators may
+   * name different members at the same time.
    */
   readonly #requested = new Map<string, { readonly sinceMs: number; readonly lastMs: number }>()
   /**
@@ -79,8 +81,8 @@ export class QuorumRecovery {
   }
 
   get #own(): Omit<ReplicaInventory, 'heardMs'> {
-    // Include a replica that is stuck at a log entry that it cannot decode, or the recovery would discard its keys. Its
-    // recovery waits for a process that can decode the entry.
+    // Include a replica that has stopped at a log entry that it cannot decode, or the recovery would discard its keys.
+    // That partition is recovered once the node runs a version that can decode the entry.
     const counted = this.#node.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
     const replicas = counted.map(
       ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupReplica => ({
@@ -109,9 +111,9 @@ export class QuorumRecovery {
   }
 
   /**
-   * Whether the decision has to wait for facts that will be known in a moment: a member that was just killed still
-   * seems present, a member that has just joined is not known everywhere yet, or some members have not reported their
-   * replicas.
+   * Whether the decision on a quorum-loss recovery (`command`) has to wait for facts that will be known in a moment: a
+   * member that was just killed still seems present, a member that has just joined is not known everywhere yet, or some
+   * members have not reported their replicas.
    */
   isUndecided(map: ClusterMap, command: Recover, nowMs: number): boolean {
     const { health } = this.#node
@@ -131,7 +133,10 @@ export class QuorumRecovery {
     return isElecting || this.validate(map, command) !== undefined
   }
 
-  /** The time at which this recovery was first requested. */
+  /**
+   * The time at which the recovery of this set of `lost` partitions was first requested. Also records the current
+   * request. A request that was not repeated within `RESPONSE_VALID_MS` is forgotten.
+   */
   #requestedSince({ lost }: Recover, nowMs: number): number {
     for (const [key, { lastMs }] of this.#requested)
       if (nowMs >= lastMs + RESPONSE_VALID_MS) this.#requested.delete(key)
@@ -191,8 +196,8 @@ export class QuorumRecovery {
    */
   complete(map: ClusterMap, { lost }: Recover): Recover {
     const groups = this.#remaining(lost).planRecoveries(map, remainingMembers(map, lost))
-    // Detect a recovery that is decided but not executed yet, so that a retried request does not start another. If the
-    // request removes no member, nothing else shows that it was decided.
+    // Detect a recovery that the cluster map already records but that has not been executed yet, so that a retried
+    // request does not start another. A request that declares no member lost leaves no other trace in the map.
     const isInProgress = map.partitions.some(
       ({ id, recovery }) =>
         recovery !== undefined &&
@@ -250,8 +255,8 @@ export class QuorumRecovery {
 }
 
 /**
- * Describes, for a recovery, what can be salvaged of a replica whose log or vote is damaged. Empty if it has no state.
- * Only the entries before the first gap count.
+ * Describes what a recovery from quorum loss can still use of a replica whose Raft log or vote is damaged. Only the log
+ * entries before the first gap count. Returns an empty list if the replica has no usable state.
  */
 function salvageable({ partition, damagedBoot, group, machine: { slice, keyCount } }: Replica): GroupReplica[] {
   if (damagedBoot?.salvage === undefined) return []

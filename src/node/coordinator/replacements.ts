@@ -46,7 +46,10 @@ export class ReplacementPolicy {
       .map(({ id }) => ({ kind: 'replace', member: id, by }))
   }
 
-  /** The commands that are due for members that were replaced. */
+  /**
+   * Returns the cluster map changes that are due for members that a new node has replaced, as in a rolling deploy. A
+   * replaced member is reinstated if it is running again, and removed if it stays away.
+   */
   nextCommands(map: ClusterMap, nowMs: number): MapCommand[] {
     const replaced = map.members.filter(({ replacedBy }) => replacedBy !== undefined)
     if (replaced.length === 0) return []
@@ -70,8 +73,8 @@ export class ReplacementPolicy {
     const isDue = (member: MapMember): boolean => {
       const { replacedBy } = member
       if (replacedBy === undefined) return false
-      // If the successor was replaced too, another deploy has completed, so the member is removed without waiting.
-      // Otherwise frequent deploys would fill the map.
+      // If the node that replaced this member was replaced too, another deploy has completed, so the member is removed
+      // without waiting. Otherwise frequent deploys would fill the cluster map with old members.
       const isSuccessorReplaced = !map.members.some((each) => each.id === replacedBy && each.replacedBy === undefined)
       if (predatesAll(member) && isSuccessorReplaced) return true
       // Whether the member's successor has replaced only this member. One new node is no substitute for several

@@ -51,7 +51,10 @@ export interface UnusableReplica {
 /** Members that are present (not known to be down), but might never finish receiving a new replica of any partition. */
 interface UnfitMembers {
   readonly all: readonly MemberId[]
-  /** The members in `all` whose disks are full now, or that are flapping. */
+  /**
+   * Of the members that might never finish receiving a new replica (`all`), those whose disks are full now, or that are
+   * flapping.
+   */
   readonly unsteady: readonly MemberId[]
 }
 
@@ -92,8 +95,9 @@ export class ReplicaPlacer implements ReplicaPlacement {
   candidates(map: ClusterMap, nowMs: number): readonly MemberId[] {
     const staying = stayingMembers(map).map(({ id }) => id)
     const candidates = staying.filter((member) => this.#availability.isAwaited(map, member, nowMs))
-    // If too few staying members are present, leaving members keep their replicas for now. If the absent members do not
-    // return soon, the leaving members will have to stay in the cluster (`MapChangeValidator.isNeeded`).
+    // If too few of the members that are not leaving are reachable, leaving members keep their replicas for now. If the
+    // unreachable members do not return soon, the leaving members will have to stay in the cluster
+    // (`MapChangeValidator.isNeeded`).
     const lackingCount =
       Math.min(map.replicaCount, staying.length) - staying.filter(this.#availability.isPresent).length
     if (lackingCount > 0)
@@ -154,8 +158,8 @@ export class ReplicaPlacer implements ReplicaPlacement {
       if (this.#reports.isSettled(partition) || attainable[index]?.length !== partition.replicas.length) return
       busy.add(index)
       const placement = this.#reports.of(partition.id) ?? NO_ROLES
-      // This move waits for working voters, not for the new member. So it is left out of `arriving`, and that member
-      // may receive other partitions.
+      // This replica move is stalled because the partition lacks working voters, not because of the member that
+      // receives the replica. So the move is left out of `arriving`, and that member may receive other partitions.
       if (this.#lacksAbleVoters(partition.id)) return
       for (const member of partition.replicas)
         if (!hasDesiredRole(placement, rolesOf(partition.replicas), member))
@@ -188,23 +192,23 @@ export class ReplicaPlacer implements ReplicaPlacement {
         preferredZone,
         avoids
       })
-    // When it balances, `nextMoves` may choose an avoided member for a missing replica and then drop that move, so the
-    // replica stays missing. A pure repair never chooses such a member. So if any member is avoided, repairs come
-    // first.
+    // Some members must not receive certain partitions (`avoided`). When balancing, `nextMoves` may choose such a
+    // member for a missing replica and then drop that move, so the replica stays missing. In repair-only mode it never
+    // chooses one. So if any member is avoided, try the repairs first.
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
     const moves = repairs.length > 0 ? repairs : movesOf(how !== 'balance' || isPair)
     const moved = new Map(moves.map(({ partition, to }) => [partition, to]))
-    // A member that cannot get its replica stays in the placement until a move replaces it, even if other moves have to
-    // finish first. Dropping the member earlier could leave two desired replicas, of which only one votes. The master
-    // would then take the vote away from a working replica.
+    // Whether a partition is still waiting for a move that replaces a member which cannot take its replica. That member
+    // stays in the placement until then, even if other moves have to finish first. Dropping it earlier could leave two
+    // desired replicas, and a group of two has only one voter. The master would then demote a working voter.
     const awaitsTurn = (index: number): boolean => {
       const kept = attainable[index] ?? []
       return (
         kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
       )
     }
-    // Repair moves do not choose preferred masters. So members in the preferred zone are put first here too, not only
-    // when balancing.
+    // Moves that replace lost replicas do not choose a preferred master (the first in a replica list). So members in
+    // the preferred zone are put first here too, not only when balancing.
     const leaders = present.filter(
       (member) => preferredZone !== undefined && zoneOf(member) === preferredZone && !unfit.unsteady.includes(member)
     )
@@ -286,12 +290,15 @@ export class ReplicaPlacer implements ReplicaPlacement {
     )
   }
 
-  /** The members whose replicas of a partition were unusable lately. */
+  /** The members whose replica of partition `id` was recently reported as unusable. */
   #unusableOn(id: PartitionId): readonly MemberId[] {
     return this.#parts.unusable.current.flatMap(({ partition, member }) => (partition === id ? [member] : []))
   }
 
-  /** The members to avoid for every partition. */
+  /**
+   * The members that are poor choices for a replica of any partition: their disk is or recently was full, they are
+   * flapping, or they have an unusable replica.
+   */
   #unfit(present: readonly MemberId[]): UnfitMembers {
     const { fullDisks, unusable } = this.#parts
     // Avoid members with any unusable replica: the cause may be their disk, which could fail other partitions too.
@@ -306,8 +313,8 @@ export class ReplicaPlacer implements ReplicaPlacement {
   }
 
   /**
-   * Leaves out moves that would bring too many replicas at once to a member whose disk was full before. Each such move
-   * is a trial of whether the disk has free space again.
+   * Filters out replica moves that would bring too many replicas at once to a member whose disk was full earlier. Each
+   * move to such a member is a trial of whether its disk has free space again.
    */
   #limitTrials(commands: readonly MapCommand[]): readonly MapCommand[] {
     const counts = new Map<MemberId, number>()
@@ -322,10 +329,11 @@ export class ReplicaPlacer implements ReplicaPlacement {
   }
 
   /**
-   * Present members that get no new replica of a partition because that replica might never be complete: their disks
-   * are nearly full or cannot be read, the partition's master does not reach them, or they are flapping. If that leaves
-   * too few members for all replicas, the list is narrowed in steps until enough are left: first to the `unsteady`
-   * members, then to the unsteady members that do not have the partition's data yet, and finally to an empty list.
+   * The running members that should not get a new replica of this partition, because it might never catch up: their
+   * disks are nearly full or cannot be read, the partition's master does not reach them, or they are flapping
+   * (`unsteady`). If that leaves too few members for all replicas, the list is narrowed until enough are left: first to
+   * the `unsteady` members, then to those of them that do not have the partition's data yet, and finally to an empty
+   * list.
    */
   #avoided(
     map: ClusterMap,
@@ -352,8 +360,8 @@ export class ReplicaPlacer implements ReplicaPlacement {
   }
 
   /**
-   * The replicas, the preferred master first. If the first member does not reach all others, a present member that
-   * reaches them all comes first.
+   * Reorders a partition's replicas, of which the first is the preferred master. If the first member cannot reach all
+   * the others, a present member that can is moved to the front.
    */
   #preferConnectedMaster(replicas: readonly MemberId[]): readonly MemberId[] {
     const reachesAll = (member: MemberId): boolean =>
@@ -365,10 +373,12 @@ export class ReplicaPlacer implements ReplicaPlacement {
   }
 
   /**
-   * Chooses which of an even number of replicas does not vote, by putting it last (`rolesOf`). The first choice is a
-   * member that is not expected back. The second choice is a member whose disk is nearly full. Such a member is chosen
-   * only if all replicas are present and have their data, so that another replica can take over its vote. Otherwise it
-   * is one from the zone with the most replicas, so that the voters are spread evenly too.
+   * With an even number of replicas, one does not vote. This chooses it, by putting it last in the list (`rolesOf`). In
+   * order of preference, it is:
+   * - a member that is down and not expected back;
+   * - a member whose disk is nearly full, but only if all replicas are up and have their data, so that another can take
+   * over its vote;
+   * - a member in the zone with the most replicas, so that the voters are spread evenly too.
    * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster
    * map). This member is made the only voter of every other partition too, so that the cluster survives the loss of the
    * other member. If each member were the voter of some partitions, the loss of either member would stop the cluster.
@@ -398,10 +408,10 @@ export class ReplicaPlacer implements ReplicaPlacement {
   }
 
   /**
-   * A partition's desired replicas, without new ones that would probably never be complete: those on members that are
-   * not expected back, whose disks are nearly full, or that the master does not reach. A voter that waits for a
-   * snapshot on a full disk is left out too. Otherwise the move would never end, because the old replica is kept until
-   * that voter has its data.
+   * A partition's desired replicas, without new ones that could probably never be filled with data: those on members
+   * that are not expected back, whose disks are nearly full, or that the master does not reach. A voter that waits for
+   * a snapshot on a full disk is left out too. Otherwise a replica move would never end, because the old replica is
+   * kept until that voter has its data.
    */
   #attainable(
     map: ClusterMap,
@@ -423,10 +433,10 @@ export class ReplicaPlacer implements ReplicaPlacement {
   }
 
   /**
-   * The next moves if the configuration file determines where replicas are. A member that was absent at the end of the
-   * last plan (a change of the number of partitions) gets its replicas once it is present. If all members that the file
-   * names for a partition were absent at that time, other members hold the partition's replicas. The replicas stay
-   * there until enough of the named members are present to take them all over.
+   * The next replica moves towards the groups that the configuration file lists, if it determines the placement. A
+   * member that was down at the end of the last resharding (plan) gets its replicas once it is back. If all members
+   * listed for a partition were down at that time, other members hold the partition's replicas. The replicas stay there
+   * until enough of the listed members are back to take them all over.
    */
   completeGroups(map: ClusterMap): MapCommand[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
@@ -484,7 +494,10 @@ export class ReplicaPlacer implements ReplicaPlacement {
     return surplus.get(member)?.has(id) === true || this.#parts.isUnusable(placement, member)
   }
 
-  /** Whether a command changes the placement of a partition that is not small, and makes no new replica of it. */
+  /**
+   * Whether a command changes the placement of a large partition without adding a member to it, so that no data has to
+   * be copied.
+   */
   #isLargeWithoutTransfer(command: MapCommand): boolean {
     return (
       command.kind === 'place' &&

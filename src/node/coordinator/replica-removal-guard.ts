@@ -18,8 +18,9 @@ export class ReplicaRemovalGuard {
   }
 
   /**
-   * Tracks a replica's desired placement. To be called for every replica at each check, and so at each change of the
-   * map.
+   * Records the members that should hold the partition of `replica`. If one was dropped from that list, the earlier
+   * check of this replica for damage no longer counts. To be called for every replica each time the reconciler runs,
+   * and so at each change of the cluster map.
    */
   follow(replica: Replica, desired: readonly MemberId[]): void {
     const before = this.#desired.get(replica)
@@ -28,8 +29,9 @@ export class ReplicaRemovalGuard {
   }
 
   /**
-   * Whether the master may remove this follower now. If not, the master's own replica is verified, and the caller has
-   * to retry. A follower that has been silent for `replaceAfterMs` may be removed, whatever data it has.
+   * Whether the master may now remove the follower `member`, whose replica might hold the last intact copy of a value.
+   * If not, the master's own replica is checked for damage, and the caller has to retry. A follower that has been
+   * silent for `replaceAfterMs` may be removed, whatever data it has.
    */
   allows(replica: Replica, member: MemberId): boolean {
     const { health, options, repairs, turn } = this.#node
@@ -54,8 +56,9 @@ export class ReplicaRemovalGuard {
           each.hasState &&
           each.matchIndex >= configuration.index
       )
-    // If values are lost, verify the master's replica even though a new replica is complete. The verification queries
-    // the member that is to be removed for those values again: it may have been away when the loss was found.
+    // A member may be removed once a new replica is complete, or else once the master has verified its own replica. If
+    // some values are damaged beyond repair, verify in any case. The verification queries the member to be removed for
+    // those values again: it may have been away when the loss was found.
     return (hasNewReplica && repairs.lostIn(slice.range).length === 0) || this.#verified.ensure(replica)
   }
 }

@@ -54,7 +54,10 @@ export interface StepView {
 /** A master's next step towards the desired placement. */
 export type Step =
   | { readonly kind: 'add-learner' | 'promote' | 'demote' | 'remove'; readonly member: MemberId }
-  /** This master is not in the desired placement. A desired member becomes master, and then removes the old master. */
+  /**
+   * The cluster map no longer assigns this partition to the current master. So leadership goes to an assigned member,
+   * `to`, which then removes the old master from the group.
+   */
   | { readonly kind: 'transfer-leadership'; readonly to: MemberId }
 
 /**
@@ -115,7 +118,7 @@ export function nextStep(view: StepView): Step | undefined {
       ? { kind: 'remove', member: lost }
       : undefined
   }
-  /** Whether a member that is not desired has to keep its replica, as a learner. */
+  /** Whether a member that is not in the partition's desired placement still has to keep its replica, as a learner. */
   const isSpare = (member: MemberId): boolean => {
     const desiredCount = desired.voters.length + desired.learners.length
     if (mayKeep(member) && desiredCount < replicaCount) return true

@@ -87,8 +87,9 @@ export interface ReplicaPlacement {
     nowMs: number
   ): readonly MemberId[]
   /**
-   * Returns a function that finds a member among `to` on which a new replica of the partition would probably never be
-   * complete. The coordinator would withdraw such a replica immediately.
+   * Returns a function that checks a planned move of a partition to the members `to`. That function returns a member
+   * whose new replica would probably never catch up, or undefined if there is none. The coordinator would cancel such a
+   * replica immediately.
    */
   createFeasibilityCheck(
     map: ClusterMap,
@@ -120,25 +121,34 @@ interface MergeAttempt {
   readonly nowMs: number
 }
 
-/** The coordinator's state for the plan in progress; reset for another plan, or when the plan is cancelled. */
+/**
+ * The coordinator's state for the plan (a change to the number of partitions) in progress. Reset when another plan
+ * begins, or when the plan is cancelled.
+ */
 interface PlanProgress {
   readonly epoch: Epoch
   readonly state: ScalePlan['state']
-  /** Number of remaining steps, and the time at which they are counted again. */
+  /**
+   * The number of splits, moves and merges that remain in the running plan. `countAtMs` is when they are counted again.
+   */
   stepsLeft: number
   countAtMs: number
-  /** The time at which the plan last made progress. */
+  /** The time at which the plan (the running change of the number of partitions) last made progress. */
   advancedMs: number
-  /** What the plan waits for, as text for operators. Empty if this has not been determined yet. */
+  /**
+   * What the scaling plan (a change of the number of partitions) waits for, as text for operators. Empty if this has
+   * not been determined yet.
+   */
   waitingFor: string
   readonly retries: Map<PlanStepKind, number>
 }
 
 /**
- * The coordinator's part in a plan. It splits partitions that have too many buckets (fixed parts of the key space). If
- * adjacent partitions have too few, it moves both to the same members and merges them. Finally it moves replicas to
- * where they belong. Every decision is recorded in the cluster map, so that the next coordinator can resume the plan.
- * Cancelling a plan takes steps too: they restore the old number of partitions.
+ * Executes a scaling plan, which changes the number of partitions. Runs on the coordinator (the node that decides on
+ * placement). It splits partitions that have too many buckets. If adjacent partitions have too few, it moves both to
+ * the same members and merges them. Finally it moves replicas to where they belong. Every decision is recorded in the
+ * cluster map, so that the next coordinator can resume the plan. If a plan is cancelled, further steps restore the old
+ * number of partitions.
  */
 export class ScalePlanExecutor {
   readonly #parts: ScalingParts
@@ -149,7 +159,7 @@ export class ScalePlanExecutor {
    * (map version) of the merge.
    */
   readonly #sealedMs = new Map<Epoch, number>()
-  /** For each partition whose merge was abandoned, when it may be sealed again. */
+  /** For each partition whose merge timed out and was abandoned: the backoff until the merge may be tried again. */
   readonly #retries = new Map<PartitionId, Backoff>()
   readonly #lagging: LaggingMemberTracker
 
@@ -160,7 +170,7 @@ export class ScalePlanExecutor {
     this.#stallMsMax = stallMsMax
   }
 
-  /** The next changes of the map for the running plan. */
+  /** Returns the next commands to apply to the cluster map for the scaling plan in progress. */
   nextCommands(map: ClusterMap, plan: ScalePlan, nowMs: number): readonly MapCommand[] {
     const progress = this.#updateProgress(map, plan, nowMs)
     progress.waitingFor = ''
@@ -183,7 +193,10 @@ export class ScalePlanExecutor {
     return commands
   }
 
-  /** The state kept for this plan, with its progress brought up to date. */
+  /**
+   * Updates and returns the progress record of the scaling plan. Starts a new record if the plan or its state has
+   * changed.
+   */
   #updateProgress(map: ClusterMap, plan: ScalePlan, nowMs: number): PlanProgress {
     if (this.#progress?.epoch !== plan.epoch) this.#lagging.reset()
     if (this.#progress?.epoch !== plan.epoch || this.#progress.state !== plan.state) {
@@ -210,10 +223,11 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * The placement changes that the coordinator would also make without a plan, except for two kinds:
-   * - Changes that need a member on which a plan that is being cancelled has given up (see `#isAwaited`). The plan
+   * Returns the replica moves that the coordinator would also make if no scaling plan were running, except for two
+   * kinds:
+   * - While the plan is being cancelled, moves to a member that it no longer waits for (see `#isAwaited`). The plan
    * would undo them immediately.
-   * - Changes to partitions that are being merged. The cluster map rejects them, and they could keep the command that
+   * - Moves of partitions that are being merged. The cluster map rejects them, and they could keep the command that
    * ends the merge from getting into the map's Raft log.
    */
   #placeReplicas(map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
@@ -259,8 +273,8 @@ export class ScalePlanExecutor {
     { progress, nowMs }: { readonly progress: PlanProgress; readonly nowMs: number }
   ): readonly MapCommand[] {
     const unsettled = this.#unsettled(map)
-    // Each command halves the largest partitions once. The next command waits until all partitions are settled, that
-    // is, until their masters have reported the desired replicas and buckets.
+    // Each `split` command halves the largest partitions once. The next one waits until all partitions are settled,
+    // that is, until their masters have reported the desired replicas and buckets.
     const largest = Math.max(...map.partitions.map(bucketCountOf))
     if (unsettled.length === 0)
       return [{ kind: 'split', partitionCount: Math.min(goal.partitionCount, (2 * BUCKET_COUNT) / largest) }]
@@ -276,9 +290,9 @@ export class ScalePlanExecutor {
       const infeasibleMemberOf = (members: readonly MemberId[]): MemberId | undefined =>
         findInfeasible(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
       const kept = placement.padWithVoters(map, partition, reachableOf(partition.replicas), nowMs)
-      // The partition may be in the middle of a move that replaces one of its voters. If the new member is dropped,
-      // `kept` falls back on the old voter, unless that voter is leaving or already removed. In that case the move is
-      // redirected to another member. The move is already in progress, so it is not throttled again.
+      // The partition may be in the middle of a move that replaces one of its voters. If the move's target is
+      // unreachable, the placement `kept` has the old voter instead, unless that voter is leaving or already removed.
+      // In that case the move is redirected to another member. It is already in progress, so it is not throttled again.
       const to =
         repairs === undefined || kept.length === partition.replicas.length
           ? kept
@@ -357,8 +371,8 @@ export class ScalePlanExecutor {
         continue
       }
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
-      // Do not place a replica that the repair at the top of this method would withdraw again. Otherwise the map would
-      // change hundreds of times a second (simulator, --scaling 4).
+      // Do not assign a replica to a member that cannot take it. The start of this method would undo the assignment,
+      // and the cluster map would change hundreds of times a second (simulator, --scaling 4).
       const infeasible = infeasibleMemberOf(target)
       if (infeasible !== undefined) {
         progress.waitingFor = `${nameOf(map, infeasible)} can take no replica: its disk is nearly full or cannot be read, or a master does not hear from it`
@@ -384,12 +398,14 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer
-   * replicas, those of the right one. A member is replaced if its new replica would be withdrawn immediately, or if the
-   * plan does not wait for it, or if another spreads the replicas over more zones. The replacement is preferably a
-   * member that already holds one of the two partitions. Dropping the member without a replacement would cost both
-   * partitions a replica. A partition with three replicas would then go from three voters to one, because only one of
-   * two replicas votes.
+   * Chooses the members that should hold both partitions before they are merged: the members of the left one, or of the
+   * right one if that has more replicas. A member is replaced by another in any of these cases:
+   * - Its new replica would be withdrawn immediately.
+   * - The scaling plan has stopped waiting for it.
+   * - Another member would spread the replicas over more zones.
+   * The replacement is preferably a member that already holds one of the two partitions. Dropping the member without a
+   * replacement would cost both partitions a replica. A partition with three replicas would then go from three voters
+   * to one, because only one of two replicas votes.
    */
   #chooseMergeMembers(
     map: ClusterMap,
@@ -411,17 +427,17 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * The next decision on an attempt to merge a partition into its left neighbour, or undefined if their masters have to
-   * act first.
+   * The coordinator's next cluster map command for merging the partition `right` into its left neighbour, or undefined
+   * if the partitions' masters have to act first.
    */
   #decide(map: ClusterMap, plan: ScalePlan, { right, left, progress, nowMs }: MergeAttempt): MapCommand | undefined {
     const { id: partition, merge, range } = right
     if (merge === undefined) return undefined
     const { epoch } = merge
     if (merge.sealedAt !== undefined) {
-      // The report must be based on a map that contains this merge. An older report might date from before the two
-      // partitions were split apart. The left one had the buckets of both then, so the merge would wrongly seem
-      // complete.
+      // The left partition's report counts only if it is based on a cluster map that contains this merge. An older
+      // report might date from before the two partitions were split apart. The left partition had the buckets of both
+      // then, so the merge would wrongly seem complete.
       const report = this.#parts.reports.of(left.id)
       const taken = report !== undefined && report.mapEpoch > epoch ? report.slice?.range.last : undefined
       return taken !== undefined && taken >= range.last ? { kind: 'merged', partition, epoch } : undefined
@@ -431,8 +447,9 @@ export class ScalePlanExecutor {
     this.#sealedMs.set(epoch, sinceMs)
     const reported = this.#parts.reports.of(partition)?.slice?.seal
     const seal = reported?.epoch === epoch ? reported : undefined
-    // A member that the plan has given up on might have recovered. So if it is present, it also gets some time to store
-    // the seal (the log entry that seals the partition), unless it is known to still have a problem.
+    // Before a merge, the replicas must confirm that they have stored the seal, the log entry that stops the partition
+    // from serving requests. A member that the scaling plan no longer waits for might have recovered. So if it is
+    // reachable, it also gets some time to confirm, unless it is known to still have a problem.
     const mayConfirm = (member: MemberId): boolean =>
       right.replicas.includes(member) &&
       this.#parts.availability.isPresent(member) &&
@@ -467,8 +484,9 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * Checks, before a partition is sealed, whether every member that the plan waits for is likely to store the seal.
-   * Returns undefined if so, and otherwise the blocker, as text for operators.
+   * Before a merge, a partition is closed for reads and writes by a log entry (the seal). Checks whether every member
+   * that the merge has to wait for is likely to store that entry. Returns undefined if so, and otherwise the obstacle,
+   * as text for operators.
    */
   #findBlocker(
     map: ClusterMap,
@@ -480,7 +498,8 @@ export class ScalePlanExecutor {
     for (const member of members) {
       if (!this.#isAwaited(map, plan, member, nowMs)) continue
       if (!this.#parts.availability.isPresent(member)) return `${nameOf(map, member)} cannot be reached`
-      // A plan that is being cancelled does not wait for an incomplete replica, which may never be completed.
+      // Wait for a replica that is still being copied only if the scaling plan is running. A plan that is being
+      // cancelled does not wait, because the copy may never complete.
       if (plan.state === 'running' && this.#parts.reports.of(partition.id)?.incomplete?.includes(member) === true)
         return `${nameOf(map, member)} does not have all data of partition ${map.partitions.findIndex(({ id }) => id === partition.id)} yet`
       const error = this.#lagging.findSealBlocker(map, partition, member)
@@ -490,10 +509,10 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * Filters `target`: keeps members that are present or expected back, and members whose part in moving these
-   * partitions is already done. If none are left, returns the current members of the first partition. If the
-   * configuration file dictates the placement, a running plan leaves no member out: it waits for all of them until it
-   * is cancelled.
+   * The members of `target` (the intended replica holders of `partitions`) that a scaling plan can count on: those that
+   * are up or expected back, and those that already have their intended replicas. If none are left, returns the current
+   * members of the first partition. If the configuration file dictates the placement, a running plan leaves no member
+   * out: it waits for all of them until it is cancelled.
    */
   #reachable(
     map: ClusterMap,
@@ -535,10 +554,10 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * Whether a plan that is being cancelled may end although a partition is not settled. It may if the partition has the
-   * right buckets, and the plan has given up on one of the partition's desired members. The coordinator then continues
-   * the move after the plan has ended. If the configuration file dictates the placement, the coordinator would not do
-   * that, so the result is false.
+   * Whether a resharding plan that is being cancelled may end although a partition's replicas are not all in place
+   * (settled). It may if the partition has the right buckets, and the plan has stopped waiting for one of the
+   * partition's desired members. The coordinator then continues the move after the plan has ended. If the configuration
+   * file dictates the placement, the coordinator would not do that, so the result is false.
    */
   #mayStayUnsettled(map: ClusterMap, plan: ScalePlan, { id, range, replicas }: MapPartition, nowMs: number): boolean {
     const slice = this.#parts.reports.of(id)?.slice
@@ -579,7 +598,8 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * Changes the desired placement of partitions to these members, once all members that get a new replica are present.
+   * Returns the cluster map commands that assign the replicas of `partitions` to the members in `target`. Waits until
+   * all members that would get a new replica are present.
    */
   #placeOn(
     map: ClusterMap,
@@ -605,7 +625,7 @@ export class ScalePlanExecutor {
     return map.partitions.filter((partition) => !this.#parts.reports.isSettled(partition))
   }
 
-  /** What is done next, as text for operators, if no problem is known. */
+  /** Describes, for operators, the next step that the scaling plan is waiting for. Used when no problem is known. */
   #nextStep(map: ClusterMap): string {
     for (const [position, { id, range, replicas, merge }] of map.partitions.entries()) {
       const report = this.#parts.reports.of(id)
@@ -620,7 +640,10 @@ export class ScalePlanExecutor {
     return 'the next change of the cluster map'
   }
 
-  /** The reason why partitions are unsettled, as text for operators. Empty if no problem is known. */
+  /**
+   * Explains, for operators, why the `unsettled` partitions have not reached their desired state yet. Empty if no
+   * problem is known.
+   */
   #whyUnsettled(map: ClusterMap, unsettled: readonly MapPartition[]): string {
     const stuck = unsettled.find((partition) => this.#parts.validator.isWithoutQuorum(partition))
     if (stuck !== undefined) return this.#parts.validator.describeLostQuorum(map, stuck)
@@ -638,7 +661,10 @@ export class ScalePlanExecutor {
     return `the master of partition ${map.partitions.indexOf(unreported)} has not reported yet`
   }
 
-  /** The remaining steps, computed from the masters' last reports on where the replicas are. */
+  /**
+   * The steps that are still needed to scale the cluster to `goal`, computed from the replica locations that the
+   * masters last reported.
+   */
   #steps(map: ClusterMap, goal: ClusterShape, nowMs: number): PlanStep[] {
     const current = map.partitions.map(({ id, range, replicas }): PlannedPartition => {
       const report = this.#parts.reports.of(id)
@@ -683,7 +709,7 @@ export class ScalePlanExecutor {
     }
   }
 
-  /** The plan that runs or ran last, and its progress, for operators. */
+  /** A report for operators on the scaling plan that is running or ran last, with its progress. */
   view(map: ClusterMap, nowMs: number): PlanView {
     const now = map.partitions.length
     const { plan } = map

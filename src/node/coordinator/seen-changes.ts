@@ -8,7 +8,10 @@ import type { Gateway } from '../requests/gateway.js'
 import { inParallel } from '../operations/bucket-requests.js'
 import type { CoordinatorClient } from './coordinator-client.js'
 
-/** How many partitions confirm a revocation concurrently. */
+/**
+ * When a token or node is revoked, each partition commits a log entry to confirm it. This many partitions do so
+ * concurrently.
+ */
 const CONFIRMING_COUNT_MAX = 64
 
 export interface SeenChangeParts {
@@ -24,10 +27,10 @@ export interface SeenChangeParts {
  * change in its own cluster map.
  */
 interface SeenChange<Command> {
-  /** Whether the response waits until every partition has confirmed the change. */
+  /** Whether the response to the client waits until every partition has confirmed this change of the cluster map. */
   readonly needsConfirmation: boolean
   commandFor(map: ClusterMap): Command | KvErrorDetail
-  /** Whether a map has the command's effect. */
+  /** Whether the cluster map `map` already shows the change that `command` makes. */
   isSeen(map: ClusterMap, command: Command): boolean
 }
 

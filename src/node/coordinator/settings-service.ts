@@ -13,13 +13,13 @@ import type { RpcReply, RpcRequest } from '../calls/rpc-dispatcher.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Coordinator } from './coordinator.js'
 
-/** How often to check whether a proposed decision is committed, in ms. */
+/** How often to check whether the proposed decision on a request to change a cluster setting is committed, in ms. */
 const RECHECK_MS = 20
 
 /**
- * A no-op command, for a log entry that only records requests to change settings. It finishes a plan (resharding) begun
- * in epoch 1 of the cluster map. No plan begins in that epoch, so the command has no effect in any version of this
- * software.
+ * A cluster map command that does nothing, for a log entry whose only purpose is to record requests to change settings.
+ * It says to finish the resharding that began in epoch 1 of the map. No resharding begins in that epoch, so no version
+ * of this software acts on it.
  */
 const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
 
@@ -36,7 +36,10 @@ export type SettingsResponse = RpcReply<'settings'>
 export class SettingsService {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
-  /** The decision that is proposed but not yet committed. The requesting node gets its response after the commit. */
+  /**
+   * The decision to accept or reject a change of a cluster setting, while it is proposed to the Raft log but not yet
+   * committed. The requesting node gets its response after the commit.
+   */
   #proposed: { readonly rejection: string; readonly callback: (response: SettingsResponse) => void } | undefined
   #nowMs = 0
 
@@ -60,8 +63,8 @@ export class SettingsService {
   }
 
   /**
-   * Responds with the cluster's settings. If the request contains a node's configuration file, first decides whether
-   * the file's edits change them.
+   * Handles a node's `settings` request to the coordinator, and responds with the cluster-wide settings. If the request
+   * contains the node's configuration file, first decides whether edits of that file change the settings.
    * @param from the requesting node, or undefined if it is this one
    * @param callback is called at most once. It is not called if this node cannot respond now
    */

@@ -22,8 +22,9 @@ export interface SpareReplicaPolicy {
 }
 
 /**
- * The rules for a partition's spare replicas, according to the cluster map. The system partition needs no spares: it
- * holds only the map, which can be recovered from any member.
+ * Returns the rules by which a partition keeps spare replicas: existing replicas outside its desired placement, which
+ * stay while that placement lists too few members. The system partition needs no spares: it holds only the cluster map,
+ * which can be recovered from any member.
  */
 export function spareReplicaPolicyOf(map: ClusterMap, partition: PartitionId): SpareReplicaPolicy {
   const placed = partition === SYSTEM_PARTITION ? undefined : partitionById(map, partition)
@@ -37,9 +38,9 @@ export function spareReplicaPolicyOf(map: ClusterMap, partition: PartitionId): S
 }
 
 /**
- * A Raft group's voters and learners, for comparison with the desired ones. Learners that only hold spare replicas are
- * left out: they stay for as long as the desired placement has too few replicas, and the group must still count as
- * matching that placement.
+ * A Raft group's voters and learners without its spare replicas, for comparison with the desired placement. Spares are
+ * extra learners that are kept while the desired placement has too few replicas. They must not make the group look
+ * misplaced.
  * @param lostCount how many members of `desired` do not count as replicas: they have stopped responding to the master,
  * and had no replica before they stopped
  */

@@ -6,8 +6,8 @@ import { changeAndAwaitMap } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
 /**
- * A hash that no token has. It is used to revoke a name that this node does not know, so that the coordinator decides
- * whether the token exists.
+ * A hash that no token has. It is sent in the request to revoke a token whose name this node does not know, so that the
+ * coordinator (the node that changes the cluster map) decides whether the token exists.
  */
 const NO_HASH = '0'.repeat(64)
 

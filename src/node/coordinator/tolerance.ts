@@ -37,10 +37,10 @@ export interface ToleranceView {
    */
   isPresent(member: MemberId): boolean
   /**
-   * The tolerance to assume for a partition whose master has not reported to this node. In a large cluster, masters
-   * report only to some nodes. If masters report to this node, the result is 0. Otherwise it is the tolerance that the
-   * coordinator (the master of the system partition) has computed from all reports, or undefined until the coordinator
-   * has sent that number.
+   * The failure tolerance (how many nodes may fail) to assume for a partition whose master has not reported to this
+   * node. In a large cluster, masters report only to some nodes. If this node is one of them, the result is 0.
+   * Otherwise it is the tolerance that the coordinator (the master of the system partition) has computed from all
+   * reports, or undefined until the coordinator has sent that number.
    */
   reported(): number | undefined
   /** The pairs of members that are connected only through a relay. */
@@ -75,8 +75,10 @@ export function failureTolerance(view: ToleranceView): number | undefined {
 export type NeededZones = readonly string[] | 'all'
 
 /**
- * For each zone, whether all its members may fail, by the same rules as `failureTolerance`. Empty without zones.
- * @param reported like `ToleranceView.reported`
+ * For each zone, whether the cluster tolerates the failure of all members in it, by the same rules as
+ * `failureTolerance`. Empty if no member has a zone.
+ * @param reported returns the coordinator's report of the zones whose failure is not tolerated, or undefined if there
+ * is none
  */
 export function zoneTolerance(view: ToleranceView, reported: () => NeededZones | undefined): ZoneReport[] {
   const { map } = view
@@ -98,8 +100,8 @@ export function zoneTolerance(view: ToleranceView, reported: () => NeededZones |
 }
 
 /**
- * Calls `visit` for each set of voters whose quorum is needed. `visit` gets the voters that work, and how many of them
- * may fail. That number is negative if the group has no quorum now.
+ * Calls `visit` for each set of Raft voters that must keep a quorum for the cluster to work. `visit` gets the voters
+ * that are working, and how many more of them may fail. That number is negative if the group has no quorum now.
  * @returns false if this node does not know the actual voters of some partition, and has used its desired voters
  * instead
  */
@@ -136,7 +138,8 @@ function visitQuorums(
     if (voters !== undefined) count(voters, worksIn(id), Number(lostHere.has(id)))
     else {
       isComplete = false
-      // Without a report, count the desired voters: this node notices a lost member before the coordinator reports it.
+      // The partition's actual voters were not reported, so use those that the cluster map wants it to have. This node
+      // can then still count a lost member before the coordinator reports it.
       count(rolesOf(desired).voters, (member) => isPresent(member) && !isFaulty(id, member))
     }
   }
@@ -165,8 +168,8 @@ export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'repl
  */
 export function masterlessCount(view: MastersView): number {
   const { map, replicas, reportOf, isPresent } = view
-  // `local` includes replicas that have lost their log. A master would remove such a replica from its group, so if the
-  // replica is still here, its partition probably has no master.
+  // This node's replicas by partition, including those whose log is damaged. A master would remove a damaged replica
+  // from its Raft group, so if the replica is still here, its partition probably has no master.
   const local = new Map(
     replicas
       .filter(({ failure, isDamaged }) => failure === undefined || isDamaged)
@@ -195,8 +198,8 @@ function isLedElsewhere(
   const { voters, learners, unavailable = [], receivedMs } = report
   if (spareOf(voters, (member) => isRunning(member) && !unavailable.includes(member)) < 0) return false
   if (!voters.includes(self) && !learners.includes(self)) return true
-  // A recent report proves that its sender is still the master. But a master starts to report every second only some
-  // seconds after it loses contact with a member. So if this replica has only just lost contact, no recent report can
-  // be expected yet, and an old one is enough.
+  // A recent report proves that its sender is still the partition's master. But a master sends frequent reports (one
+  // per second) only from a few seconds after it has lost contact with a member. So if this replica has only just lost
+  // contact with the master, no recent report can be expected yet, and an old one is accepted.
   return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - lastLeaderContactMs < ELECTION_MS_MAX
 }

@@ -41,8 +41,8 @@ export function countUnderReplicated({ map, toRepair, reportOf, isAwaited }: Und
     if (report === undefined) return true
     const desired = replicas.filter(isAwaited)
     const voters = report.voters.filter(isAwaited)
-    // A learner counts even if the map no longer places the partition on it, because it keeps its replica until the new
-    // replica is complete.
+    // A Raft learner counts as a replica even if the cluster map no longer assigns the partition to that member,
+    // because the member keeps its data until the replica that replaces it is complete.
     const learners = report.learners.filter(
       (member) => isAwaited(member) && !(hasJoined(member) && report.incomplete?.includes(member) === true)
     )
@@ -53,9 +53,9 @@ export function countUnderReplicated({ map, toRepair, reportOf, isAwaited }: Und
     // - Four members are desired (three voters and a learner) and a voter is gone. If the placement comes from the
     //   configuration file, the learner is not promoted to replace that voter. So two voters are enough.
     const voterCount = Math.min(rolesOf(desired).voters.length, rolesOf(replicas).voters.filter(isAwaited).length)
-    // One missing voter is acceptable if promoting its learner would make the number of voters even, and no voter is
-    // about to be removed. `nextStep` never makes that promotion, so the partition would count as under-replicated
-    // forever.
+    // Accept one missing voter if promoting that member from learner would make the number of voters even, and no voter
+    // is about to be removed. `nextStep` never makes such a promotion, so the partition would otherwise count as
+    // under-replicated forever.
     const isLearnerEnough =
       report.voters.length % 2 === 1 &&
       report.voters.every((member) => rolesOf(replicas).voters.includes(member)) &&

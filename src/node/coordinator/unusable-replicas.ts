@@ -11,9 +11,10 @@ export interface UnusableReplicaTimes {
 }
 
 /**
- * For each replica that is useless now, adds the time that has passed since the last call. For every other replica,
- * subtracts the same amount, so that a replica that fails again soon after each repair is noticed too.
- * @param known must not be used afterwards
+ * Updates how long each member's replica has been unusable. For the members in `useless`, adds the time since the last
+ * call. For all others, subtracts it instead of resetting the total, so that a replica that fails again soon after each
+ * repair is noticed too.
+ * @param known the result of the last call. It is modified, and must not be used afterwards
  * @param msMax the cap on each replica's total, in ms
  */
 export function addUnusableTime(

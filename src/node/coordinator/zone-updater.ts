@@ -3,7 +3,10 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { MapChangeProposer } from './map-change-proposer.js'
 
-/** The interval between requests to update this node's zones, in ms. Each request is retried for as long. */
+/**
+ * The interval between requests to the coordinator to update this node's zones in the cluster map, in ms. It is also
+ * the timeout of each request.
+ */
 const REQUEST_EVERY_MS = 2000
 
 /**

@@ -19,9 +19,9 @@ const CANCEL_TIMEOUT_MS = 1000
 const STOPPED: KvErrorDetail = { code: 'stopping' }
 const TOO_SLOW: KvErrorDetail = { code: 'read_timeout', reason: "the master's offers expired before they were claimed" }
 /**
- * After the master has offered an element to a blocked command, the command waits this many turns before claiming it,
- * so that an earlier disconnect of its client is noticed first. Sockets are polled between turns, and one with unread
- * data reports its close only at the second poll.
+ * After the master has offered an element to a blocked command, the command waits this many iterations of the main loop
+ * before it pops the element, so that an earlier disconnect of its client is noticed first. Sockets are polled between
+ * iterations, and one with unread data reports its close only at the second poll.
  */
 const CLAIM_DELAY_TURNS = 2
 
@@ -40,24 +40,25 @@ interface BlockedCommand {
   waiting: ClientRequest | undefined
   isCancelled: boolean
   /**
-   * The time since which every attempt to pop an offered element has reached the master too late. Undefined while its
-   * attempts are not late.
+   * The master offers a new element to a blocked command for a limited time. This is the time since which all of this
+   * command's attempts to pop such an element have arrived too late. Undefined while its attempts are not late.
    */
   lateSinceMs: number | undefined
 }
 
 /**
- * Executes `StoreApi.runBlocking`. A command waits at the master as a query, which changes nothing and holds no
- * sequence number. When the master wakes it, it is tried as an ordinary program. So an element is only taken for a
- * client that is still connected (`../replicas/DESIGN.md`, "Blocking commands").
+ * Executes blocking Redis commands such as `BLPOP` (`StoreApi.runBlocking`). A command waits at the partition's master
+ * as a read-only request, without a write sequence number. When the master reports that an element is available, this
+ * node sends the command as an ordinary write. So an element is only taken for a client that is still connected
+ * (`../replicas/DESIGN.md`, "Blocking commands").
  */
 export class BlockingCommandRunner {
   readonly #node: StoreContext
   readonly #programs: ProgramDispatcher
   readonly #all = new Map<BlockingRequest, BlockedCommand>()
   /**
-   * The commands to which the master has offered an element, oldest first, each with the turn in which it will claim
-   * that element.
+   * The blocking commands (such as `BLPOP`) for which the master has reserved an element, oldest first. `dueTurn` is
+   * the iteration of the main loop in which the command will be retried to take that element.
    */
   readonly #offered: Array<{ readonly blocked: BlockedCommand; readonly dueTurn: number }> = []
   #turnCount = 0
@@ -105,7 +106,10 @@ export class BlockingCommandRunner {
     return error
   }
 
-  /** Fails a blocked command with the error `stopping`, unless its pop is already in flight and finds an element. */
+  /**
+   * Cancels a blocked command such as `BLPOP`, which then fails with the error `stopping`. If the command's attempt to
+   * pop is already in flight and finds an element, the command succeeds instead.
+   */
   cancel(request: BlockingRequest): void {
     const blocked = this.#all.get(request)
     if (blocked === undefined || blocked.isCancelled) return
@@ -119,8 +123,8 @@ export class BlockingCommandRunner {
   }
 
   /**
-   * Runs the commands that are due to claim an element that the master has offered. To be called after a turn's inputs,
-   * which may cancel commands.
+   * Retries the blocking commands (such as `BLPOP`) for which the master has announced an available element, if their
+   * retry is due. To be called after the main loop has handled its pending inputs, because those may cancel commands.
    */
   sendClaims(): void {
     for (let next = this.#offered[0]; next !== undefined && next.dueTurn <= this.#turnCount; next = this.#offered[0]) {
@@ -131,8 +135,8 @@ export class BlockingCommandRunner {
   }
 
   /**
-   * Counts the turn, and requests another one if a command is waiting to claim an offered element. To be called at the
-   * end of each turn of the main loop.
+   * To be called at the end of each iteration (turn) of the main loop. Counts it, and schedules another one if a woken
+   * command, such as `BLPOP`, has yet to take its element.
    */
   endTurn(): void {
     this.#turnCount++
@@ -140,7 +144,8 @@ export class BlockingCommandRunner {
   }
 
   #acceptOffer(blocked: BlockedCommand): void {
-    // A stream read consumes nothing, so it need not wait to see whether its client has disconnected.
+    // A command that pops an element is delayed briefly, to notice first if its client has disconnected. A stream read
+    // removes nothing, so it runs at once.
     if (blocked.request.type === 'stream') this.#try(blocked)
     else this.#offered.push({ blocked, dueTurn: this.#turnCount + CLAIM_DELAY_TURNS })
   }
@@ -176,7 +181,7 @@ export class BlockingCommandRunner {
     const { gateway, turn } = this.#node
     const { bucket, options } = blocked
     const waitMs = Math.min(WAIT_MS_MAX, this.#leftMs(blocked))
-    // Rounded up to seconds, because the gateway keeps one list for each timeout in use.
+    // Rounded up to seconds, because the gateway keeps a separate list of pending requests for each distinct timeout.
     const timeoutMs = 1000 * Math.ceil((waitMs + options.timeoutMs) / 1000)
     const query = this.#query(blocked, waitMs, timeoutMs)
     blocked.waiting = gateway.query(
@@ -209,8 +214,9 @@ export class BlockingCommandRunner {
   }
 
   /**
-   * Continues a blocking command whose attempt found no element: it waits again, or times out.
-   * @param isExpected whether the master may be keeping the command's position in the wait queue
+   * Continues a blocking command (such as `BLPOP`) that found no element: it waits again, or times out.
+   * @param isExpected whether the master may expect this command to try again, and so keeps its position in the queue
+   * of blocked clients. If so, a timeout must remove the command from that queue
    */
   #resume(blocked: BlockedCommand, isExpected: boolean): void {
     if (blocked.isCancelled) return this.#fail(blocked, failure(STOPPED))
@@ -233,8 +239,8 @@ export class BlockingCommandRunner {
   }
 
   /**
-   * Withdraws the command from the master's wait queue. Otherwise the master would wait for it, and then consider this
-   * node stalled.
+   * Removes a blocked command from the master's wait queue. Otherwise the master would offer it an element, wait in
+   * vain for it to take the element, and then consider this node stalled.
    */
   #leaveQueue(blocked: BlockedCommand): void {
     const { gateway, turn } = this.#node

@@ -26,7 +26,10 @@ import type { ScanExecutor } from './scan-executor.js'
  * each of its parallel workers (lanes).
  */
 const COMMAND_COUNT_MAX = 64
-/** A clear by prefix divides its buckets among this many parallel workers (lanes), to keep several masters busy. */
+/**
+ * Deleting all keys with a prefix divides the buckets among this many parallel workers (lanes), to keep several masters
+ * busy.
+ */
 const LANE_COUNT = 4
 /**
  * How many keys each worker of a clear lists and deletes per page, starting at `min`. The number doubles while a page
@@ -36,12 +39,12 @@ const LANE_COUNT = 4
 const PAGE_KEY_COUNT = { min: 64, max: 2048 }
 const PAGE_TIMEOUT_SHARE = 1 / 8
 /**
- * Keys per block of deletions. Clients' writes wait behind one block. With keys of 1 KiB a block is still within
- * `BLOCK_SIZE_BYTES_MAX`.
+ * The number of keys that a clear deletes in one bulk write (block). Clients' writes have to wait while a block is
+ * applied. Even with keys of 1 KiB, a block stays within `BLOCK_SIZE_BYTES_MAX`.
  */
 const BLOCK_KEY_COUNT = 256
 
-/** One call of `StoreApi.clear` (`DESIGN.md`, "Clears and counts"). */
+/** Executes one call of `StoreApi.clear`, which deletes many keys at once (`DESIGN.md`, "Clears and counts"). */
 export class ClearOperation {
   readonly #node: StoreContext
   readonly #scans: ScanExecutor
@@ -142,8 +145,9 @@ export class ClearOperation {
   }
 
   /**
-   * One step of a clear: deletes the keys in `blocks` (the page that was listed last), and meanwhile lists the next
-   * page (`request`). Each step has the whole timeout, because the number of steps has no limit.
+   * Runs one step of deleting keys page by page: deletes the keys in `blocks`, which the previous step has listed, and
+   * meanwhile lists the next page (`request`). Each step gets the whole timeout, because the number of steps is
+   * unbounded.
    */
   #step(
     request: PageRequest | undefined,

@@ -7,11 +7,14 @@ import type { ClientRequest, CommandResponse } from '../requests/client-request.
 import type { StoreContext } from './bucket-requests.js'
 
 /**
- * The minimum number of concurrent calls for batching. With fewer, each is sent at once: waiting would cost more than a
- * batch saves.
+ * Client requests (calls) are combined into batches only if at least this many are concurrent. With fewer, each is sent
+ * at once: waiting would cost more than a batch saves.
  */
 const CONCURRENCY_MIN = 8
-/** The largest call that is batched, in bytes; larger ones gain little. This limits a batch to 256 KiB. */
+/**
+ * The largest client request (call) that is combined with others into a batch, in bytes; larger ones gain little. This
+ * limits a batch to 256 KiB.
+ */
 const CALL_BYTES_MAX = 2048
 /**
  * A batch is sent once this share of the expected calls has arrived: one call is expected from each client of the
@@ -19,12 +22,15 @@ const CALL_BYTES_MAX = 2048
  */
 const EXPECTED_SHARE = 0.9
 /**
- * New calls wait for the previous round of calls for at most this multiple of `commitDelayMsMax`, because that round
- * may be stuck.
+ * New Redis commands are held back until those sent before them (the previous round) complete, so that they can be
+ * batched. They wait for at most this multiple of `commitDelayMsMax`, because the earlier commands may be stuck.
  */
 const ROUND_DELAY_FACTOR = 5
 
-/** The calls that were sent since a queue was last flushed. */
+/**
+ * Counts the client calls that a batching queue has sent since it was last flushed: how many are in flight now, and the
+ * most that were in flight at once.
+ */
 interface Round {
   inFlightCount: number
   peakCount: number
@@ -45,16 +51,22 @@ interface Queue {
   /** When the first of `calls` arrived. */
   sinceMs: number
   /**
-   * How many calls the next batch waits for: the most calls that were in flight at once in the previous `Round` (one
-   * per client), plus those that were already queued when its last call ended.
+   * How many calls to wait for before the next batch is sent. It estimates the number of active clients: the peak of
+   * calls in flight since the previous flush, plus those that were already queued when the last of them ended.
    */
   expectedCount: number
 }
 
-/** Returns the function that converts the response to the next write that is sent through the gateway. */
+/**
+ * Creates the decoder for the next write to `bucket` that this node sends. The decoder converts that write's response
+ * to the replies of its Redis commands.
+ */
 type CreateDecoder = (bucket: Bucket) => (response: CommandResponse) => ProgramResponse
 
-/** Whether a write program can be batched: it must be small, and use no field that a batch cannot store per call. */
+/**
+ * Whether a program (a list of Redis commands) that writes can be batched with other clients' programs. It must be
+ * small, and use no option, such as scripts or permissions, that a batch cannot keep separately for each client.
+ */
 export const isBatchable = (program: Program): boolean =>
   program.scripts.length === 0 &&
   program.permissions === undefined &&
@@ -62,14 +74,17 @@ export const isBatchable = (program: Program): boolean =>
   program.replyBytesMax === undefined &&
   programBytes(program) <= CALL_BYTES_MAX
 
-/** Batches the small writes of concurrent clients into one program (`DESIGN.md`, "Batching"). */
+/**
+ * Combines small writes of concurrent clients into one batch of commands, which is executed as a single request
+ * (`DESIGN.md`, "Batching").
+ */
 export class CommandBatcher {
-  /** When `flush` has to be called at the latest, or Infinity. */
+  /** The time by which `flush` has to be called to send the batched commands, or Infinity. */
   nextDeadlineMs = Infinity
   readonly #node: StoreContext
   readonly #createDecoder: CreateDecoder
   readonly #queues = new Map<string, Queue>()
-  /** The queues that have calls or expect some. */
+  /** The batching queues that hold Redis commands, or expect more soon. */
   readonly #busy = new Set<Queue>()
 
   constructor(node: StoreContext, createDecoder: CreateDecoder) {
@@ -77,7 +92,10 @@ export class CommandBatcher {
     this.#createDecoder = createDecoder
   }
 
-  /** Adds a program, which must be `isBatchable`, to a batch for the Raft log. Call it before the turn's `flush`. */
+  /**
+   * Adds a client's program (a sequence of Redis commands), which must be `isBatchable`, to a batch for the Raft log.
+   * Must be called before `flush` in the same iteration of the main loop.
+   */
   add(program: Program, options: StoreOptions, callback: (result: ProgramResponse) => void): void {
     const { gateway, turn } = this.#node
     const decode = this.#createDecoder(program.bucket)
@@ -102,7 +120,10 @@ export class CommandBatcher {
     this.#busy.add(queue)
   }
 
-  /** Sends the batches that are due. To be called in every turn, before requests are routed. */
+  /**
+   * Sends the batches of Redis commands that are due. To be called in every iteration of the node's main loop, before
+   * requests are routed.
+   */
   flush(nowMs: number): void {
     this.nextDeadlineMs = Infinity
     if (this.#busy.size === 0) return
@@ -129,7 +150,7 @@ export class CommandBatcher {
     const roundEndMs = activeMs + ROUND_DELAY_FACTOR * delayMs
     if (first === undefined) return roundEndMs
     if (calls.length >= BATCH_CALL_COUNT_MAX) return 0
-    // Batching may use up at most an eighth of the timeout.
+    // A request may spend at most an eighth of its timeout waiting for a batch to fill.
     const latestMs = sinceMs + first.request.timeoutMs / 8
     if (round.inFlightCount > 0) return Math.min(latestMs, roundEndMs)
     return calls.length >= EXPECTED_SHARE * expectedCount
@@ -180,8 +201,8 @@ export class CommandBatcher {
   }
 
   /**
-   * Splits the response to a batch among its calls. A call that has certainly not run is sent again on its own, so that
-   * it gets its own error.
+   * Splits the response to a batch among the client requests (`calls`) that were combined into it. If the batch failed
+   * and certainly changed nothing, each request is sent again on its own, so that it gets its own error.
    */
   #distribute(calls: readonly Call[], result: ProgramResponse): void {
     const { gateway } = this.#node
@@ -204,8 +225,8 @@ export class CommandBatcher {
 }
 
 /**
- * Concatenates the calls into one program. A call that has ended keeps its position but adds no steps, so the output of
- * any attempt lines up with `calls`.
+ * Concatenates the Redis commands of several client requests (`calls`) into one program. A request that has already
+ * ended keeps its position but adds no commands, so that the output lines up with `calls` even on a retry.
  */
 function buildBatch(calls: readonly Call[]): Program {
   const { bucket, database, protocol, scripts } = calls[0]!.program

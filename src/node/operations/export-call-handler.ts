@@ -1,6 +1,6 @@
 /**
- * The client-facing side of a backup: makes a replica hold an export, and fetches its pages from the node that holds
- * it. Keeps nothing between calls.
+ * Handles a backup client's calls: makes a replica freeze its data as an export, and fetches pages of that export from
+ * the replica's node. Keeps no state between calls.
  */
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
@@ -14,7 +14,7 @@ import type { Gateway } from '../requests/gateway.js'
 import { failure, checkMapKnown } from './bucket-requests.js'
 import type { ExportRegistry } from './exports/export-registry.js'
 
-/** The most pages that are being fetched at once. Each may have about 2 MiB. */
+/** The most pages of backup data that this node fetches at once. Each may have about 2 MiB. */
 const FETCHING_COUNT_MAX = 16
 /**
  * An export's id: `<cluster id>.<member that holds it>.<number>`. Any node of that cluster can route it; other clusters
@@ -29,7 +29,10 @@ type ExportCallback = (response: ExportResponse) => void
 
 const gone = (reason: string): ExportResponse => failure({ code: 'export_gone', reason })
 
-/** Executes `StoreApi.export`. */
+/**
+ * Serves `StoreApi.export`, with which a backup opens point-in-time snapshots of partitions and reads them page by
+ * page.
+ */
 export class ExportCallHandler {
   readonly #node: ClusterContext
   readonly #gateway: Gateway

@@ -7,9 +7,9 @@ import { ownProgram } from './program-dispatcher.js'
  * found none, `busy` otherwise.
  */
 const CHECK_EVERY_MS = { idle: 1000, busy: 10 } as const
-/** The number of tree records of deleted collections that one garbage collection program reads. */
+/** The number of B+tree records of deleted Redis collections that one garbage collection request reads. */
 const COLLECT_COUNT = 128
-/** The maximum number of garbage collection programs that are in flight at once. */
+/** The maximum number of internal requests in flight that remove the leftover records of deleted Redis collections. */
 const ROUND_COUNT_MAX = 8
 const TIMEOUT_MS = 5000
 
@@ -23,8 +23,8 @@ export class GarbageCollector {
   #isBusy = false
   #inFlightCount = 0
   /**
-   * How many batches of garbage collection programs were sent so far. Used to rotate through the buckets and databases
-   * that have garbage, so that a failure in one of them does not hold up the others.
+   * How many batches of requests to remove deleted collections' records were sent so far. Used to rotate through the
+   * buckets and databases that have such records, so that a failure in one does not hold up the others.
    */
   #roundCount = 0
 
@@ -33,7 +33,8 @@ export class GarbageCollector {
   }
 
   /**
-   * When the collector has to run next. An idle collector needs no timer: membership and heartbeats cause enough turns.
+   * When the garbage collector for deleted collections has to run next. While idle, it needs no timer, because
+   * membership probes and heartbeats run the main loop often enough.
    */
   get nextDeadlineMs(): number {
     return this.#isBusy && this.#inFlightCount === 0 ? this.#checkAtMs : Infinity

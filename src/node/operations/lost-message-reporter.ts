@@ -7,23 +7,24 @@ import { OWN_TIMEOUT_MS, ownProgram } from './program-dispatcher.js'
 const RETRY_MS = 500
 
 /**
- * Tells Pub/Sub subscribers that they may have missed messages (a gap) when a program ends with an unknown outcome,
- * because its messages are never published. Such a program may still commit after the subscribers have reloaded. So a
- * second gap follows once a fence is committed: an empty program that raises the session's floor above it
- * (`../pubsub/DESIGN.md`, "Gaps").
+ * If a batch of Redis commands (a program) ends with an unknown outcome, its `PUBLISH` messages are never delivered.
+ * This class then tells subscribers that they may have missed messages (a gap). The program may still commit after they
+ * have reloaded their data. So they are told again once a fence has committed: an empty program that keeps the earlier
+ * one from committing later (`../pubsub/DESIGN.md`, "Gaps").
  */
 export class LostMessageReporter {
   nextDeadlineMs = Infinity
   readonly #node: StoreContext
   readonly #reportLoss: () => void
   /**
-   * For each bucket with programs of unknown outcome, the value that this node's session floor (its lowest pending
-   * sequence number) has to reach. Once that floor is in the log, those programs can no longer commit.
+   * For each bucket with Redis scripts or transactions of unknown outcome: a write sequence number above theirs. Each
+   * write of this node carries its lowest pending sequence number (its floor). Once a floor of at least this number is
+   * in the Raft log, those scripts and transactions can no longer commit.
    */
   readonly #floors = new Map<Bucket, number>()
   /**
-   * The partitions with a fence in flight: an empty program that keeps earlier ones of unknown outcome from committing
-   * later.
+   * The partitions with a fence in flight. A fence is an empty write: once it is committed, earlier scripts or
+   * transactions whose outcome is unknown can no longer commit.
    */
   readonly #inFlight = new Set<PartitionId>()
 
@@ -32,7 +33,10 @@ export class LostMessageReporter {
     this.#reportLoss = reportLoss
   }
 
-  /** To be called when a program that may have published Pub/Sub messages ends with an unknown outcome. */
+  /**
+   * To be called when a Redis script or transaction that may have published Pub/Sub messages ends with an unknown
+   * outcome. Subscribers are then told that they may have missed messages.
+   */
   add(bucket: Bucket): void {
     if (this.#floors.size === 0) this.#reportLoss()
     this.#floors.set(bucket, this.#node.gateway.nextSequence)

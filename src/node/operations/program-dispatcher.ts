@@ -20,13 +20,18 @@ import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from './transact.js'
 
 /**
- * Once a partition retains this many bytes of program outputs for this node, the node acknowledges them so that they
- * can be dropped.
+ * A partition keeps the replies to this node's Redis commands, in case the commands are retried. Once it keeps this
+ * many bytes, the node acknowledges the replies so that they can be dropped.
  */
 const UNCONFIRMED_BYTES_MAX = 128 * 1024
-/** The memory overhead of a retained output, in bytes. */
+/**
+ * The memory overhead, in bytes, of the replies to one request, which a partition keeps in case the request is retried.
+ */
 const OUTPUT_OVERHEAD_BYTES = 32
-/** The timeout, in ms, of a program that the node sends for its own housekeeping (`ownProgram`). */
+/**
+ * The timeout, in ms, of an internal request that the node sends for its own housekeeping, such as garbage collection
+ * (`ownProgram`).
+ */
 export const OWN_TIMEOUT_MS = 5000
 
 interface KeptOutput {
@@ -34,7 +39,10 @@ interface KeptOutput {
   readonly bytes: number
 }
 
-/** The hash bucket of the keys of a program's step. A step without keys can run in any bucket. */
+/**
+ * The hash bucket of the keys that one step of a program (one command or `MULTI` transaction) accesses. A step without
+ * keys can run in any bucket.
+ */
 export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>
   bucketOf(bytesOf(step?.tag ?? ''), database)
 
@@ -47,13 +55,16 @@ export const ownProgram = (bucket: Bucket, database: number): Program => ({
   scripts: []
 })
 
-/** Executes `StoreApi.run`: sends a program to its partition, as a read or as a write. */
+/**
+ * Executes `StoreApi.run`: sends a program (a list of Redis commands) to the partition that holds its keys, as a read
+ * or as a write.
+ */
 export class ProgramDispatcher {
   readonly batcher: CommandBatcher
   readonly #node: StoreContext
   /**
-   * For each partition, the program outputs that this node has received but not acknowledged yet. The partition retains
-   * them until then.
+   * For each partition, the replies to Redis commands that this node has received but not acknowledged yet. The
+   * partition keeps them until then, in case the commands are retried.
    */
   readonly #unconfirmed = new Map<PartitionId, { readonly outputs: KeptOutput[]; bytes: number }>()
 
@@ -91,8 +102,8 @@ export class ProgramDispatcher {
     const excess = validateSize(full)
     if (excess !== undefined) return callback(failure(excess))
     if (isWrite || request.isOrdered !== true) return this.#sendWithoutScripts(full, isWrite, options, callback)
-    // An ordered read goes through the Raft log. If its reply is too long for the log, it is run again as a plain read,
-    // outside the log.
+    // A read with `isOrdered` goes through the Raft log, so that it runs after the blocked commands that earlier writes
+    // have woken. If its reply is too long for the log, it is run again as a plain read, outside the log.
     this.#sendWithoutScripts({ ...full, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
       if (first.kind === 'ran' && first.stop?.kind === 'full' && first.replies.length === 0)
         this.#sendWithoutScripts(full, false, options, callback)
@@ -142,8 +153,8 @@ export class ProgramDispatcher {
   }
 
   /**
-   * Returns the function that converts the response to the next write that is sent through the gateway. Must be called
-   * right before that write, because it captures the write's sequence number.
+   * Returns a function that converts a write's response to a `ProgramResponse`. It is for the very next write sent
+   * through the gateway, and must be created right before that write, because it captures the write's sequence number.
    */
   #createDecoder(bucket: Bucket): (response: CommandResponse) => ProgramResponse {
     const { nextSequence: sequence, floor } = this.#node.gateway
@@ -159,11 +170,11 @@ export class ProgramDispatcher {
   }
 
   /**
-   * Counts a program output that the partition retains for retries, and acknowledges the outputs once they reach
-   * `UNCONFIRMED_BYTES_MAX`. Normally the partition drops an output when this node's floor (its lowest pending sequence
-   * number, logged with each write) passes that program. But a write that waits for another partition holds the floor
-   * back, and the last outputs would stay until the next write.
-   * @param loggedFloor the program was logged with at least this floor
+   * A partition retains the output of each batch of Redis commands (program), in case this node retries it. This method
+   * tracks those outputs, and acknowledges them explicitly once they total `UNCONFIRMED_BYTES_MAX`. Normally they are
+   * acknowledged by the floor that is logged with each write: this node's lowest pending sequence number. But a write
+   * that waits for another partition holds the floor back, and the last outputs would stay until the next write.
+   * @param loggedFloor a lower bound of the floor that was logged with this program
    */
   #recordOutput(bucket: Bucket, output: KeptOutput, loggedFloor: number): void {
     const { cluster, gateway, turn } = this.#node

@@ -13,13 +13,14 @@ import { ProgramStateReader } from '../replicas/proposals/program-state-reader.j
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 
 /**
- * The reads of one turn have a budget in bytes. Each work unit that a program spends (`WorkMeter`) counts as this many
- * bytes.
+ * Each iteration of the main loop serves reads only up to a budget in bytes. Read-only Redis commands are also charged
+ * for their processor time: this many bytes per unit of `WorkMeter`, which is about 1 µs.
  */
 const BYTES_PER_WORK = 128
 
 /**
- * Runs a read-only program on the replica's state, and responds to `work`.
+ * Runs a read-only program (a list of Redis commands) on the replica's state, and responds to the pending request
+ * `work`.
  * @throws {DiskError | DecodeError}
  */
 export function readProgram(
@@ -52,7 +53,8 @@ export function readProgram(
 }
 
 /**
- * Responds to a blocking command's wait query: ready if one of its keys exists with a revision above `after`.
+ * Responds to the query with which a blocking command, such as `XREAD`, waits for data. The result is "ready" if one of
+ * the query's keys exists with a revision above `after`.
  * @throws {DiskError | DecodeError}
  */
 export function endWait({ machine }: RequestQueue, work: PendingRead, { database, keys, after }: WaitQuery): void {

@@ -14,7 +14,7 @@ import type { Page, PageRequest } from './scan-page.js'
 /** An error message shows this many characters of a cursor. */
 const SHOWN_LENGTH_MAX = 80
 
-/** Executes `StoreApi.scan` (`DESIGN.md`, "Scans"). */
+/** Serves `StoreApi.scan`, which lists keys page by page (`DESIGN.md`, "Scans"). */
 export class ScanExecutor {
   readonly #node: StoreContext
 
@@ -85,7 +85,7 @@ export class ScanExecutor {
   }
 }
 
-/** The first page of a scan. The request's cursor is not examined. */
+/** Builds the request for the first page of a scan. Any cursor in `request` is ignored. */
 export function firstPageOf(request: ScanRequest): PageRequest {
   const { database, reverse, order, withValues, limit } = request
   const span = spanOf(request)

@@ -21,7 +21,10 @@ const QUERY_COUNT_MAX = 16
  * returned a partial result. A slow page is returned early, at half of its timeout.
  */
 const QUICK_ROUNDS_MAX = 64
-/** How many large values are fetched at a time. Together they fit into the page, unless they have grown meanwhile. */
+/**
+ * How many large values of a scan's result page are fetched concurrently. Together they fit into the page's size limit,
+ * unless they have grown since their keys were listed.
+ */
 const LOAD_COUNT_MAX = 64
 
 export interface PageRequest {
@@ -76,7 +79,7 @@ export class ScanPageCollector {
   }
 
   /**
-   * Runs one round of queries to the partitions, for the scan order `bytes`, which merges their keys into one sorted
+   * For a scan in byte order: sends the next batch of queries to the partitions, and merges their keys into one sorted
    * page.
    */
   #merge(merge: PageMerge<BucketRange>): void {
@@ -111,8 +114,8 @@ export class ScanPageCollector {
   }
 
   /**
-   * Gathers a page for the scan order `any`, which goes bucket by bucket. Queries the partition that owns the scan's
-   * current bucket.
+   * Collects a page for a scan with the order `any`, which reads one bucket after another instead of sorting the keys.
+   * Queries the partition that owns the scan's current bucket.
    */
   #walk(keys: FoundKey[], { bucket, after }: ScanPosition, bytesMax: number): void {
     const {
@@ -174,8 +177,9 @@ export class ScanPageCollector {
   }
 
   /**
-   * Gets the large values of the keys that have made it into the page. A key that is gone by then is left out. The page
-   * ends early if half of its time is over, or its values have grown too much.
+   * Fetches the large values of the keys in a scan page, which the scan itself did not read. A key that has been
+   * deleted since is left out. The page ends early once half of the request's timeout has passed, or if the values have
+   * grown too much since the scan.
    */
   #load(keys: readonly FoundKey[], next: ScanPosition | undefined): void {
     const loaded: Array<FoundKey | undefined> = [...keys]

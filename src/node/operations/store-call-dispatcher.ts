@@ -12,7 +12,7 @@ import { ScanExecutor } from './scan-executor.js'
 import { transact, tryFastPath } from './transact.js'
 import { writeBlock } from './write-block.js'
 
-/** Passes each call of `StoreApi` to the part that executes it. */
+/** Routes each call of `StoreApi`, such as a transaction or a scan, to the component that executes it. */
 export class StoreCallDispatcher {
   readonly blocked: BlockingCommandRunner
   readonly lostMessages: LostMessageReporter

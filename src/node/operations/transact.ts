@@ -12,16 +12,16 @@ import type { StoreContext } from './bucket-requests.js'
 import { checkMapKnown } from './bucket-requests.js'
 
 /**
- * How long a client should wait if a partition has no capacity for its idempotency key. Records expire all the time,
- * each after ten minutes.
+ * The retry delay to tell a client if a partition has no space left to record its idempotency key. Space is freed
+ * continuously, because each such record expires after ten minutes.
  */
 const IDEMPOTENCY_RETRY_SECONDS = 10
 const NO_REVISION = toRevision(0)
 const SET_RESULTS: readonly OperationResult[] = [{ kind: 'set', created: false }]
 
 /**
- * Executes a transaction as a plain get, set or delete (`StoreOptions.allowsFastPath`). To be called before the turn's
- * requests are routed.
+ * Executes a transaction as a plain get, set or delete (`StoreOptions.allowsFastPath`). To be called before the current
+ * iteration of the main loop routes its requests.
  * @returns false if the transaction does not qualify, and nothing was done
  */
 export function tryFastPath(
@@ -36,7 +36,7 @@ export function tryFastPath(
   if (options.allowsFastPath !== true || !isPlain || only === undefined || !isTextKey(only.key)) return false
   const onResponse = (response: KvResponse): void => {
     if (response.kind !== 'failed') callback(toCommitted(response))
-    // The key holds a collection, whose type, revision and expiry only a transaction returns.
+    // The key holds a collection. A plain get cannot return its type, revision and expiry, so retry as a transaction.
     else if (response.detail.code === 'wrong_type') transact(node, transaction, options, callback)
     else callback(response)
   }

@@ -19,7 +19,10 @@ import type { StoreContext } from './bucket-requests.js'
 import { ownProgram } from './program-dispatcher.js'
 import { failureOf } from './transact.js'
 
-/** Executes `StoreApi.writeBlock`. Only here are the keys hashed: replicas trust the bucket that a block declares. */
+/**
+ * Executes `StoreApi.writeBlock`, a bulk write of keys of one bucket. This is the only place where the keys are hashed
+ * to verify their bucket: replicas trust the bucket that the block declares.
+ */
 export function writeBlock(
   { cluster, gateway, turn }: StoreContext,
   block: Block,
@@ -31,7 +34,8 @@ export function writeBlock(
   const [bucket, database] = [blockBucket(block), databaseOfParts(block)]
   gateway.command(
     bucket,
-    // Collections are written by a program instead of a plain block, because only the master can build their B+trees.
+    // A bulk write (block) of Redis collections is sent as a `program`, which the master executes before logging the
+    // result, because only the master can build their B+trees.
     database === undefined
       ? { op: 'block', block }
       : { op: 'program', program: { ...ownProgram(bucket, database), block } },

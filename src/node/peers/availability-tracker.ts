@@ -20,10 +20,13 @@ export class AvailabilityTracker {
   readonly #health: MemberHealth
   readonly #replaceAfterMs: number
   readonly #flapDetector: FlapDetector
-  /** When this node began to watch the members. Undefined while it is isolated or its disk hangs. */
+  /**
+   * When this node began to track which members are absent. Undefined while it is isolated or its disk hangs, because
+   * it cannot judge others then.
+   */
   #watchingSinceMs: number | undefined
 
-  /** @param replaceAfterMs how long a member can be absent before it is no longer awaited, in ms */
+  /** @param replaceAfterMs how long a member may be absent before it is no longer expected to return, in ms */
   constructor(health: MemberHealth, replaceAfterMs: number) {
     this.#health = health
     this.#replaceAfterMs = replaceAfterMs
@@ -71,8 +74,9 @@ export class AvailabilityTracker {
   }
 
   /**
-   * How long a member has been gone, in ms, as far as this node knows. If the member is absent again and again, its
-   * earlier absences count too. Returns 0 if it is present and still awaited.
+   * How long a member has been gone, in ms, as far as this node knows. If the member is absent again and again
+   * (flapping), its earlier absences count too. Returns 0 for a present member, unless it has exceeded the limit on
+   * flapping.
    */
   goneMs(member: MemberId, nowMs: number): number {
     const owedMs = this.#flapDetector.owedMs(member)

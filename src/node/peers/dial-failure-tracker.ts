@@ -13,8 +13,8 @@ const ON_DEMAND_FORGET_MS = 60_000
 
 interface Failures {
   /**
-   * The member's generation (start count) when the attempts failed. After the member restarts, these failures no longer
-   * count.
+   * The member's generation (start count) when the dials to it failed. After the member restarts, these failures no
+   * longer count.
    */
   readonly generation: Generation
   readonly firstMs: number

@@ -40,9 +40,12 @@ export class DuplicateClusterDetector {
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #peers: PeerManager
-  /** Sightings of other clusters' nodes, by peer id. At most `SIGHTING_COUNT_MAX`. */
+  /** Nodes of other clusters that this node has seen, by peer id. At most `SIGHTING_COUNT_MAX`. */
   readonly #seen = new Map<PeerId, Seen>()
-  /** The members at whose addresses another node responds, each with the time at which to identify that node. */
+  /**
+   * Members whose addresses now lead to a different node, possibly of another cluster. Each maps to the time at which
+   * to dial those addresses and find out which node it is.
+   */
   readonly #displaced = new Map<PeerId, number>()
   #roundAtMs = 0
 
@@ -72,14 +75,14 @@ export class DuplicateClusterDetector {
     const { cluster, options, transport } = this.#node
     if (clusterId === undefined || clusterName !== cluster.map?.clusterName || cluster.entry.isRevoked(peer)) return
     const dialled = multiaddrs.filter((multiaddr) => transport.peerAt(multiaddr) === peer)
-    // Without a secret anyone can connect, so an invite-only cluster trusts only the sightings of peers that it has
-    // dialled itself.
+    // Without a secret anyone can connect and claim to be from another cluster. So an invite-only cluster believes that
+    // only of peers that this node has dialled itself, or that were seen before.
     if (options.hasSecret !== true && isClosed(cluster.map) && dialled.length === 0 && !this.#seen.has(peer)) return
     const addresses = [...new Set([...dialled, ...multiaddrs])].slice(0, SIGHTING_ADDRESS_COUNT_MAX)
     this.#take({ peer, clusterId, name, multiaddrs: addresses, memberCount, seenMs: nowMs })
   }
 
-  /** Merges the sightings that another member has reported. */
+  /** Records the nodes of other clusters that another member reports to have seen. */
   recordSightings(sightings: readonly Sighting[], nowMs: number): void {
     for (const { agoMs, ...sighting } of sightings)
       if (agoMs < FORWARDED_AGE_MS_MAX && sighting.clusterId !== this.#node.cluster.clusterId)
@@ -89,8 +92,8 @@ export class DuplicateClusterDetector {
   #take(seen: Seen): void {
     const known = this.#seen.get(seen.peer)
     if (known === undefined ? this.#seen.size >= SIGHTING_COUNT_MAX : known.seenMs > seen.seenMs) return
-    // Ignore a peer that now names a different cluster, so that it cannot fill the log. A disk never changes its
-    // cluster.
+    // Ignore a peer that now claims a different cluster than before, so that it cannot flood this node's log with
+    // warnings. A real node's disk never changes its cluster.
     if (known !== undefined && known.clusterId !== seen.clusterId) return
     if (!this.#has(seen.clusterId)) this.#warn(seen)
     if (known === undefined) this.#roundAtMs = 0
@@ -143,8 +146,8 @@ export class DuplicateClusterDetector {
   }
 
   /**
-   * Dials a member's addresses to identify the node there, unless it is this node, is connected, or was already
-   * sighted.
+   * Dials a member's addresses, to find out whether a node of another cluster is listening there. Skips this node's own
+   * addresses, those of connected peers, and those at which such a node was already found.
    */
   #examine(member: PeerId): void {
     const { transport, effects } = this.#node
@@ -161,8 +164,8 @@ export class DuplicateClusterDetector {
   #renew(seen: Seen, nowMs: number): void {
     const { transport, effects, log } = this.#node
     const { peer, clusterId, multiaddrs, seenMs } = seen
-    // An open connection counts as a fresh sighting. Even if it is dead, `HandshakeManager` closes it within half a
-    // minute.
+    // While a connection to the other cluster's node is open, count that node as just seen. A dead connection cannot
+    // mislead for long: `HandshakeManager` closes it within half a minute.
     if (transport.isConnected(peer)) seen.seenMs = nowMs
     else if (nowMs - seenMs >= EXPIRES_MS) {
       this.#seen.delete(peer)

@@ -1,7 +1,10 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { ReplicaFaults } from '../../../protocols/cluster/index.js'
 
-/** A member repeats its report every second. Without one for this many ms, its replicas count as intact again. */
+/**
+ * A member with faulty replicas reports them every second. After this many ms without a report, its replicas count as
+ * intact again.
+ */
 const FORGET_MS = 5000
 
 /** Tracks the replicas that their members, including this node, report as faulty. */

@@ -8,8 +8,8 @@ import type { NodeTuning } from '../../ports/index.js'
  */
 const TOLERATED_BEATS = 1
 /**
- * An unfit node becomes fit again by running without delays. Each ms of earlier delay ("lost time") takes this many ms
- * to make up for.
+ * A node whose disk or event loop has had long delays counts as unfit to be a master. To become fit again, it must run
+ * without delays for this many ms per ms of accumulated delay.
  */
 const PROOF_FACTOR = 10
 /**
@@ -18,8 +18,8 @@ const PROOF_FACTOR = 10
  */
 const REMEMBERED_TIMEOUTS = 6
 /**
- * For this many election timeouts after startup, late turns do not count: the node is busy reading its disk and
- * connecting to all peers.
+ * For this many election timeouts after startup, delays of the main loop do not count against the node's fitness to be
+ * a master: the node is busy reading its disk and connecting to all peers.
  */
 const START_TIMEOUTS = 5
 
@@ -35,10 +35,13 @@ export class FitnessMonitor {
   readonly #limitMs: number
   #lateCountsFromMs: number
   #nowMs: number
-  /** The latest time at which the next turn should begin. */
+  /** The latest time at which the next iteration of the node's main loop should begin. */
   #dueMs = Infinity
   readonly #lost: LeakyCounter
-  /** The time at which a delay was last counted. */
+  /**
+   * The time at which a delay of this node was last added to `#lost`, the counter of time that the node has lost to
+   * delays.
+   */
   #lostAtMs = -Infinity
   #isSound = true
 
@@ -59,9 +62,10 @@ export class FitnessMonitor {
   }
 
   /**
-   * To be called when a turn of the main loop ends. `dueMs` is the time by which the next turn should begin.
-   * @param excusedUntilMs lateness before this time is ignored: it is due to a client's long-running program, which
-   * would delay any master
+   * To be called when an iteration of the main loop ends. `dueMs` is the time by which the next one should begin; any
+   * later start counts as a delay.
+   * @param excusedUntilMs delays before this time are ignored: they are due to a client's long-running Redis commands,
+   * which would delay any master
    */
   expect(dueMs: number, excusedUntilMs = 0): void {
     if (excusedUntilMs > this.#lateCountsFromMs) this.#lateCountsFromMs = excusedUntilMs
@@ -69,7 +73,8 @@ export class FitnessMonitor {
   }
 
   /**
-   * To be called when a turn of the main loop begins. Counts by how much the turn and the disk flush are late.
+   * To be called at the start of each iteration (turn) of the node's main loop. Records by how much this iteration and
+   * the disk flush in progress are overdue.
    * @param flushDueMs the time by which the flush in progress should have ended, or Infinity if no flush is in progress
    */
   turn(flushDueMs: number, nowMs: number): void {
@@ -77,8 +82,8 @@ export class FitnessMonitor {
     this.#nowMs = nowMs
     const isLate = nowMs > this.#dueMs + this.#toleratedMs
     const lostSinceMs = Math.min(isLate ? this.#dueMs : Infinity, flushDueMs) + this.#toleratedMs
-    // A late turn soon after startup does not count. Nor does a flush that seems late in such a turn: it may have ended
-    // on time, with no turn running to notice.
+    // Soon after startup, an event loop turn that starts late does not count as a sign of a slow node. Nor does a disk
+    // flush that seems late in such a turn: it may have ended on time, with no turn running to notice.
     const isCounted = !isLate || nowMs >= this.#lateCountsFromMs
     if (nowMs > lostSinceMs && isCounted) {
       this.#lost.add(nowMs, Math.max(beforeMs, lostSinceMs))

@@ -5,7 +5,10 @@ import type { FitnessMonitor } from './fitness-monitor.js'
 /** Milliseconds between the test writes that show whether a slow disk has recovered. */
 const PROVE_DISK_EVERY_MS = 500
 
-/** Tells the Raft groups whether this node is fast enough to be a leader, and tests a disk that was too slow. */
+/**
+ * Tells the Raft groups whether this node is fast enough to be a leader. While it is not, this class flushes the disk
+ * regularly, to detect when the disk is fast again.
+ */
 export class FitnessReporter {
   readonly #node: ClusterContext
   readonly #monitor: FitnessMonitor
@@ -31,7 +34,8 @@ export class FitnessReporter {
       )
     if (fitness === 'fit' && !isDraining) log.info('this node has kept up for a while, and takes masterships again')
     this.#fitness = fitness
-    // A draining node reports itself as `recovering`, so that masters do not count on its replicas (`nextStep`).
+    // A node that is draining before a shutdown reports the fitness `recovering` even if it is fit, so that masters do
+    // not count on its replicas when they plan moves (`nextStep`).
     replicas.setFitness(fitness === 'fit' && isDraining ? 'recovering' : fitness, nowMs)
     if (fitness === 'fit' || nowMs < this.#proveDiskAtMs) return
     this.#proveDiskAtMs = nowMs + PROVE_DISK_EVERY_MS

@@ -23,9 +23,11 @@ interface Known {
   /** The newest generation (start count) that this node has seen for the member. */
   readonly generation: Generation | undefined
   readonly isAbsent: boolean
-  /** The time from which the newest process has run for long enough to count as present. */
+  /**
+   * The time from which the member's newest process has been running long enough for the member to count as present.
+   */
   readonly steadyAtMs: number
-  /** How long the member was absent, less what it has since made up for by being present. */
+  /** The member's accumulated absence time. It grows while the member is absent, and shrinks while it is present. */
   readonly owed: LeakyCounter
   /** The number of absences since the member had last made up for all its absence by being present (`owed` was 0). */
   readonly count: number
@@ -41,7 +43,10 @@ export class FlapDetector {
   readonly #known = new Map<MemberId, Known>()
   #updatedMs: number | undefined
 
-  /** @param owedMsMax the cap on the absence time that a member must make up for by being present */
+  /**
+   * @param owedMsMax the cap, in ms, on each member's counter of absence time, which grows while the member is absent
+   * and shrinks while it is present
+   */
   constructor(owedMsMax: number) {
     this.#owedMsMax = owedMsMax
   }
@@ -97,8 +102,8 @@ export class FlapDetector {
   }
 
   /**
-   * Milliseconds of absence that a member has not made up for by presence. Always 0 if it has been absent fewer than
-   * `FLAPPING_COUNT` times.
+   * How many ms of a flapping member's downtime have not been offset by later uptime yet. Always 0 if the member has
+   * been down fewer than `FLAPPING_COUNT` times.
    */
   owedMs(member: MemberId): number {
     const known = this.#known.get(member)

@@ -5,7 +5,7 @@ import type { MemberId } from '../../base/index.js'
  * urgent: most disks recover sooner, and the Raft groups that this node leads elect new leaders within seconds anyway.
  */
 const REPORT_AFTER_MS = 10_000
-/** Milliseconds between two reports of a node whose disk hangs. */
+/** While this node's disk hangs, it reports that to other nodes at this interval, in ms. */
 const REPORT_EVERY_MS = 1000
 /** A member's disk counts as working again once the member has not reported it as hanging for this many ms. */
 const FORGET_MS = 5000

@@ -16,14 +16,14 @@ const DIAL_EVERY_MS = 1000
 const DIAL_AT_START_MS = 200
 const START_MS = 10_000
 /**
- * During discovery, a DNS name or the LAN is resolved again this many ms after the last result. After startup,
- * `RESOLVE_EVERY_MS` applies instead.
+ * While the node is starting up, it looks for seed addresses again (by DNS or on the LAN) this many ms after the last
+ * result. Later, `RESOLVE_EVERY_MS` applies instead.
  */
 const RESOLVE_AT_START_MS = 500
 const RESOLVE_EVERY_MS = 2000
 /**
- * Timer slack in ms: once `START_MS` has passed, a dial may be this late. So an idle node need not wake up only to
- * dial: it can dial when something else wakes it.
+ * After the node's first `START_MS` of running, a scheduled dial may be this many ms late. So an idle node need not
+ * wake up only to dial: it can dial when something else wakes it.
  */
 const TIMER_SLACK_MS = 1000
 /**
@@ -56,15 +56,15 @@ export class PeerDiscovery {
   /** The addresses that this node had when it last met a peer of its cluster. Another node may have them now. */
   ownAddresses: readonly Multiaddr[]
   /**
-   * Whether the last attempt stripped the peer ids from the addresses, so that its dials accepted whichever peer
-   * responded.
+   * Whether the last attempt to dial missing nodes left the peer ids out of the addresses, so that each dial accepted
+   * whichever peer responded.
    */
   #acceptsAnyPeer = false
   readonly #startedMs: number
   #dialAtMs: number
   /** The earliest time of the next attempt to find members whose addresses are unknown. */
   #dialForUnknownAtMs = -Infinity
-  /** `#dialJoinAddresses` does nothing before this time. */
+  /** The earliest time at which `#dialJoinAddresses` may next dial the configured addresses of the cluster to join. */
   #dialJoinAtMs = -Infinity
 
   constructor(
@@ -116,12 +116,12 @@ export class PeerDiscovery {
   }
 
   /**
-   * Dials configured nodes that are not connected. Also resolves the sources, and dials other known addresses, in any
-   * of these cases:
+   * Dials configured nodes that are not connected. In any of the following cases, it also looks for peers by DNS or on
+   * the LAN, and dials other known addresses:
    * - No peer of the cluster is connected.
    * - At least half of the members are absent.
    * - The cluster map lists a member that this node has never heard of. That member may have restarted without knowing
-   *   any other node.
+   * any other node.
    */
   #dialMissing(nowMs: number): void {
     const { cluster, effects } = this.#node
@@ -161,10 +161,10 @@ export class PeerDiscovery {
   }
 
   /**
-   * While a member is absent, dials those addresses of the sources that belong to no known member. An operator may have
-   * given the member's new address there. Names and the LAN are queried even if all are present, because they may list
-   * the nodes of a second cluster, which must not stay unnoticed. Large clusters skip this, because all their nodes
-   * would keep dialling the same few addresses.
+   * While a member is absent, dials the join addresses (given directly, or found by DNS or mDNS) that belong to no
+   * known member. An operator may have given the member's new address there. DNS and mDNS are queried even if all
+   * members are present, because they may list the nodes of a second cluster, which must not stay unnoticed. Large
+   * clusters skip this, because all their nodes would keep dialling the same few addresses.
    */
   #dialJoinAddresses(nowMs: number): void {
     const {
@@ -176,8 +176,9 @@ export class PeerDiscovery {
     const isAnyAbsent = map?.members.some(
       ({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))
     )
-    // If the cluster was bootstrapped with `expect`, dial the seeds even if no member is absent. All nodes may name the
-    // same seed node, which may have restarted without its disk and know no peers.
+    // If this node was started with the `expect` setting, dial the seed addresses even if no member is absent. All
+    // nodes may list the same seed node. If that node has restarted without its disk, it knows no peers, and can only
+    // rejoin if others dial it.
     const isAlike = this.#options.origin.kind === 'expecting'
     if (isAnyAbsent !== true && !this.sources.canChange && !isAlike) return
     this.sources.resolve(RESOLVE_EVERY_MS, nowMs)

@@ -101,8 +101,8 @@ export class PeerManager implements PeerHealth {
    */
   #unsignedLogAt = 1
   /**
-   * For each peer whose ping is not acked yet, the ping's `requestedMs`: its request for a clock reading. This node
-   * needs that value to build the clock reading in its ack.
+   * For each peer whose ping is not acked yet, the ping's `requestedMs` field. With that field the peer requests a
+   * reading of this node's clock, and this node needs its value to build the reading in the ack.
    */
   readonly #requestedMs = new Map<PeerId, number>()
 
@@ -193,9 +193,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Whether a member's process is definitely running. Membership takes seconds to notice a killed process. So in a full
-   * mesh, the member also has to be connected to this node, or other nodes must have reached the member since the
-   * connection ended.
+   * Whether a member's process is definitely running. SWIM takes seconds to notice a killed process. So in a cluster in
+   * which all nodes are connected to each other, the member also has to be connected to this node, or other nodes must
+   * have reached it since the connection ended.
    */
   isRunning(member: MemberId): boolean {
     const { cluster } = this.#node
@@ -361,12 +361,12 @@ export class PeerManager implements PeerHealth {
     }
     if (this.#hangUpAtMs.size > 0) this.#hangUp(nowMs)
     if (nowMs >= this.#checkAtMs) {
-      // this check has no deadline of its own: `tick` is called at least once a second anyway
+      // This periodic check needs no timer: `tick` is called at least once a second anyway.
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
       this.#membership.updateSelf({ multiaddrs: addressesToTell(this.#node.transport.multiaddrs()) }, nowMs)
       for (const peer of this.#deadConnections.unresponsivePeers(nowMs)) {
-        // `probeNow` returns false if the peer has just responded to a probe. Keep that connection: the peer may simply
-        // have had nothing more to send.
+        // Do not close the connection if `probeNow` returns false, which means that the peer has just responded to a
+        // probe. The peer may simply have had nothing more to send.
         if (!this.#membership.probeNow(peer, nowMs)) continue
         if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#deadConnections.countCheck(peer, nowMs))
           this.#node.effects.emit({ kind: 'hang-up', peer })
@@ -497,7 +497,8 @@ export class PeerManager implements PeerHealth {
    */
   #search(): void {
     const { cluster, transport, effects } = this.#node
-    // A member without replicas skips DHT searches, which would leave its record on other nodes for two days.
+    // A member without replicas skips DHT searches. A search also publishes a DHT provider record for it, which other
+    // nodes would keep for two days.
     if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.emit({ kind: 'discover', rendezvous: cluster.clusterId })
@@ -548,8 +549,8 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Stores a peer's record again, after a change in what is known about its disk. Does nothing if `Membership` does not
-   * list the peer.
+   * Writes what this node knows about a peer to the disk again, after it has learned something new about the peer's
+   * disk. Does nothing if `Membership` does not list the peer.
    */
   remember(peer: PeerId): void {
     const view = this.#membership.get(peer)

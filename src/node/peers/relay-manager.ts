@@ -10,7 +10,9 @@ const CHECK_EVERY_MS = 500
 const RESERVED_MS = 30_000
 /** While a member stays out of reach, other relays are tried after this many ms: longer than a dial takes to fail. */
 const ROTATE_EVERY_MS = 5000
-/** A node repeats the report on its relayed connections after this many ms, in case it was lost. */
+/**
+ * A node's report of which members it reaches only through relays is repeated after this many ms, in case it was lost.
+ */
 const REPEAT_MS = 10_000
 /**
  * A member's report on its relayed connections expires after this many ms, because the message that withdraws it is
@@ -21,13 +23,18 @@ const REPORT_EXPIRES_MS = 2.5 * REPEAT_MS
 /** Two members that have no direct route to each other. */
 export interface RelayedPair {
   readonly members: readonly [MemberId, MemberId]
-  /** The relay that connects them. Undefined while they look for another one. */
+  /**
+   * The member that relays the connection between the two `members`. Undefined while they are looking for a new relay.
+   */
   readonly relay: MemberId | undefined
   /** The running members that both members of the pair reach directly, and that could therefore relay for them. */
   readonly possibleRelays: readonly MemberId[]
 }
 
-/** How many arbitrary nodes may fail while every pair keeps a relay. Infinity if there is no pair. */
+/**
+ * How many arbitrary nodes may fail while each of the `pairs` (two members that cannot connect directly) still has a
+ * node to relay between them. Infinity if `pairs` is empty.
+ */
 export const spareRelays = (pairs: readonly RelayedPair[]): number =>
   pairs.reduce((lowest, { possibleRelays }) => Math.min(lowest, Math.max(0, possibleRelays.length - 1)), Infinity)
 
@@ -125,7 +132,8 @@ export class RelayManager {
     const open = direct.filter((member) => !inUse.includes(member) && !this.#reports.has(member))
     const others = direct.filter((member) => !inUse.includes(member) && this.#reports.has(member))
     const ranked = [...inUse, ...open, ...others]
-    // The best-ranked relays are exempt from rotation, so that it does not break working connections.
+    // While other candidate relays are tried in rotation, always keep the best-ranked ones (those in use come first),
+    // so that working connections are not broken.
     const kept = turn === undefined ? ranked : ranked.slice(0, Math.min(Math.max(1, inUse.length), RELAYS_MAX - 1))
     const rest = ranked.slice(kept.length)
     const from = ((turn ?? 0) * (RELAYS_MAX - kept.length)) % Math.max(1, rest.length)
@@ -148,8 +156,8 @@ export class RelayManager {
     const text = report.relayed.length === 0 ? '' : JSON.stringify(report)
     if (text === this.#sent.text && (text === '' || nowMs - this.#sent.atMs < REPEAT_MS)) return
     this.#sent = { text, atMs: nowMs }
-    // The report also goes to the relays. They do not count relayed traffic as frames, and would close the connection
-    // as idle.
+    // Send the report to this node's relays too. A relay does not count relayed traffic as activity, and would
+    // otherwise close its connection to this node as idle.
     for (const peer of new Set([...this.#peers.audience(), ...this.#relays])) this.#node.outbox.cluster(peer, report)
   }
 }

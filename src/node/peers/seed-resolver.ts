@@ -5,8 +5,8 @@ import type { AddressSource, Resolution } from '../../ports/index.js'
 import type { ClusterContext } from './cluster-context.js'
 
 /**
- * A source's resolution and a dial's failure stay valid for this many ms. During discovery, both are refreshed much
- * sooner.
+ * For how many ms the result of resolving a seed (a DNS name or mDNS) stays valid, and likewise a failed dial. While
+ * the node is looking for its cluster, both are retried much sooner.
  */
 const RESULT_VALID_MS = 20_000
 /**
@@ -14,10 +14,12 @@ const RESULT_VALID_MS = 20_000
  * balancer, which leads to another node the next time.
  */
 const SELF_AGAIN_MS = 5000
-/** A message for operators lists at most this many addresses of one seed source. */
+/**
+ * A message for operators lists at most this many of the seed addresses that one DNS name or LAN discovery returned.
+ */
 const SHOWN_MAX = 8
 
-/** An address that a source has given, and what this node knows about it now. */
+/** A seed address (given directly, resolved from DNS, or found on the LAN), and what this node knows about it now. */
 export type DiscoveredAddress = { readonly multiaddr: Multiaddr } & (
   | /** No dial has ended lately, or the peer that responded has disconnected since. */ { readonly state: 'untried' }
   | { readonly state: 'failed'; readonly reason: string }
@@ -31,33 +33,40 @@ export type DiscoveredAddress = { readonly multiaddr: Multiaddr } & (
  * node has no cluster.
  */
 export interface Discovery {
-  /** The sources that were not resolved recently, or whose last resolution failed. */
+  /**
+   * The sources of peer addresses (such as DNS names) that were not resolved recently, or whose last resolution failed.
+   */
   readonly unresolved: readonly AddressSource[]
   readonly addresses: readonly DiscoveredAddress[]
 }
 
 interface Source {
   readonly source: AddressSource
-  /** Whether the source has to be resolved. False for a literal IP address. */
+  /** Whether this source of peer addresses has to be resolved, by DNS or mDNS. False for a literal IP address. */
   readonly needsResolution: boolean
   multiaddrs: readonly Multiaddr[]
   /** The time of the last resolution; -Infinity if there was none, or it failed. */
   resolvedMs: number
-  /** When the source was last queried; Infinity while that query is in flight. */
+  /**
+   * When this source of seed addresses (such as a DNS name) was last queried; Infinity while that query is in flight.
+   */
   queriedMs: number
 }
 
-/** `HOST:PORT`, which is shorter than the multiaddr. */
+/** Formats an IP multiaddr as `HOST:PORT`, which is shorter. */
 const shortText = (multiaddr: Multiaddr): string =>
   multiaddr.replace(/^\/ip4\/(.+?)\/tcp\/(\d+).*/, '$1:$2').replace(/^\/ip6\/(.+?)\/tcp\/(\d+).*/, '[$1]:$2')
 
-/** Resolves the entries of `join` and the LAN to addresses, and tracks the outcome of the dials to them. */
+/**
+ * Finds the addresses of seed nodes, by resolving the entries of the `join` setting and by mDNS on the LAN. Tracks the
+ * outcome of the dials to these addresses.
+ */
 export class SeedResolver {
   readonly #node: ClusterContext
   readonly #sources: readonly Source[]
-  /** The last failed dial of each address that a source lists now. */
+  /** The last failed dial of each current seed address (given directly, resolved from DNS, or found on the LAN). */
   readonly #failures = new Map<Multiaddr, { readonly reason: string; readonly atMs: number }>()
-  /** Whether there is a name or the LAN among the sources, so that their addresses can change. */
+  /** Whether the seed addresses can change, because some come from a DNS name or from discovery on the LAN. */
   readonly canChange: boolean
 
   constructor(node: ClusterContext) {
@@ -99,7 +108,10 @@ export class SeedResolver {
     )
   }
 
-  /** Resolves each source that has no query in flight, and was last queried at least `everyMs` ago. */
+  /**
+   * Starts to resolve each source of peer addresses (a DNS name or mDNS) that has no query in flight, and was last
+   * queried at least `everyMs` ago.
+   */
   resolve(everyMs: number, nowMs: number): void {
     for (const each of this.#sources) {
       if (nowMs - each.queriedMs < everyMs) continue
@@ -108,7 +120,10 @@ export class SeedResolver {
     }
   }
 
-  /** Records a source's resolution, and returns the addresses that are new and worth a dial. */
+  /**
+   * Records the result of resolving a DNS name or of an mDNS query, and returns the addresses that are new and worth
+   * dialling.
+   */
   onResolved(source: AddressSource, { multiaddrs, error }: Resolution, nowMs: number): Multiaddr[] {
     const queried = this.#sources.find((each) => each.source === source)
     if (queried === undefined) return []

@@ -81,7 +81,7 @@ export type KeysBoot = PartitionBoot & { readonly slice: Slice }
 export interface BootState {
   /** How many times this node has started, including this start. The number is not durable yet. */
   readonly generation: Generation
-  /** The number of the newest batch on the disk. */
+  /** The sequence number of the last write batch that reached this node's disk. */
   readonly durableBatch: BatchNumber
   /** The node's own record, written by an earlier process, or undefined if the disk is new. */
   readonly node: NodeRecord | undefined
@@ -102,8 +102,8 @@ export interface BootState {
    */
   readonly sides: Sides
   /**
-   * Snapshots that an earlier process left unfinished: for each partition, the buckets whose other side (see `sides`)
-   * has to be emptied.
+   * Snapshot installations that an earlier process left unfinished. For each partition: the buckets whose inactive
+   * storage area (see `sides`) still holds leftover data, and has to be emptied.
    */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
   readonly history: WatchHistoryLoader
@@ -171,8 +171,8 @@ class PartitionLoader {
   }
 
   /**
-   * Decodes a log record, and keeps only the payloads that the group needs in memory. This relies on the state's
-   * records being loaded before those of the log.
+   * Decodes a disk record of Raft log entries, and drops the payloads that the Raft group does not need in memory. That
+   * depends on the applied index, so the replica's state must be loaded before its log.
    */
   logRecordOf(first: LogIndex, value: Uint8Array): FoundLogRecord {
     const entries = decodeLogRecord(logKey(this.#partition, first), value)
@@ -195,9 +195,9 @@ class PartitionLoader {
     const { first = 0, damage } = this.logRecords[at] ?? {}
     if (damage === undefined) return undefined
     const { state, appliedIndex } = this
-    // `last` is an upper bound on the index of the damaged record's last entry. If the record begins with an applied
-    // entry, it was written no later than the stored state. So it cannot go beyond the last log index recorded in that
-    // state.
+    // A log record on disk holds several entries. `last` is an upper bound on the index of the damaged record's last
+    // entry. If the record begins with an applied entry, it was written no later than the state machine's stored state,
+    // and so cannot go beyond the last log index recorded in that state.
     const last = Math.min((this.logRecords[at + 1]?.first ?? Infinity) - 1, state?.log?.lastIndex ?? Infinity)
     const isContained = first <= appliedIndex && last <= appliedIndex
     if (
@@ -330,7 +330,7 @@ class PartitionLoader {
   }
 }
 
-/** The loaders of all partitions. */
+/** One `PartitionLoader` per partition. Each collects that partition's disk records at startup. */
 class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
   load(meta: MetaKey & { partition: PartitionId }, { key, value, damage: found }: RangeEntry): void {
     const loader = this.get(meta.partition) ?? new PartitionLoader(meta.partition)
@@ -375,7 +375,10 @@ export function loadBoot(
   return beginBoot(records, knownClusterVersion).finish()
 }
 
-/** Like `loadBoot`, but the logs may follow in chunks, so that they are never in memory all at once. */
+/**
+ * Begins to decode the node's startup state from its disk records. Unlike with `loadBoot`, the Raft logs may be passed
+ * to the returned loader in chunks, so that they are never in memory all at once.
+ */
 export function beginBoot(
   records: readonly DiskEntry[],
   knownClusterVersion: number = CLUSTER_VERSION_KNOWN
@@ -531,11 +534,11 @@ export function claimDisk(
     generation: boot.generation,
     clusterId: before?.clusterId,
     memberId: before?.memberId,
-    // Lease promises of the previous process may still be valid. `OwnNodeRecord` lowers `promiseMs` once they have
-    // expired.
+    // `promiseMs` is how long this node's replicas promise a leader not to elect another one. Longer promises of the
+    // previous process may still be valid, so keep the maximum. `OwnNodeRecord` lowers it once they have expired.
     promiseMs: Math.max(before?.promiseMs ?? 0, promiseMsOf(tuning)),
-    // The lineage, a list of random marks, distinguishes a disk from its copies. Each start adds a mark, unless the
-    // previous process on this disk was never accepted by a cluster member.
+    // The lineage is a list of random numbers (marks) that distinguishes a disk from its copies. Each start adds a
+    // mark, unless the previous process on this disk was never accepted by a cluster member.
     lineage:
       before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,
     unrecognisedSince: before?.unrecognisedSince ?? boot.durableBatch,

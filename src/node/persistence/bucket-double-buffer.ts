@@ -81,8 +81,8 @@ export class BucketDoubleBuffer {
   }
 
   /**
-   * Begins a draft: a snapshot that is staged in the inactive side (storage area) of these buckets. That side has to be
-   * empty.
+   * Begins to stage an incoming snapshot for these buckets. Each bucket has two storage areas on disk, and the snapshot
+   * is written to the one that does not hold the current data. That area must be empty.
    */
   begin(partition: PartitionId, range: BucketRange): void {
     assert(this.isFree(range) && !this.#drafts.has(partition), 'a draft begins on an empty side')
@@ -113,12 +113,12 @@ export class BucketDoubleBuffer {
   }
 
   /**
-   * Deletes what is in the inactive side (storage area) of the partition's buckets: an abandoned snapshot, or the data
-   * that a snapshot has replaced.
+   * Deletes the inactive copy of the partition's buckets. Each bucket has two storage areas, and the inactive one holds
+   * an abandoned snapshot, or the data that a snapshot has replaced.
    */
   drop(partition: PartitionId): void {
-    // Flush the current disk batch before deleting, because that batch may still add records to the draft, or change
-    // which side is active.
+    // Flush the current disk batch before deleting. That batch may still add records of the abandoned snapshot, or
+    // change which of the buckets' two storage areas is active.
     this.#parts.commit.afterUrgentFlush(() => {
       this.#clear(partition, 0)
     })
@@ -151,7 +151,10 @@ export class BucketDoubleBuffer {
     })
   }
 
-  /** The storage key ranges of the inactive side of the buckets in which the partition stages a snapshot. */
+  /**
+   * The disk key ranges into which the partition writes an incoming snapshot, or none if it is not receiving one. Each
+   * bucket has two key ranges on disk, and these are the ones that do not hold the current data.
+   */
   #others(partition: PartitionId): readonly KeyRange[] {
     const range = this.#drafts.get(partition)
     return range === undefined
@@ -162,7 +165,10 @@ export class BucketDoubleBuffer {
         )
   }
 
-  /** The key ranges that the disk holds for a partition, with their approximate sizes. */
+  /**
+   * The disk key ranges that store a partition's buckets. The partition's `sizeBytes` is divided among the ranges in
+   * proportion to their key counts.
+   */
   usesOf({ range, keyCounts }: Slice, sizeBytes: number): readonly DiskUse[] {
     const countOf = (first: number, last: number): number =>
       keyCounts.slice(first - range.first, last + 1 - range.first).reduce((sum, count) => sum + count, 0)

@@ -25,7 +25,10 @@ const PAGE = { countMax: 512, bytesMax: 512 * 1024, reverse: false, headsSuffice
 interface Filter {
   readonly database: number
   readonly bucket: Bucket
-  /** The prefix that `recordText` gives to all keys of the database generation that the filter covers. */
+  /**
+   * The prefix that all record keys covered by this Bloom filter have in their text form (`recordText`). It includes
+   * the database's generation, which changes when the database is cleared.
+   */
   readonly prefix: string
   readonly keys: KeyBloomFilter
   readonly capacity: number
@@ -47,7 +50,7 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
   readonly #node: { readonly ranges: Pick<RangeReader, 'freeze' | 'read'> }
   /** The maximum number of keys that all Bloom filters together may have capacity for. */
   readonly #capacityMax: number
-  /** The Bloom filter of each database, oldest first. */
+  /** The Bloom filters by database number, in the order in which they were created. */
   readonly #filters = new Map<number, Filter>()
   /**
    * For each database, how many disk reads have found no key while it had no Bloom filter. The count is reset at each
@@ -112,8 +115,8 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
   }
 
   /**
-   * Begins to build a database's Bloom filter, if enough reads have missed to justify one. Not to be called while a log
-   * entry is being applied.
+   * Begins to build a database's Bloom filter, if enough reads of nonexistent keys have occurred to justify one. Must
+   * not be called while a log entry is being applied.
    */
   buildNext(): void {
     const candidate = this.#candidate
@@ -139,7 +142,10 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
     this.#scan(filter, state, range, keyCount)
   }
 
-  /** Registers a filter for all further writes, evicting the oldest filters to make room. */
+  /**
+   * Registers a Bloom filter, so that the keys of all further writes to its database are added to it. Evicts the oldest
+   * filters to make room.
+   */
   #register(filter: Filter): void {
     this.#filters.delete(filter.database)
     this.#filters.set(filter.database, filter)
@@ -148,7 +154,10 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
       if ((total += capacity) > this.#capacityMax) this.#filters.delete(database)
   }
 
-  /** Adds the keys of a range, page by page. The filter is used only if exactly `expectedCount` are found. */
+  /**
+   * Reads the keys in `range` from disk, page by page, and adds them to the Bloom filter. The filter is discarded
+   * unless exactly `expectedCount` keys are found.
+   */
   #scan(filter: Filter, state: FrozenState, range: RecordRange, expectedCount: number): void {
     const { database, bucket, keys } = filter
     this.#node.ranges.read(

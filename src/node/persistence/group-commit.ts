@@ -105,7 +105,7 @@ export class GroupCommit {
     return this.#durable
   }
 
-  /** The number of the batch that `put` and `delete` add to. */
+  /** The number of the disk batch that is still collecting writes: the one that `put` and `delete` add to. */
   get gathering(): BatchNumber {
     return this.#gathering.number
   }
@@ -207,13 +207,16 @@ export class GroupCommit {
 
   /**
    * The latest time at which `flush` has to be called. It is Infinity if there is nothing to flush. It is also Infinity
-   * during a flush, since the end of the flush requests a turn anyway.
+   * during a flush, since the end of the flush wakes the node's main loop anyway.
    */
   get nextDeadlineMs(): number {
     return this.#flushing === undefined ? this.#gathering.sinceMs + this.#lazyFlushMs : Infinity
   }
 
-  /** Starts a flush at the end of a turn, if something is due to be written and no flush is in progress. */
+  /**
+   * Starts a disk flush, if something is due to be written and no flush is in progress. Called at the end of each
+   * iteration of the node's main loop.
+   */
   flush(nowMs: number): void {
     const gathering = this.#gathering
     if (this.#failure !== undefined) return
@@ -237,7 +240,7 @@ export class GroupCommit {
     return sinceMs !== Infinity && (isUrgent || this.#isExpedited || nowMs >= sinceMs + this.#lazyFlushMs)
   }
 
-  /** Closes the gathering batch, and begins the next one. */
+  /** Closes the disk batch that is gathering writes, and begins the next one. Returns the closed batch. */
   #close(): Batch {
     const batch = this.#gathering
     for (const write of batch.atClose) write()
@@ -257,7 +260,7 @@ export class GroupCommit {
     return batch
   }
 
-  /** Called in a turn after a flush has ended. Releases the actions that waited for it. */
+  /** Called by the node's main loop after a disk flush has ended. Releases the actions that waited for the flush. */
   complete(error: DiskError | undefined): void {
     const batch = this.#flushing
     if (batch === undefined) {

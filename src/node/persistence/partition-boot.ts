@@ -7,14 +7,17 @@ import type { LogEntry, LoggedConfiguration } from '../../../protocols/replicati
 import type { LogRecordSpan } from './raft-log-store.js'
 
 /**
- * The widest gap in a log, in entries, that is assumed to come from damaged records and is filled with empty entries. A
- * salvaged log ends before a wider gap.
+ * When a damaged log is salvaged for a recovery, a gap of up to this many entries is assumed to come from damaged
+ * records, and is filled with empty entries. At a wider gap, the log is cut off.
  */
 const GAP_COUNT_MAX = 2 ** 20
 
 /** The records of one partition on a node's disk when the process starts. */
 export interface PartitionBoot {
-  /** `configuration` is undefined if the disk contains none. The group then still has its initial configuration. */
+  /**
+   * The stored state of the partition's Raft group. Its `configuration` is undefined if the disk contains none. The
+   * group then still has its initial configuration.
+   */
   readonly group: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }
   readonly records: readonly LogRecordSpan[]
   readonly revision: Revision
@@ -101,8 +104,8 @@ export interface DamagedBoot {
 }
 
 /**
- * Rebuilds a damaged log for the recovery from a lost quorum. The new log starts at `applied`, and unreadable gaps are
- * filled with empty entries.
+ * Builds a usable Raft log from the readable entries of a damaged one, for the recovery from a lost quorum. The new log
+ * starts at `applied`, and unreadable entries are replaced with no-op entries.
  * @param found the replica's state as read at startup. It has the readable entries; its other fields may not match the
  * log
  */
@@ -125,11 +128,12 @@ export function buildSalvage(found: PartitionBoot, applied: LogPosition, staleKe
     hardState: { term, vote: undefined, commitIndex: applied.index },
     logStart: applied,
     entries,
-    // Keep the replica from voting until the recovery has replaced this log, which differs from the one that the group
-    // knows.
+    // Keep the replica from voting until the recovery from quorum loss has replaced this salvaged log, because it
+    // differs from the log that the other members believe this replica has.
     voteFloor: toLogIndex(last.index + 1)
   }
-  // Cap each log record's span at the log's last index, so that the recovery deletes all the records.
+  // Each stored log record holds a range of entries. Cap that range at the log's last index, so that the recovery from
+  // quorum loss deletes all of these records.
   const records = found.records.map((span) => ({ ...span, last: toLogIndex(Math.min(span.last, last.index)) }))
   const { index, term: intactTerm } = intact ?? last
   return { boot: { ...found, group, records }, intact: { index, term: intactTerm }, staleKeys }

@@ -45,17 +45,21 @@ export function decodeLogRecord(key: Uint8Array, value: Uint8Array): LogEntry[] 
  */
 export const releasesEntries = (partition: PartitionId): boolean => partition !== SYSTEM_PARTITION
 
-/** About how many bytes these entries add to `RaftLogStore.bytes`. Under load, most entries have a record each. */
+/**
+ * About how many bytes these entries add to the log's size on disk (`RaftLogStore.bytes`). Each is charged the overhead
+ * of a whole disk record, because under load most entries are stored in a record of their own.
+ */
 export const logBytesOf = (entries: readonly LogEntry[]): number =>
   entries.reduce((bytes, { payload }) => bytes + payload.length + RECORD_OVERHEAD_BYTES, 0)
 
 const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYTES
 
 /**
- * One partition's log on disk. The entries of one turn form one record, whose key contains the index of the first
- * entry. If a conflict truncates the log in the middle of a record, that record stays as it is. The next record begins
- * at the first truncated index, and is empty if there are no new entries yet. When the log is read, a record that
- * begins at index i discards the entries at i and above that were read from previous records.
+ * One partition's Raft log on disk. The entries appended in one iteration of the main loop form one record, whose key
+ * contains the index of the first entry. If a conflict truncates the log in the middle of a record, that record stays
+ * as it is. The next record begins at the first truncated index, and is empty if there are no new entries yet. When the
+ * log is read, a record that begins at index i discards the entries at i and above that were read from previous
+ * records.
  */
 export class RaftLogStore {
   readonly #partition: PartitionId
@@ -83,7 +87,7 @@ export class RaftLogStore {
     this.#bytes = spans.reduce((sum, span) => sum + costOf(span), 0)
   }
 
-  /** Bytes of all records, including `RECORD_OVERHEAD_BYTES` for each. */
+  /** The size in bytes of all disk records of this Raft log, including `RECORD_OVERHEAD_BYTES` for each. */
   get bytes(): number {
     return this.#bytes
   }
@@ -161,12 +165,15 @@ export class RaftLogStore {
     }
   }
 
-  /** The last entry of the record that begins at `first`, or undefined if there is no such record any more. */
+  /**
+   * The index of the last log entry in the disk record that begins at index `first`, or undefined if there is no such
+   * record any more.
+   */
   lastOf(first: LogIndex): LogIndex | undefined {
     return this.#spans.find((span) => span.first === first)?.last
   }
 
-  /** The record with this entry, or undefined if the log does not have it. */
+  /** The on-disk log record that contains the entry at `index`, or undefined if the log does not have that entry. */
   recordOf(index: LogIndex): LogRecordSpan | undefined {
     return this.#spans.find(({ first, last }) => first <= index && index <= last)
   }

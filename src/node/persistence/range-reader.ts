@@ -42,13 +42,19 @@ export interface BucketRead extends RangeRead {
 export interface BucketRecord {
   /** The key of the record, without the bucket's prefix (`src/core/kv/record-keys.ts`). */
   readonly key: Uint8Array
-  /** The record's value and metadata. If the read has `headsSuffice`, a large value may be left empty. */
+  /**
+   * The record's value and metadata. A large value may be left empty if the caller needs only metadata (the read option
+   * `headsSuffice`).
+   */
   readonly stored: StoredValue
-  /** The value's real size, if its bytes were omitted from `stored` (see `headsSuffice`). */
+  /**
+   * The value's real size in bytes. Set only if `stored` has an empty value in place of a large one, because the caller
+   * needed only metadata (`headsSuffice`).
+   */
   readonly valueBytes?: number
   /**
-   * Set if the record is damaged and the read has `givesDamage`. `stored` is then the header with an empty value, or
-   * meaningless if the header is lost too.
+   * Set if the record is damaged and the read has the option `givesDamage`. The field `stored` then holds the record's
+   * header with an empty value, or is meaningless if the header is lost too.
    */
   readonly damage?: Damage
   /** Set if `damage.bytes` is an intact hole: a placeholder that keeps the header of a lost value. */
@@ -104,10 +110,10 @@ interface Unflushed {
 }
 
 /**
- * Reads ranges of the disk for the parts of a node, without blocking the main loop. Only a few jobs run together, and
- * the others wait in order. So a job names its reads with a function, `plan`, which is called when the job begins: at
- * once, unless it has to wait. All reads of the job see the state at that moment, so `plan` is the place to look at a
- * replica's state. It may return no reads. `done` is called once, always in a later turn.
+ * Reads key ranges from the disk for a node's components, without blocking the main loop. Only a few jobs run at once,
+ * and the others are queued. So a job specifies its reads with a function, `plan`, which is called when the job begins:
+ * at once, unless it is queued. All reads of the job see the state at that moment, so `plan` is the place to look at a
+ * replica's state. It may return no reads. `done` is called once, always in a later iteration of the main loop.
  */
 export class RangeReader {
   /** The total bytes of keys and values read from the disk since startup. */
@@ -142,8 +148,8 @@ export class RangeReader {
   }
 
   /**
-   * Reads records of buckets as they are in the applied state, including changes that are not on the disk yet, or as
-   * they were in `frozen`.
+   * Reads records of buckets as they are in the applied state, including changes that are not on the disk yet. With
+   * `frozen`, a snapshot of that state taken earlier, it reads from the snapshot instead.
    */
   read(
     plan: () => readonly BucketRead[],
@@ -239,7 +245,7 @@ function collectUnflushed(writeBuffer: FrozenState['writeBuffer'], reads: readon
     const { key } = write
     for (const { read, writes } of ofBucket) if (isWithin(key, read)) writes.push({ key, stored: write.value })
   }
-  // The sort is stable, so the last of equal keys is the newest.
+  // The writes were collected oldest first and the sort is stable, so the last write of each key is its newest.
   return found.map(({ read, writes }) =>
     writes
       .sort((a, b) => (read.reverse ? compareKeys(b.key, a.key) : compareKeys(a.key, b.key)))
@@ -309,7 +315,11 @@ function mergeUnflushed(
 
 const NO_HEAD: StoredValue = storedValue(new Uint8Array(0), 0 as Revision, undefined, STRING_TAG)
 
-/** @throws {DecodeError} unless the read `givesDamage` */
+/**
+ * Decodes one entry of a range read into a record.
+ * @throws {DecodeError} if the entry is damaged. If the read has `givesDamage` set, the damage is reported in the
+ * record instead
+ */
 function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRead): BucketRecord {
   const { damage } = entry
   try {

@@ -8,8 +8,9 @@ export class GapNotifier {
   readonly #pending = new Map<Subscriber, GapCause>()
 
   /**
-   * Registers a subscriber whose `subscribe` has completed at this version of the subscription table. It expects all
-   * messages from now on.
+   * Registers a subscriber whose `subscribe` call has completed. From now on it expects every message, and has to be
+   * told if it may have missed one.
+   * @param version the version of this node's subscription table that includes the subscription
    */
   add(subscriber: Subscriber, version: number): void {
     this.#versions.set(subscriber, Math.max(version, this.#versions.get(subscriber) ?? 0))
@@ -35,8 +36,8 @@ export class GapNotifier {
   }
 
   /**
-   * Tells the subscribers that subscribed after `knownVersion` that they may have missed messages (a gap).
-   * `knownVersion` is the version of this node's subscription table that a peer had, so that peer did not know of them.
+   * Tells subscribers that they may have missed messages from a peer that did not know of their subscriptions. That
+   * peer had `knownVersion` of this node's subscription table, so all who subscribed after that version are notified.
    */
   reportNewerThan(knownVersion: number): void {
     if (knownVersion >= this.#versionMax) return

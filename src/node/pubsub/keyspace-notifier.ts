@@ -12,8 +12,9 @@ import type { TopicEntry, TopicRegistry } from './topic-registry.js'
 /** A watch that has ended is opened again within this many ms. */
 const RETRY_MS = 250
 /**
- * Each keyspace notification topic counts as this many bytes against the memory budget for watches. That is twice the
- * 2.5 KiB of a watch of the longest key, so half of the budget is left for clients' watches.
+ * Each subscribed keyspace notification channel or pattern needs a key watch, and counts as this many bytes against the
+ * memory budget for watches. That is twice the 2.5 KiB that a watch of the longest key takes, so half of the budget is
+ * left for clients' watches.
  */
 const TOPIC_BYTES = 5 * 1024
 
@@ -24,9 +25,11 @@ const TOPIC_BYTES = 5 * 1024
 interface Feed {
   readonly target: WatchTarget
   readonly entries: Set<TopicEntry>
-  /** The reader of the feed's watch. Undefined while no watch is open. */
+  /**
+   * The receiver of events from the watch that feeds these keyspace notifications. Undefined while no watch is open.
+   */
   reader: WatchReader | undefined
-  /** The position at which the last watch ended, and the next one resumes. */
+  /** The position in the stream of key changes at which the previous watch ended. The next watch resumes there. */
   position: string | undefined
   /**
    * Whether the watch has begun: every later change will be delivered, either at once or by a replay from the watch
@@ -42,13 +45,19 @@ interface Feed {
 
 const nameOf = ({ database, kind, key }: WatchTarget): string => `${database} ${kind} ${keyText(key)}`
 
-/** Turns changes of keys into publications for this node's own subscribers (`DESIGN.md`). */
+/**
+ * Publishes Redis keyspace notifications about key changes to the subscribers that are connected to this node
+ * (`DESIGN.md`).
+ */
 export class KeyspaceNotifier {
   readonly #node: NodeContext
   readonly #watches: WatchService
   readonly #topics: TopicRegistry
   readonly #subscriptions: SubscriptionRegistry
-  /** The topics of this node's subscribers that a notification can match. */
+  /**
+   * The channels and patterns of this node's subscribers that can match a keyspace notification, each with the keys
+   * that it covers.
+   */
   readonly #notified = new Map<TopicEntry, NotifiedKeys>()
   #namedCount = 0
   readonly #feeds = new Map<string, Feed>()
@@ -107,15 +116,18 @@ export class KeyspaceNotifier {
     this.#serve(entry, keys, hasSubscribers && this.#isOn(keys))
   }
 
-  /** Returns a function that tells whether the watches that these topics need have begun. */
+  /**
+   * Keyspace notifications are fed by watches on the store. Returns a function that tells whether the watches that
+   * these topics need have begun.
+   */
   createStartedCheck(topics: readonly Topic[]): () => boolean {
     const feeds = this.#findStartingFeeds(topics)
     return () => feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
   }
 
   /**
-   * Called when a `subscribe` has completed. If a watch for its topics begins only later, the subscribers are told of a
-   * gap.
+   * Called when a `subscribe` has completed. If the watch that feeds these topics' keyspace notifications begins only
+   * later, the subscribers are then told that they may have missed some.
    */
   confirm(topics: readonly Topic[]): void {
     for (const feed of this.#findStartingFeeds(topics)) feed.isExpected = true
@@ -189,7 +201,10 @@ export class KeyspaceNotifier {
     }
   }
 
-  /** Delivers a change only to the feed's own topics: another feed may bring the same change for its topics. */
+  /**
+   * Publishes the keyspace notifications for a key change, but only to the subscribed topics that this `Feed` of
+   * changes serves. Another feed may deliver the same change for other topics.
+   */
   #notify({ entries }: Feed, change: KeyChange): void {
     for (const publication of buildNotifications(change, this.flags)) {
       const { channel } = publication

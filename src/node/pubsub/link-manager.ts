@@ -11,22 +11,29 @@ import { PeerSubscriptionTable } from './peer-table.js'
 import type { SubscriptionRegistry } from './subscription-registry.js'
 import type { TopicEntry, TopicRegistry } from './topic-registry.js'
 
-/** A link with this many bytes in its queue takes no more publications. Changes of the table may double that size. */
+/**
+ * A pub/sub link to a peer accepts no more published messages once its send queue holds this many bytes. Updates of
+ * this node's subscription table are still queued, up to twice this size.
+ */
 export const QUEUE_BYTES_MAX = 32 * 1024 * 1024
 /**
- * The number of checks between two heartbeats on a link. Heartbeats are a second apart, or further if a node would send
- * more than 50 a second. But they come often enough that no connection counts as idle.
+ * The heartbeat interval of a pub/sub link to a peer, counted in periodic link checks (ten per second). It is one
+ * second, or longer if this node would otherwise send more than 50 heartbeats a second. The cap keeps connections from
+ * counting as idle.
  */
 const heartbeatChecks = (linkCount: number): number => Math.min(200, Math.max(10, linkCount / 5))
-/** A check that is this many ms late means that this node was paused. */
+/** If the periodic check of the pub/sub links runs this many ms late, this node's process must have been paused. */
 const PAUSE_MS_MIN = 1000
 
-/** A node to which this one has a link. */
+/** A peer with which this node exchanges pub/sub messages and subscriptions. */
 interface LinkedPeer {
   readonly peer: PeerId
   readonly link: ReliableLink
   readonly table: PeerSubscriptionTable
-  /** The member that passes frames on, if the peer is a member without replicas that is not connected. */
+  /**
+   * The member that forwards pub/sub frames to and from this peer. Set only if the peer holds no replicas and has no
+   * direct connection to this node.
+   */
   via: PeerId | undefined
 }
 
@@ -56,9 +63,12 @@ export class LinkManager {
   readonly #guests = new Set<PeerId>()
   #sessionCount = 0
   #hasLostMessages = false
-  /** Whether a link may have something to send. */
+  /** Whether any pub/sub link to a peer has changed, so that it may have something to send. */
   #isTouched = false
-  /** Whether the set of links, or the route to one, may be out of date. */
+  /**
+   * Whether the pub/sub links to peers have to be checked again: a link may have to be opened, closed, or routed
+   * through another node.
+   */
   #isStale = false
 
   constructor(node: ClusterContext, topics: TopicRegistry, own: SubscriptionRegistry) {
@@ -79,8 +89,8 @@ export class LinkManager {
   }
 
   /**
-   * Whether every responsive peer has this version of this node's subscription table, and has listed its connected
-   * members without replicas.
+   * Whether every responsive peer has acknowledged this `version` of this node's subscription table, and has sent its
+   * own initial table completely. That table includes the members without replicas that are connected to the peer.
    */
   isConfirmed(version: number): boolean {
     if (this.#isStale) this.#refresh()
@@ -89,13 +99,16 @@ export class LinkManager {
     return true
   }
 
-  /** Tells the linked nodes that a topic has gained (`by` is 1) or lost (-1) a subscriber on this node. */
+  /**
+   * Tells the peers with which this node exchanges pub/sub messages that a topic has gained (`by` is 1) or lost (-1) a
+   * subscriber on this node.
+   */
   onTopicChanged(entry: TopicEntry, by: 1 | -1): void {
     const [change, isNew, version] = [changeOf(entry), entry.subscribers.size === by, ++this.version]
     this.#broadcast((link) => link.pushChange(change, isNew, version))
   }
 
-  /** This node has got its first subscription, so it needs links to all others. */
+  /** Opens pub/sub links to all other nodes. Called when this node gets its first subscription. */
   openAll(): void {
     this.#refresh()
     this.#touch()
@@ -117,8 +130,8 @@ export class LinkManager {
   }
 
   /**
-   * Tells all subscribers of the cluster that they may have missed messages, because those of a committed write will
-   * not be published (`PubSubApi.reportLoss`).
+   * Tells all subscribers in the cluster that they may have missed messages. Called when a committed script or
+   * transaction has called `PUBLISH`, but this node cannot deliver the messages (`PubSubApi.reportLoss`).
    */
   reportLoss(): void {
     this.#hasLostMessages = true
@@ -163,8 +176,9 @@ export class LinkManager {
     }
     const peer = frame.from ?? sender
     if (frame.from !== undefined && (options.hasNoReplicas !== true || !cluster.isMember(sender))) return
-    // This node must learn of the sender's revocations before it delivers anything (`../DESIGN.md`, "Revoking
-    // permissions"). The link retransmits the dropped frame.
+    // If the sender knows of a revocation of access that this node's cluster map lacks, drop the frame and fetch the
+    // newer map before delivering anything (`../DESIGN.md`, "Revoking permissions"). The sender retransmits the dropped
+    // frame.
     if (frame.revokedEpoch > cluster.epoch) return cluster.compare(sender, toEpoch(frame.revokedEpoch))
     if (peer === options.peer || cluster.entry.isRevoked(peer)) return
     this.#isTouched = true
@@ -220,8 +234,8 @@ export class LinkManager {
       if (item.kind === 'table-end') table.isComplete = true
       else if (this.#node.cluster.isMember(peer)) {
         table.setGuest(item.peer, item.isConnected)
-        // Report a gap if a member without replicas has left before this node had a link to it: it may have published
-        // meanwhile.
+        // Tell subscribers that they may have missed messages if a member without replicas has left before this node
+        // had a pub/sub link to it: that member may have published meanwhile.
         if (!item.isConnected && item.peer !== this.#node.options.peer && !this.#partners.has(item.peer))
           this.#own.gaps.reportAll('remote')
       }
@@ -229,8 +243,9 @@ export class LinkManager {
   }
 
   /**
-   * Sends the links' queued items, and runs the periodic check of the links if it is due.
-   * @returns whether anything may have changed
+   * Sends the pub/sub items that are queued for other nodes, and runs the periodic check of the links to them if it is
+   * due.
+   * @returns false if there was nothing to do
    */
   endTurn(nowMs: number): boolean {
     const isCheckDue = nowMs >= this.checkAtMs
@@ -276,7 +291,10 @@ export class LinkManager {
     }
   }
 
-  /** Closes the links that have no route, and opens those that this node's subscribers need. */
+  /**
+   * Closes the pub/sub links to peers that can no longer be reached, directly or through another node. Opens the links
+   * that this node's subscribers need.
+   */
   #refresh(): void {
     this.#isStale = false
     for (const partner of this.#partners.values()) if (!this.#route(partner)) this.#close(partner)
@@ -300,8 +318,8 @@ export class LinkManager {
     const { peer, link, via } = partner
     const { cluster } = this.#node
     partner.via = undefined
-    // Drop a stuck link (the peer confirms nothing) if this node has no subscriptions. If the peer still needs the
-    // link, it keeps sending probes.
+    // If this node has no subscriptions, drop a link on which the peer has stopped acknowledging frames. A peer that
+    // still needs the link keeps sending probes.
     if (this.#own.count === 0 && link.isStuck && (link.peerSession === 0 || !this.#isDirect(via ?? peer))) return false
     if (this.#isDirect(peer)) return true
     // A member needs no open connection, because sending a frame dials it.
@@ -312,7 +330,8 @@ export class LinkManager {
       host = undefined
     if (host === undefined || host.link.isStuck || link.isStuck) {
       const hosts = [...this.#partners.values()].filter((each) => each.table.guests.has(peer) && !each.link.isStuck)
-      // While the peer is unresponsive, rotate through the members that it is connected to.
+      // The peer is reached through a member that is connected to it. While the peer is unresponsive, try each such
+      // member in turn.
       host = hosts[Math.floor(link.quietChecks / 10) % hosts.length] ?? host
     }
     partner.via = host?.peer
@@ -345,8 +364,8 @@ export class LinkManager {
   }
 
   /**
-   * Replaces a link with a new one that has empty tables and queues. If the peer was stuck (it confirmed nothing for a
-   * long time), the new link counts as stuck too.
+   * Replaces the pub/sub link to a peer with a new one that has empty subscription tables and queues. If the old link
+   * counted as stuck (the peer confirmed nothing for a long time), so does the new one.
    */
   #replace(old: LinkedPeer): LinkedPeer {
     this.#close(old)

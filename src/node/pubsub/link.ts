@@ -13,23 +13,23 @@ export const CHECK_EVERY_MS = 100
  */
 const STUCK_CHECKS = 20
 /**
- * A peer that has not confirmed all items is probed after every third periodic check of the link. Once the peer is
- * stuck (`STUCK_CHECKS`), it is probed after every tenth.
+ * How many periodic checks of a pub/sub link pass between two probes of a peer that has not acknowledged everything
+ * sent to it. The second number applies once the peer has acknowledged nothing for `STUCK_CHECKS` checks.
  */
 const [PROBE_CHECKS, STUCK_PROBE_CHECKS] = [3, 10]
 /**
- * A link whose queue is full is aborted after this many periodic checks without progress. At 52 KB/s, the largest item
- * takes that long to send.
+ * A pub/sub link to a peer is aborted if its send queue is full and has made no progress for this many checks,
+ * `CHECK_EVERY_MS` apart. At 52 KB/s, the largest item takes that long to send.
  */
 const ABORT_CHECKS = 200
-/** With this many unconfirmed changes of the subscription table, later ones are coalesced. */
+/** Once this many subscription changes have been sent to a peer but not acknowledged, later changes are coalesced. */
 const CHANGES_MAX = 1024
 /** The send window: how many bytes may be in flight. As large as the transport's largest window. */
 const WINDOW_BYTES = 2 * 1024 * 1024
 
 export type TopicChange = Extract<LinkItem, { kind: 'topic' }>
 
-/** A frame without the fields that `LinkManager` adds. */
+/** A pub/sub frame between two nodes, without the header fields that `LinkManager` adds when it sends the frame. */
 export type LinkFrame = Omit<PubSubFrame, 'revokedEpoch' | 'to' | 'from' | 'hasNeverPublished'>
 
 /**
@@ -42,18 +42,21 @@ export class ReliableLink {
   peerSession = 0
   /** The newest version of this node's subscription table that the peer has confirmed. */
   confirmedVersion = -1
-  /** The total size of all unconfirmed items. */
+  /** The total size in bytes of the pub/sub items queued for the peer that it has not acknowledged yet. */
   queuedBytes = 0
   /** How many periodic checks of the link have passed while waiting for a confirmation from the peer. */
   quietChecks = 0
-  /** The unconfirmed items. The first `#inFlightCount` are in flight. */
+  /**
+   * The pub/sub items queued for the peer that it has not acknowledged yet. The first `#inFlightCount` of them have
+   * been sent.
+   */
   readonly #items: LinkItem[] = []
   #inFlightCount = 0
   #inFlightBytes = 0
   #confirmedCount = 0
   /**
-   * Versions of this node's subscription table that the peer has not confirmed yet. The peer has `version` once it has
-   * confirmed `count` items in total.
+   * The versions of this node's subscription table that the peer has not acknowledged yet. The peer has `version` once
+   * it has acknowledged `count` items on this link in total.
    */
   readonly #versions: Array<{ readonly count: number; readonly version: number }> = []
   /**
@@ -61,7 +64,10 @@ export class ReliableLink {
    * `isNew` means that the peer does not have the topic yet.
    */
   readonly #merged = new Map<string, { readonly change: TopicChange; readonly isNew: boolean }>()
-  /** The table version after the coalesced changes. Undefined while changes are queued one by one. */
+  /**
+   * The version that this node's subscription table has after the held-back changes in `#merged`. Undefined while no
+   * changes are held back, and each is queued on its own.
+   */
   #mergedVersion: number | undefined
   /**
    * Whether a gap notice (of lost messages) awaits the peer's confirmation (`queued`), and whether another has to
@@ -74,8 +80,8 @@ export class ReliableLink {
   /** The bytes received since the last frame was sent, and so not confirmed yet. */
   #unackedBytes = 0
   /**
-   * Set if a frame has to be sent even without items: a `request` for the peer's confirmation, or a `response` that
-   * confirms the peer's items.
+   * Set if a frame has to be sent even if nothing is queued: to `request` an acknowledgement from the peer, or as a
+   * `response` that acknowledges what the peer has sent.
    */
   #due: 'request' | 'response' | undefined = 'request'
   #idleChecks = 0
@@ -96,7 +102,7 @@ export class ReliableLink {
     return this.confirmedVersion >= 0
   }
 
-  /** Whether a confirmation is overdue. */
+  /** Whether the peer is overdue in acknowledging what was sent on this pub/sub link. */
   get isLate(): boolean {
     return this.quietChecks >= PROBE_CHECKS
   }
@@ -119,17 +125,16 @@ export class ReliableLink {
   }
 
   /**
-   * Whether the link needs the periodic check for more than heartbeats: the peer's session is unknown, or items in
-   * either direction are unconfirmed.
+   * Whether the periodic `check` has more to do than sending heartbeats: the peer's session number is not known yet, or
+   * data in either direction is unacknowledged.
    */
   get needsChecks(): boolean {
     return this.peerSession === 0 || this.#items.length > 0 || this.#unackedBytes > 0
   }
 
   /**
-   * Queues an item for the peer.
-   * @param version the version of this node's subscription table that the peer has completely once it has this item, if
-   * any
+   * Queues a pub/sub item for sending to the peer.
+   * @param version set if this item brings the peer's copy of this node's subscription table up to that version
    */
   push(item: LinkItem, version?: number): void {
     const count = this.#confirmedCount + this.#items.push(item)
@@ -138,8 +143,8 @@ export class ReliableLink {
   }
 
   /**
-   * Queues a change of this node's subscription table. If many changes are unconfirmed, those of the same topic are
-   * coalesced, so the queued changes never exceed twice the size of a table.
+   * Queues a change of this node's subscriptions for the peer. If the peer has not acknowledged many earlier changes,
+   * those of the same topic are coalesced. So the queue never exceeds twice the size of the subscription table.
    * @param isNew whether the topic had no subscriber before
    */
   pushChange(change: TopicChange, isNew: boolean, version: number): void {
@@ -158,7 +163,8 @@ export class ReliableLink {
   }
 
   #pushMerged(): void {
-    // Removals come first, so that the peer's copy never exceeds the limits of a table.
+    // Send the removed subscriptions first, so that the peer's copy of this node's subscription table never exceeds its
+    // size limits.
     for (const isRemoval of [true, false])
       for (const { change } of this.#merged.values())
         if ((change.subscriberCount === 0) === isRemoval) this.push(change)
@@ -167,7 +173,7 @@ export class ReliableLink {
     this.#mergedVersion = undefined
   }
 
-  /** Probes the peer for what it has received. The response reveals lost items. */
+  /** Makes the next frame request an acknowledgement from the peer. The response reveals which sent items were lost. */
   probe(): void {
     this.#due = 'request'
   }
@@ -181,7 +187,10 @@ export class ReliableLink {
     this.#items.length = this.queuedBytes = 0
   }
 
-  /** Marks the link as stuck at once. For a peer that cannot be dialled, so that waiting for it is useless. */
+  /**
+   * Marks the link as stuck (its peer as unresponsive) without waiting for the usual timeout. Used for a peer that
+   * cannot be dialled, so that waiting for it is useless.
+   */
   markStuck(): void {
     this.quietChecks = Math.max(this.quietChecks, STUCK_CHECKS)
   }

@@ -4,7 +4,10 @@ import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js
 import type { KeyChange, Publication, Topic, WatchTarget } from '../../ports/index.js'
 import { ALL_KEYS } from '../watches/targets.js'
 
-/** Redis' name for each kind of change, and the letter that turns it on. As in Redis, a clear has no event. */
+/**
+ * For each kind of key change: the event name of its Redis keyspace notification, and the `notify-keyspace-events`
+ * letter that turns it on. As in Redis, flushing a database has no event.
+ */
 const EVENTS = {
   set: { name: 'set', flag: '$' },
   delete: { name: 'del', flag: 'g' },
@@ -65,7 +68,7 @@ const hasClass = (flags: string, flag: string): boolean => flags.includes('A') |
 export const notifiesAny = (flags: string): boolean =>
   /[KE]/.test(flags) && ALL_EVENTS.some(({ flag }) => hasClass(flags, flag))
 
-/** The notifications of a change, in Redis' order. */
+/** Builds the Redis keyspace notifications for a key change, in the order in which Redis publishes them. */
 export function buildNotifications({ database, key, kind, type }: KeyChange, flags: string): Publication[] {
   if (kind === 'cleared') return []
   const { name, flag } = type === undefined ? EVENTS[kind] : COLLECTION_EVENTS[type]
@@ -76,7 +79,8 @@ export function buildNotifications({ database, key, kind, type }: KeyChange, fla
     publications.push({ kind: 'channel', channel, payload: Buffer.from(name) })
   }
   if (flags.includes('E')) {
-    // Copy the key into the payload: it is a view, which would keep a whole log entry or frame in memory.
+    // `Buffer.from(key)` makes a copy for the payload. `key` itself is a view, which would keep a whole log entry or
+    // frame in memory.
     const channel = Buffer.from(`__keyevent@${database}__:${name}`)
     publications.push({ kind: 'channel', channel, payload: Buffer.from(key) })
   }

@@ -4,8 +4,8 @@ import type { GapNotifier } from './gap-notifier.js'
 import type { ReliableLink } from './link.js'
 
 /**
- * An outage is blamed on this node if it begins within this many ms after this process was paused, or a majority of the
- * members was silent.
+ * The loss of a pub/sub link to a member is attributed to this node if it begins within this many ms after this process
+ * was paused, or after a majority of the members was unresponsive.
  */
 const ATTRIBUTION_MS = 5000
 
@@ -14,7 +14,7 @@ interface Outage {
   readonly sinceMs: number
   /** The generation (start count) of the member's process before the outage. Undefined if there was no link. */
   readonly generation: number | undefined
-  /** Whether the fault seems to be at this node. */
+  /** Whether this outage seems to be caused by this node, rather than by the member that it cannot reach. */
   isLocal: boolean
 }
 
@@ -41,7 +41,8 @@ export class OutageTracker {
   }
 
   /**
-   * A peer's link has ended, or cannot be established. Members without replicas are not tracked: they need not return.
+   * Records that the pub/sub link to a peer has ended or cannot be established, and tells subscribers that they may
+   * miss messages. No outage is tracked for a node without replicas, because it may never return.
    */
   noteLoss(peer: PeerId, link: ReliableLink | undefined): void {
     if (this.#outages.has(peer)) return
@@ -52,8 +53,9 @@ export class OutageTracker {
   }
 
   /**
-   * Records which members have become unreachable, and ends the outages of those that are back. While this node has
-   * subscribers, it has to be called at each periodic check of the links, and whenever `needsUpdate` is set.
+   * Tracks outages, the periods in which pub/sub messages from a member may be lost. Starts one for each member that
+   * has become unreachable, and ends those of members that are back. While this node has subscribers, it has to be
+   * called at each periodic check of the pub/sub links, and whenever `needsUpdate` is set.
    */
   update(nowMs: number): void {
     const { cluster, options } = this.#node
@@ -88,8 +90,9 @@ export class OutageTracker {
     const half = (running.length + (options.hasNoReplicas === true ? 0 : 1)) / 2
     const silent = running.filter((peer) => this.#outages.has(peer) || this.#linkTo(peer)?.isLate === true)
     if (silent.length >= half) this.#localFaultAtMs = nowMs
-    // An isolated node counts a peer as reachable only once their link is established. Otherwise a client that
-    // reconnects would be disconnected again and again.
+    // While this node is isolated, it counts a peer as reachable only once the peer has confirmed this node's
+    // subscriptions. Each change of the isolated state tells subscribers that they may have missed messages, so a
+    // client that reconnects would otherwise be disconnected again and again.
     const missing = running.filter((peer) =>
       this.#isIsolated ? this.#linkTo(peer)?.isEstablished !== true : this.#isUnreachable(peer)
     )

@@ -9,11 +9,14 @@ import type { TopicEntry, TopicRegistry } from './topic-registry.js'
  */
 const GUESTS_MAX = 1024
 
-/** This node's copy of a peer's subscription table. Its counts are kept in the entries of `TopicRegistry`. */
+/**
+ * This node's copy of the list of channels and patterns to which a peer's clients subscribe. The number of subscribers
+ * per topic is stored in `TopicRegistry`, not here.
+ */
 export class PeerSubscriptionTable {
-  /** Whether the peer's initial table, as of the opening of the link, has arrived completely. */
+  /** Whether all subscriptions that the peer had when the pub/sub link to it opened have arrived. */
   isComplete = false
-  /** The members without replicas that are connected to the peer. */
+  /** The members that hold no replicas and are connected to the peer that this table describes. */
   readonly guests = new Set<PeerId>()
   readonly #peer: PeerId
   readonly #topics: TopicRegistry

@@ -36,10 +36,13 @@ const QUEUE_FULL: KvErrorDetail = {
   retryAfterSeconds: 1
 }
 
-/** A call whose result waits for other nodes. */
+/** A pub/sub API call that cannot complete until other nodes have responded or caught up. */
 interface Waiter {
   readonly timeoutMs: number
-  /** When the call stops waiting. Set at the end of its first turn, since the node has no clock between turns. */
+  /**
+   * When the call stops waiting. Set at the end of the main loop iteration that first handles the call, because the
+   * node has no current time between iterations.
+   */
   deadlineMs?: number
   isReady(): boolean
   done(): void
@@ -68,7 +71,9 @@ export class PubSub implements PubSubApi {
   readonly #subscriptions: SubscriptionRegistry
   readonly notifications: KeyspaceNotifier
   #waiters: Waiter[] = []
-  /** The earliest deadline of the waiters, or 0 if one of them has none yet. */
+  /**
+   * The earliest deadline of the calls that wait for other nodes (`#waiters`), or 0 if one of them has no deadline yet.
+   */
   #waitersDueMs = Infinity
 
   constructor(node: ClusterContext, watches: WatchService) {
@@ -88,8 +93,8 @@ export class PubSub implements PubSubApi {
     detail ??= this.#subscriptions.add(subscriber, topics, (added) => this.notifications.checkLimit(added))
     if (detail !== undefined) return done({ kind: 'failed', detail })
     if (isFirst) this.links.openAll()
-    // Confirm Sentinel events without waiting for other nodes. A client in Sentinel mode subscribes just when a node
-    // has failed, and sends no command until it has the reply.
+    // Confirm a subscription to Sentinel's event channels without waiting for other nodes. A client in Sentinel mode
+    // subscribes just when a node has failed, and sends no command until it has the reply.
     if (topics.length > 0 && topics.every(isSentinelEvent)) return done(undefined)
     const { version } = this.links
     const confirm = (): void => {
@@ -179,8 +184,9 @@ export class PubSub implements PubSubApi {
   }
 
   /**
-   * How many subscribers in the cluster a message has (`Host.countReceivers` of src/core/redis). `index` is the
-   * message's position among those of its step.
+   * Counts the subscribers in the cluster for a message that a script publishes (`Host.countReceivers` of
+   * src/core/redis). `index` is the number of messages that the same command or transaction has published before. After
+   * many messages, pattern subscribers are no longer counted, to bound the work.
    */
   countReceivers({ isShard, channel }: ProgramMessage, index: number): number {
     const [kind, name] = [isShard ? 'shard' : 'channel', Buffer.from(channel, 'latin1')] as const

@@ -15,7 +15,8 @@ const PATTERN_WEIGHT_MAX = 256 * 1024
 const SEARCH_WEIGHT = 64
 
 /**
- * The size of one node's subscription table. The same limits hold for this node's table and for the copies of others.
+ * Tracks the size of one node's pub/sub subscription table. The same size limits apply to this node's own table and to
+ * its copies of other nodes' tables.
  */
 export class SubscriptionTableSize {
   topicCount = 0

@@ -36,7 +36,10 @@ export class TopicEntry {
   }
 }
 
-/** The topics that have a subscriber on this node or on a linked one. */
+/**
+ * The pub/sub topics (channels and patterns) that have a subscriber on this node, or on a peer with which it exchanges
+ * pub/sub messages.
+ */
 export class TopicRegistry {
   readonly #byKind: Record<TopicKind, Map<string, TopicEntry>> = {
     channel: new Map(),
@@ -60,7 +63,7 @@ export class TopicRegistry {
     return Object.values(this.#byKind).reduce((sum, { size }) => sum + size, 0)
   }
 
-  /** The entries with subscribers on this node. */
+  /** Yields the pub/sub topics that have subscribers on this node. */
   *local(): Iterable<TopicEntry> {
     for (const entries of Object.values(this.#byKind))
       for (const entry of entries.values()) if (entry.subscribers.size > 0) yield entry

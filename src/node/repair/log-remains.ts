@@ -6,12 +6,13 @@ import type { LogEntry } from '../../../protocols/replication/index.js'
 /** The members' copies of a damaged log record are compared in blocks of this many bytes. */
 const BLOCK_BYTES = 256
 /**
- * Limits on the number and total size of the candidate records that are assembled from blocks of different copies. Each
- * candidate has a chance of 1 in 2^32 to match the checksum by accident.
+ * To repair a damaged log record, pieces of several members' copies are combined until a candidate matches the
+ * checksum. These are the limits on the number and total size of the candidates. Each has a chance of 1 in 2^32 to
+ * match by accident.
  */
 const COMBINATIONS = { countMax: 256, bytesMax: 256 * 1024 * 1024 }
 
-/** The entries that one member has sent. */
+/** The Raft log entries that one member has sent for the repair of a damaged log record on this node. */
 export interface ReceivedLog {
   readonly entries: LogEntry[]
   /** Whether all entries come from records with a valid checksum. */
@@ -31,8 +32,8 @@ function recordOfSize(key: Uint8Array, entries: readonly LogEntry[], sizeBytes: 
 }
 
 /**
- * Consecutive blocks in which the members' versions of a log record differ. `choices` has one version for each distinct
- * content of these blocks.
+ * A byte range in which the members' copies of a log record differ, in whole blocks of `BLOCK_BYTES`. `choices` has one
+ * copy for each distinct content of that range.
  */
 interface Difference {
   readonly from: number
@@ -55,8 +56,9 @@ function findDifferences(versions: readonly Buffer[], sizeBytes: number): Differ
 }
 
 /**
- * Reconstructs the original record from `remains`, or returns undefined. The other logs may have other entries, so only
- * the record's own checksum decides.
+ * Reconstructs a damaged Raft log record from its bytes on disk (`remains`) and other members' log entries. Returns
+ * undefined if that fails. Other members may have different entries at these indexes, so the record's own checksum
+ * decides whether a reconstruction is correct.
  * @param logs for each member, its entries from the record's first index on
  */
 export function restoreLogRecord(
@@ -70,14 +72,16 @@ export function restoreLogRecord(
     const other = recordOfSize(key, entries, own.length)
     if (other === undefined) continue
     if (own.compare(other, 0, 4, 0, 4) === 0) return other
-    // If everything but the checksum matches, only the local checksum is damaged. The other copy must be intact to
-    // prove that, or both could have the same damage.
+    // If the local record and another member's copy differ only in the checksum (the first 4 bytes), just the local
+    // checksum is damaged. That holds only if the other copy is intact, since both could otherwise have the same
+    // damage.
     if (isIntact && own.compare(other, 4, own.length, 4) === 0) return other
     others.push(other)
   }
   if (others.length === 0) return undefined
-  // Try combinations of blocks from all versions. Entries that were written together are usually one record on all
-  // members, and each version may be damaged in a different place.
+  // Each member's copy of the log record may be damaged in a different place. So try combinations of the parts in which
+  // the copies differ, until the checksum matches. This works because entries that were written together usually form
+  // the same record on all members.
   const differences = findDifferences([...others, own], own.length)
   const count = differences.reduce((product, { choices }) => product * choices.length, 1)
   const mixed = Buffer.from(own)

@@ -11,14 +11,14 @@ import type { Replica } from '../replicas/replica/replica.js'
 import { restoreLogRecord } from './log-remains.js'
 import type { ReceivedLog } from './log-remains.js'
 
-/** The time between two attempts doubles from the first to the second value, in ms. */
+/** The delay between two attempts to repair the log, in ms. It starts at `min`, and doubles up to `max`. */
 const RETRY_MS = { min: 1000, max: 8000 }
 /** The size limits of a reply that sends log entries to another member for a repair. A single entry may exceed them. */
 const REPLY = { bytesMax: 1024 * 1024, countMax: 1024 }
 
 interface Attempt {
   readonly first: LogIndex
-  /** The entries that each queried member has sent so far, from `first` on. */
+  /** The Raft log entries that each queried member has sent so far, starting at the index `first`. */
   readonly logs: Map<MemberId, ReceivedLog>
   readonly waitMs: number
   /** The time of the next attempt. Infinity while the restored record is being written. */
@@ -31,7 +31,7 @@ interface Attempt {
  * "Entries that only logs have").
  */
 export class LogRepairer {
-  /** No timer is needed: a node runs a turn at least once a second. */
+  /** This class never needs a timer: the node's main loop calls `tick` at least once a second anyway. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #attempts = new WeakMap<Replica, Attempt>()
@@ -129,8 +129,8 @@ export class LogRepairer {
     const key = logKey(partition, attempt.first)
     const record = restoreLogRecord(key, remains, attempt.logs.values())
     if (record === undefined) {
-      // Request more entries only if those received so far may be too few to fill the damaged record. An entry takes at
-      // least four bytes besides its payload.
+      // Request more log entries from the member only if those received so far may be too few to rebuild the damaged
+      // log record. An entry takes at least four bytes besides its payload.
       if (known.reduce((sum, { payload }) => sum + payload.length + 4, 0) < remains.length)
         this.#request(member, partition, toLogIndex(attempt.first + known.length))
       return

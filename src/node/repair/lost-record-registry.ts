@@ -8,7 +8,10 @@ import { readCopy } from './record-copies.js'
  * The maximum number of tracked lost records. Beyond it the oldest is evicted, and is detected again when it is read.
  */
 const COUNT_MAX = 10_000
-/** `list` checks each record against the disk at most this often, in ms. */
+/**
+ * `LostRecordRegistry.list` rereads each lost record from the disk, to see whether it is still lost, at most once in
+ * this many ms.
+ */
 const CHECK_EVERY_MS = 1000
 /**
  * For this many ms after a lost record was replaced, other members are still told of its hole (the placeholder of the
@@ -17,14 +20,20 @@ const CHECK_EVERY_MS = 1000
 const REPLACED_KEPT_MS = 60_000
 
 export interface LostRecord extends RecordName {
-  /** The damage ids (`Remains.id`) of the record on disk, before and after a placeholder replaced it. */
+  /**
+   * Fingerprints (`Remains.id`) by which the lost record is recognized on disk: in its damaged form, and after a
+   * placeholder has replaced it.
+   */
   readonly ids: readonly string[]
   readonly hole: Uint8Array
-  /** When the other members last responded to a request for this record. */
+  /** When the other members last responded to this node's request for a good copy of the lost record. */
   readonly atMs: number
 }
 
-/** The records that this process has found to be lost, by their `recordText`. */
+/**
+ * The records that this process has found to have no good copy on any replica. They are indexed by `recordText`, a
+ * string made from the record's key.
+ */
 export class LostRecordRegistry {
   readonly #node: ClusterContext
   readonly #records = new Map<string, LostRecord & { checkedMs: number }>()
@@ -44,7 +53,11 @@ export class LostRecordRegistry {
     this.#records.set(text, { ...record, checkedMs: record.atMs })
   }
 
-  /** The hole (placeholder) of a record that is lost, or was until a moment ago. */
+  /**
+   * Returns the hole (the placeholder stored instead of a lost value) of a record that is lost, or that stopped being
+   * lost within the last `REPLACED_KEPT_MS`.
+   * @param text the record's disk key as a string
+   */
   holeOf(text: string): Uint8Array | undefined {
     const replaced = this.#replaced.get(text)
     const isRecent = replaced !== undefined && this.#node.turn.nowMs < replaced.untilMs
@@ -60,7 +73,8 @@ export class LostRecordRegistry {
   }
 
   /**
-   * Lists the lost records in a range. Also drops those that were overwritten, since this class does not see writes.
+   * Lists the records in a bucket range that were lost to disk damage. Also unregisters those that have been
+   * overwritten since, because this class is not notified of writes.
    */
   list({ first, last }: BucketRange): RecordName[] {
     const node = this.#node

@@ -14,9 +14,10 @@ import { copyInMemory, headOf, readCopy } from './record-copies.js'
 const PAGE = { countMax: 2048, bytesMax: 256 * 1024 }
 
 /**
- * Creates placeholders for lost records of one bucket. Each takes its expiry from the expiry index, so that the
- * placeholder and its index entry are removed together, on time.
- * @param done gets the placeholders in the order of `keys`, in a later turn, or undefined if the index cannot be read
+ * Creates the placeholder records that replace one bucket's irreparably damaged records. Each gets the expiry time that
+ * the expiry index has for its key, so that the placeholder and its index entry are removed together, on time.
+ * @param done called asynchronously with the placeholders in the order of `keys`, or with undefined if the index cannot
+ * be read
  */
 export function createPlaceholders(
   node: NodeContext,

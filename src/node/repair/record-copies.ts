@@ -35,7 +35,10 @@ export type StoredCopy =
   | { readonly kind: 'record'; readonly record: Uint8Array }
   | { readonly kind: 'absent' }
   | { readonly kind: 'damaged'; readonly remains: Remains; readonly reason: string }
-  /** The read failure is not limited to this record. With `isTransient` it is transient, so the next read may work. */
+  /**
+   * The read failed for a reason that is not specific to this record. If `isTransient` is true, the next read may
+   * succeed.
+   */
   | { readonly kind: 'failed'; readonly reason: string; readonly isTransient: boolean }
 
 /** Returns the result of `decode`, or undefined if it throws a `DecodeError`. */
@@ -77,7 +80,10 @@ export function extractRemains({ key, head: first, bytes }: Damage): Remains {
   return { head, checksums, hole, id: `bytes ${checksums.join()}` }
 }
 
-/** The hole (placeholder) that stands for a damaged record, if one can be made from its remains. */
+/**
+ * Returns the hole (the placeholder that is stored instead of a lost value) for a damaged record. Undefined unless the
+ * record already is a hole, or its header is still readable.
+ */
 export const holeFor = (storageKey: Uint8Array, { hole, head }: Remains): Uint8Array | undefined =>
   hole ?? (head && encodeHole(storageKey, head))
 
@@ -111,7 +117,7 @@ export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuf
   }
 }
 
-/** The record as the write buffer or the cache has it. Undefined if they do not know it. */
+/** Looks a record up in memory: in the write buffer or the value cache. Undefined if neither has it. */
 export function copyInMemory({ writeBuffer, sides }: NodeContext, { bucket, key }: RecordName): StoredCopy | undefined {
   const known = writeBuffer.get(bucket, key, recordText(bucket, key))
   if (known === undefined) return undefined

@@ -49,18 +49,24 @@ const REPLY_BYTES = 2 * MIB
  * the current wait to `min`.
  */
 const RETRY_MS = { min: 1000, max: 30_000 }
-/** The initial retry delay in ms if all members have responded, and one may soon have a good copy. */
+/**
+ * The initial delay in ms before a damaged record is requested again, if all members have responded without a good
+ * copy, but one of them may soon have one.
+ */
 const UNDECIDED_RETRY_MS = 50
 /**
- * How long a reader waits for a repair, in ms: `present` for requests and replicas, `frozen` for readers of a
- * point-in-time view.
+ * How long a read waits for the repair of a damaged record, in ms. `present` is for reads of the current state, by
+ * requests and replicas. `frozen` is for reads of a point-in-time view.
  */
 const WAIT_MS = { present: 2000, frozen: 5000 }
-/** For this many ms after the members have responded, a lost record is not requested again. */
+/**
+ * Once the other members have responded that they have no intact copy of a record, it is not requested from them again
+ * for this many ms.
+ */
 const LOST_FRESH_MS = 5000
 /**
- * A member's response to a repair request is `unclear` if a split or merge is in progress there. For this many ms after
- * a repair begins, such a response keeps the record from being declared lost.
+ * A member that is requested to send its copy of a damaged record responds `unclear` if a split or merge is in progress
+ * there. For this many ms after a repair begins, such a response keeps the record from being declared lost.
  */
 const UNCLEAR_MS = 10_000
 /**
@@ -78,8 +84,8 @@ interface Waiter {
   readonly remains: Remains | undefined
   readonly done: (fetched: FetchResult) => void
   /**
-   * When the reader stops waiting. Set in the next repair step, because a reader may call between turns of the main
-   * loop, when the current time is not known.
+   * When the caller stops waiting for the record's repair. It is set only when the repairer next runs, because the
+   * caller may call between turns of the main loop, when the current time is not known.
    */
   untilMs: number | undefined
 }
@@ -100,8 +106,8 @@ interface Job extends RecordName {
   attempt: Attempt | undefined
   attemptCount: number
   /**
-   * For each member that is ahead of this replica in the log, its response. The response is evaluated once this replica
-   * has caught up with that member.
+   * The copies of the damaged record that were sent by members that are ahead of this replica in the Raft log. Each
+   * copy is evaluated once this replica has caught up with its sender.
    */
   readonly ahead: Map<MemberId, ReplicaRecord>
 }
@@ -109,18 +115,25 @@ interface Job extends RecordName {
 interface Attempt {
   readonly id: number
   readonly atMs: number
-  /** Whether the attempt queries all members whose responses count. The first attempt queries only one. */
+  /**
+   * Whether this attempt to repair a record queries all members that could have a copy. The first attempt queries only
+   * one.
+   */
   readonly isComplete: boolean
   readonly silent: Set<MemberId>
-  /** The members that have responded, and may have or get a good copy. */
+  /**
+   * The members that have responded without a good copy of the damaged record, but may still supply one, so that the
+   * value does not count as lost yet.
+   */
   readonly undecided: Set<MemberId>
   /**
-   * A hole (placeholder of a lost value) that a member has sent. It supplies the header that the local record has lost.
+   * The placeholder for a lost value (a hole) that another member has sent. It supplies the record header, if the local
+   * record has lost its own.
    */
   hole: Uint8Array | undefined
   /**
-   * Intact copies from members that could not be checked, because the local record has lost its header. One of them may
-   * match the header that a member has sent in `hole`.
+   * Copies of the damaged record that members have sent, and that are intact, but cannot be matched with the local
+   * record, because its header is lost. One of them may match the header in a member's lost-value placeholder (`hole`).
    */
   readonly unmatched: Uint8Array[]
 }
@@ -185,7 +198,8 @@ export class RecordRepairer implements RecordRepairs {
 
   markRescanned(bucket: Bucket): void {
     this.overflowed.delete(bucket)
-    // Retry the bucket's lost records: a missing file may have been put back.
+    // Try again to repair the bucket's records that were given up as lost: an operator may have restored a missing
+    // file.
     for (const { key } of this.#lost.list({ first: bucket, last: bucket }))
       this.#open({ bucket, key }, 'it was lost', 'scrub')
   }
@@ -217,8 +231,8 @@ export class RecordRepairer implements RecordRepairs {
 
   #wait(job: Job, remains: Remains | undefined, done: Waiter['done']): void {
     job.waiters.push({ remains, done, untilMs: undefined })
-    // Retry at once if the replica has stopped applying its log since the last repair attempt: the members' responses
-    // are evaluated differently for a stopped replica (`classifyResponse`).
+    // Retry the repair at once if the replica has stopped applying its log since the last attempt: the other members'
+    // responses are evaluated differently for a stopped replica (`classifyResponse`).
     if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.dueMs = 0
     job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + RETRY_MS.min)
     this.#wake()
@@ -292,7 +306,10 @@ export class RecordRepairer implements RecordRepairs {
     for (const [peer, records] of requests) this.#node.outbox.kv(peer, { kind: 'records-request', id, records })
   }
 
-  /** Tries to repair the record from this node's memory and disk. @returns whether the members have to be queried */
+  /**
+   * Tries to repair the record from this node's memory and disk.
+   * @returns whether a copy still has to be requested from other members
+   */
   #tryLocally(job: Job, nowMs: number): boolean {
     const node = this.#node
     const onDisk = readCopy(node, job)
@@ -316,8 +333,8 @@ export class RecordRepairer implements RecordRepairs {
   }
 
   /**
-   * Updates the job from the record's current state on disk. A record that an applied write has replaced needs no
-   * repair.
+   * Updates a repair job from what is now on disk for its damaged record. If an applied write has overwritten the
+   * record, no repair is needed.
    */
   #refreshDamage(job: Job, remains: Remains | undefined): void {
     const replica = holderOf(this.#node, job.bucket)
@@ -339,12 +356,15 @@ export class RecordRepairer implements RecordRepairs {
     const sinceIndex = replica.serves
       ? ((isSame ? before.sinceIndex : undefined) ?? replica.group.appliedIndex)
       : undefined
-    // The damage has changed, so the responses so far no longer apply.
+    // The local record or its replica has changed, so discard the other members' responses to the repair request.
     if (!isSame || sinceIndex !== before.sinceIndex) job.attempt = undefined
     job.damage = { remains, replica, sliceVersion, sinceIndex }
   }
 
-  /** Checks the disk again, without reading a large value. @returns the damage if it is still the same */
+  /**
+   * Reads the damaged record from the disk again, except for the bytes of a large value.
+   * @returns the damage if it is still the same, otherwise undefined
+   */
   #confirmDamage(job: Job): PresentDamage | undefined {
     const before = job.damage
     if (before === undefined) return undefined
@@ -377,8 +397,8 @@ export class RecordRepairer implements RecordRepairs {
       (member) => member !== cluster.selfMember && cluster.peerOf(member) !== undefined
     )
     const present = members.filter((member) => health.isPresent(member))
-    // The first attempt queries only one member, which is nearly always enough. But a replica that has stopped queries
-    // all, because it cannot wait for a second attempt.
+    // The first attempt requests the record from only one member, which is nearly always enough. But if the damage
+    // keeps this replica from applying its log, all members are queried, because it cannot wait for a second attempt.
     const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
     const queried = isFirst ? [present[id % present.length]!] : present
     const silent = new Set(isFirst ? queried : members)
@@ -422,7 +442,8 @@ export class RecordRepairer implements RecordRepairs {
     const copies: ReplicaRecord[] = []
     for (const name of records) {
       if (this.#responseBudget.bytes >= bytesMax) break
-      // Leave out a record whose repair is being written: the disk still has the outdated one.
+      // Omit a record from the response while its repaired version is being written, because the disk still has the
+      // outdated one.
       const text = recordText(name.bucket, name.key)
       const response =
         this.#jobs.get(text)?.stage === 'writing'
@@ -471,8 +492,8 @@ export class RecordRepairer implements RecordRepairs {
   }
 
   /**
-   * Restores the record from a copy that matches it, if `copies` has one.
-   * @returns whether no further request is needed
+   * Restores a damaged record from one of the `copies` that other members have sent, if one matches what is left of it.
+   * @returns whether the repair needs no further copies
    */
   #take(job: Job, copies: ReadonlyArray<Uint8Array | undefined>): boolean {
     const storageKey = this.#storageKey(job)
@@ -488,7 +509,10 @@ export class RecordRepairer implements RecordRepairs {
     return true
   }
 
-  /** Concludes an attempt once all queried members have responded without a good copy. */
+  /**
+   * Decides how the repair of a damaged record continues, once all queried members have responded and none had a good
+   * copy.
+   */
   #conclude(job: Job): void {
     const { attempt, damage } = job
     if (attempt === undefined || attempt.silent.size > 0) return
@@ -503,8 +527,8 @@ export class RecordRepairer implements RecordRepairs {
     if (attempt.undecided.size > 0 && !needsHole) {
       job.dueMs = Math.min(job.dueMs, attempt.atMs + UNDECIDED_RETRY_MS * 2 ** job.attemptCount)
       this.#wake()
-      // If the replica has stopped, release the readers of the current record now: it cannot catch up with the other
-      // members, so waiting is useless.
+      // If the replica has stopped, fail the readers that wait for the record's current value now. A stopped replica
+      // cannot catch up with the other members, so waiting is useless.
       const unknown = { kind: 'unknown', reason: job.reason } as const
       if (damage.sinceIndex === undefined)
         this.#notifyWaiters(job, ({ remains }) => (remains === undefined ? unknown : undefined))
@@ -517,7 +541,8 @@ export class RecordRepairer implements RecordRepairs {
       const withHead = extractRemains({ key, bytes: attempt.hole, reason: '' })
       this.#write(job, restoreRecord(key, withHead, attempt.unmatched) ?? attempt.hole)
     }
-    // Mark the record as lost, but leave it on disk while its header is intact: its value file may yet be restored.
+    // Mark the record as lost, but leave it on disk while its header is intact: the file that holds its value may yet
+    // be restored.
     else if (hole !== undefined) {
       const ids = this.#lost.get(job.text)?.ids ?? [remains.id]
       this.#noteLost(job, ids, hole)
@@ -528,7 +553,10 @@ export class RecordRepairer implements RecordRepairs {
     }
   }
 
-  /** Creates placeholders for lost records whose headers are lost too, one bucket at a time. */
+  /**
+   * Creates placeholder records for damaged records of which neither the value nor the metadata header can be
+   * recovered. Handles one bucket at a time.
+   */
   #createPlaceholders(): void {
     if (this.#isCreatingPlaceholders) return
     const waiting = [...this.#jobs.values()].filter(({ stage }) => stage === 'needs-stand-in')
@@ -551,15 +579,16 @@ export class RecordRepairer implements RecordRepairs {
   }
 
   /**
-   * Overwrites the damaged record with a good copy or a hole. No newer value is lost: the caller has checked the disk
-   * in this turn, and any later write of the key follows this one in the batches.
+   * Overwrites the damaged record with a good copy, or with a placeholder for a lost value (a hole). No newer value is
+   * overwritten: the caller has checked the disk in this iteration of the main loop, and any later write of the key
+   * reaches the disk after this one.
    */
   #write(job: Job, record: Uint8Array): void {
     const { commit } = this.#node
     const storageKey = this.#storageKey(job)
     const { id } = job.damage!.remains
-    // The value does not count as lost if a member has a newer version. A hole (placeholder) is then written only so
-    // that the log can be replayed.
+    // The value does not count as lost if another member has a newer version of the key. In that case, a placeholder
+    // (hole) replaces the damaged record only so that this replica can continue to apply its log.
     const isLost = (job.attempt?.undecided.size ?? 0) === 0
     job.stage = 'writing'
     job.ahead.clear()
@@ -576,8 +605,8 @@ export class RecordRepairer implements RecordRepairs {
         this.#log('info', 'a damaged record was repaired', job)
       }
       const fetched: FetchResult = isHole(record) ? { kind: 'lost', hole: record } : { kind: 'record', record }
-      // Readers of the damaged version get the result. All other waiters retry, even after a hole was written, because
-      // a write can replace a hole.
+      // Readers that saw this damaged version of the record get the result. All other waiters must read again, even if
+      // the value was marked as lost, because a client's write may have replaced it.
       this.#close(job, ({ remains }) => (remains?.id === id ? fetched : OVERWRITTEN))
     })
   }
@@ -635,7 +664,7 @@ export class RecordRepairer implements RecordRepairs {
   }
 }
 
-/** The bytes that an attempt is expected to fetch. */
+/** The number of bytes that one attempt to repair this record is expected to fetch from another replica. */
 const sizeOf = ({ damage, waiters }: Job): number =>
   (damage?.remains ?? waiters[0]?.remains)?.head?.sizeBytes ?? LARGE_VALUE_BYTES
 

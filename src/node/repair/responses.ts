@@ -8,7 +8,10 @@ import type { Replica } from '../replicas/replica/replica.js'
 import { copyInMemory, headOf, holeFor, isIntactRecord, readCopy } from './record-copies.js'
 import type { Remains } from './record-copies.js'
 
-/** The replica whose state has this bucket, even if it is sealed or waits for a resync. */
+/**
+ * The local replica that stores this bucket, even if it serves no requests because it is closed for a merge or waits
+ * for a snapshot.
+ */
 export function holderOf({ replicas }: ClusterContext, bucket: Bucket): Replica | undefined {
   const queue = replicas.queueAt(bucket)
   return queue?.machine.counts.holds(bucket) === true ? queue.replica : undefined
@@ -57,25 +60,25 @@ export interface PresentDamage {
   readonly replica: Replica
   readonly sliceVersion: number
   /**
-   * The applied log index since which the replica is known to have had this record. Undefined while the replica applies
-   * nothing.
+   * A log index from which on the local replica is known to have had this same version of the record. Undefined while
+   * the replica is not applying its log.
    */
   readonly sinceIndex: LogIndex | undefined
 }
 
 /**
- * What a member's response means for the repair of a damaged record.
- * - `same`: the member's state is one in which this replica had the damaged record, so its copy is that record.
- * - `ahead`: that may be so once this replica has caught up.
- * - `later`: the member may get the record from the log, or has a newer one.
- * - `unclear`: it has a record, or has deleted it, in another partition: a split or merge is in progress.
- * - `none`: it has no good copy.
+ * Whether another member's copy of a record can repair this replica's damaged one.
+ * - `same`: the member is at a log position at which this replica had that record, so its copy is the right version.
+ * - `ahead`: the member has applied more of the log. Its copy may be usable once this replica has caught up.
+ * - `later`: the member may yet get the record from the log, or has a newer version.
+ * - `unclear`: the member has or has deleted the record in another partition, because a split or merge is in progress.
+ * - `none`: the member has no good copy.
  */
 export type ResponseClass = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
 
 /**
- * Decides what a member's response means for a repair (`ResponseClass`). Used if the member's copy does not match what
- * is left of the damaged record.
+ * Decides whether another member's copy of a record can repair this node's damaged one now, later or not at all
+ * (`ResponseClass`). Used if the copy does not match the readable remains of the damaged record.
  */
 export function classifyResponse(
   storageKey: Uint8Array,
@@ -96,8 +99,9 @@ export function classifyResponse(
     if (position.index > group.appliedIndex) return 'ahead'
     if (isInLog) return position.index >= sinceIndex ? 'same' : 'later'
     const follower = group.followers.find((each) => each.member === member)
-    // Wait for a slave that has stored the entries up to `sinceIndex`, but not applied them yet. A slave learns of a
-    // commit later than its master does, and the master's log may be compacted by then.
+    // Query this slave again later if it has stored the log up to `sinceIndex`, the index that its copy of the record
+    // must reflect, but has not applied that far yet. A slave learns of a commit later than its master does, and the
+    // master's log may be compacted by then.
     if (
       position.index < sinceIndex &&
       follower !== undefined &&
@@ -105,9 +109,9 @@ export function classifyResponse(
       !follower.isReceivingSnapshot
     )
       return 'later'
-    // If the local log is compacted past the member's log position, that position cannot be verified, so wait for a
-    // newer response. But do not wait if the member is waiting for this master's snapshot, which is itself blocked by
-    // this repair.
+    // The member's response is tied to a log position. If the local log is compacted past it, that position cannot be
+    // verified, so wait for a newer response. But do not wait if the member is waiting for this master's snapshot,
+    // which is itself blocked by this repair.
     const isStuck = !hasRecord && follower?.isReceivingSnapshot === true
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'

@@ -7,7 +7,7 @@ import type { Replica } from './replica/replica.js'
 export class FreeSpaceReporter {
   readonly #commit: GroupCommit
   readonly #log: Logger
-  /** The free space on this node's disk, as last reported to the groups. */
+  /** The level of free space on this node's disk, as last passed to this node's Raft groups. */
   #freeSpace: FreeSpace = 'ample'
   /** Whether the disk has been full at some time since it last had ample free space. */
   #wasFull = false

@@ -21,7 +21,7 @@ import type { AppliedPosition } from './state-machine/machine.js'
 
 /** What is needed to start a Raft group again after all replicas of its log were lost. */
 export interface GroupRestart {
-  /** This member, which becomes the group's only voter. */
+  /** The id of this node's member, which becomes the restarted group's only voter. */
   readonly self: MemberId
   readonly term: Term
   /**
@@ -49,7 +49,8 @@ export function restartKvPartition(
 }
 
 /**
- * Stores the sessions and metadata of a key-value state that a partition takes over from another partition.
+ * Adds to the next disk batch the deduplication sessions and the metadata of a key-value state that partition `id`
+ * takes over from another partition.
  * @returns the corresponding fields of the replica's boot state
  */
 export function storeInheritedState(

@@ -29,7 +29,10 @@ export class QuorumLossRecovery {
   readonly #outdated = new Set<Replica>()
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
   #donors: Replica[] = []
-  /** The state machines that are skipping writes which need lost values (`KvMachine.shouldSkip`). */
+  /**
+   * The state machines that, during a recovery, are skipping logged writes which need values that are damaged beyond
+   * repair (`KvMachine.shouldSkip`).
+   */
   readonly #leavingOut = new Map<Replica, KvMachine>()
 
   constructor(parts: SplitAndMergeParts) {
@@ -58,8 +61,8 @@ export class QuorumLossRecovery {
     // buckets must take theirs first.
     for (const placed of pending.reverse())
       if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
-    // The replicas that gave up buckets to a recovered partition now have a state that their groups never had. So they
-    // are deleted, and this node gets snapshots instead.
+    // Delete the local replicas whose buckets a recovered partition has taken over. Their remaining state matches no
+    // point in their Raft groups' logs, so this node has to get them again by snapshot.
     for (const donor of this.#donors)
       if (this.#parts.replicas.get(donor.partition) === donor) this.#parts.replicas.retire(donor, donor.group.lastIndex)
     this.#donors = []
@@ -85,8 +88,9 @@ export class QuorumLossRecovery {
   }
 
   /**
-   * Makes a replica skip the logged transactions that need a lost value. The setting has to outlast this turn: the
-   * replica stops at such a transaction until the value is known to be lost, and then replays its log.
+   * Makes a replica skip the logged transactions that depend on a value lost to damage. This stays in effect beyond the
+   * current event loop turn: the replica first stops at such a transaction, and replays its log only once the value is
+   * known to be lost.
    */
   #leaveOutLost(replica: Replica): void {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
@@ -121,10 +125,10 @@ export class QuorumLossRecovery {
   }
 
   /**
-   * Whether an earlier replica of this partition no longer holds its buckets, but its log and client sessions are still
-   * being deleted. This happens briefly after each start of the process. If a new replica were created now, the
-   * deletion would take away the new replica's sessions and buckets. All other recoveries wait too: the replicas that
-   * they recover may still hold keys of this partition, and those keys would be deleted.
+   * Whether an earlier replica of this partition on this node has released its buckets, but its log and client sessions
+   * are still being deleted. This happens briefly after each start of the process. A quorum-loss recovery must wait
+   * then, because the deletion would also remove a new replica's sessions and buckets. The recoveries of all other
+   * partitions wait too: their replicas may still hold keys of this partition, and those keys would be deleted.
    */
   #isForgetting({ id, range }: MapPartition): boolean {
     const { replicas, retired, buckets } = this.#parts
@@ -132,9 +136,9 @@ export class QuorumLossRecovery {
   }
 
   /**
-   * Whether this node still has to execute the recovery of a partition. Normally, the term of the partition's replica
-   * shows this. But a merge into the left neighbour deletes that replica. So the result is false once such a merge is
-   * decided (`sealedAt`): the recovery was completed before the merge began.
+   * Whether this node still has to recover a partition from quorum loss. Normally that is the case while the replica's
+   * term is below the recovery's term. But a merge into the left neighbour deletes that replica. So the result is false
+   * once such a merge is decided (`sealedAt`): the recovery was completed before the merge began.
    */
   isPending({ id, recovery, merge }: MapPartition, self: MemberId): boolean {
     const { replicas, retired } = this.#parts
@@ -161,8 +165,8 @@ export class QuorumLossRecovery {
       ({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first
     )
     const isTaking = others.some((placed) => this.#self !== undefined && this.isPending(placed, this.#self))
-    // A pending recovery needs this replica's keys. Retry it now, because the replica is about to be deleted or
-    // replaced.
+    // A pending recovery from quorum loss needs this replica's keys. Retry the recovery now, because the replica is
+    // about to be deleted or replaced.
     if (isTaking) replicas.startAgain()
     return isTaking || others.some(({ replicas: desired }) => !events.isMajorityPresent(rolesOf(desired).voters))
   }
@@ -174,8 +178,8 @@ export class QuorumLossRecovery {
   bucketConflict(replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)
     if ((replica.machine.slice?.range.last ?? 0) <= last) return undefined
-    // A throttled slave (`ApplyThrottle`) has to finish applying its log first, because the keys outside the snapshot
-    // are kept in their applied state.
+    // A slave that is behind in applying its log (`ApplyThrottle`) has to finish first. The keys of buckets that the
+    // snapshot does not cover are kept as they are, so they would lack the unapplied writes.
     if (replica.serves && replica.group.hasUnapplied)
       return `the replica of partition ${replica.partition} here is still applying its log`
     if (!this.mayHaveLastKeys(replica)) return undefined
@@ -212,7 +216,7 @@ export class QuorumLossRecovery {
       return
     }
     const sources = this.#sources(map, id, range)
-    // The partition's data is being deleted, or a split is just creating it.
+    // Skip this partition for now if its data is still being deleted, or if a split is just creating it.
     if (sources === undefined || (replica === undefined && buckets.at(range.first) === id)) return
     const states = sources.map((source) => this.#take(source, range))
     if (replica !== undefined) {
@@ -253,8 +257,9 @@ export class QuorumLossRecovery {
         else if (!this.#outdated.has(source)) this.#leaveOutLost(source)
         return undefined
       }
-      // The rest of an outdated replica's log is not applied, because its group continues elsewhere and may have
-      // replaced those entries. Any other source applies its whole log, because no newer copy of these buckets is left.
+      // `source` is a local replica whose buckets the recovered partition takes over. It first applies its whole Raft
+      // log, because no newer copy of these buckets is left. The exception is an outdated replica, which has missed a
+      // split: its Raft group continues on other nodes, and may have replaced the unapplied entries.
       if (!this.#outdated.has(source) && !this.#settle(source)) return undefined
     }
     const found: Replica[] = [] // entries that were just applied may have changed the buckets
@@ -267,8 +272,8 @@ export class QuorumLossRecovery {
   }
 
   /**
-   * Takes the keys in these buckets from `source`, for a recovered partition. `source` is deleted if its first bucket
-   * is among them.
+   * Moves the keys in this bucket range out of the replica `source`, and returns them as the state of a recovered
+   * partition. `source` is deleted if the range includes its first bucket.
    */
   #take(source: Replica, { first, last }: BucketRange): KvState {
     const { replicas } = this.#parts
@@ -283,7 +288,7 @@ export class QuorumLossRecovery {
     return state
   }
 
-  /** Deletes a replica without a state. When that is done, the recovery is tried again. */
+  /** Deletes a replica that has no usable data. When that is done, the recovery from quorum loss is tried again. */
   #delete(replica: Replica): void {
     const { replicas } = this.#parts
     if (replica.isReceiving) replicas.startAgain() // the snapshot comes from a lost member, so it will fail

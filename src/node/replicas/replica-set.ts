@@ -101,7 +101,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   #self: MemberId | undefined
   /** The cluster map with which `start` was last called, or undefined before the first call. */
   map: ClusterMap | undefined
-  /** The term in which the system partition has to start again on this node, or undefined if no restart is pending. */
+  /**
+   * The Raft term in which this node must restart its replica of the system partition (which stores the cluster map),
+   * or undefined if no restart is pending.
+   */
   #mapRestartTerm: Term | undefined
   /**
    * Whether the next `tick` has to run `start` again (via `NodeEvents.replicasMayStart`), to retry postponed
@@ -109,7 +112,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    */
   #isStartDue = false
   #sweepAtMs = Infinity // the time of the next check of replicas that `#sweep` has kept
-  /** Merged partitions whose replicas stay on this node until the replica that absorbs them has received a snapshot. */
+  /**
+   * Partitions that were merged into a neighbour, but whose old replicas stay on this node until its replica of the
+   * merged partition has received a snapshot.
+   */
   readonly #oldHalves = new Set<PartitionId>()
   /**
    * Whether this node has left the cluster. Its remaining replicas get no requests, even if they have a quorum: a
@@ -182,8 +188,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * The queue of the local replica that has this hash bucket. Undefined if there is no such replica, or if it is only
-   * an outdated replica.
+   * The request queue of the local replica that has this hash bucket. Undefined if there is no such replica, if this
+   * node has left the cluster, or if the replica's partition was merged into another one.
    */
   queueAt(bucket: Bucket): RequestQueue | undefined {
     const owner = this.#owners.at(bucket)
@@ -211,8 +217,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#startSystem(map, self, nowMs)
     for (const [partition, boot] of this.#boots) {
       const placed = partitionById(map, partition)
-      // A replica that never stored a state still has its original buckets. If its records are damaged, its buckets are
-      // taken from the map.
+      // Guess the replica's buckets in case it has no stored state. If it never stored one, it still has the
+      // partition's initial buckets. If its records are damaged, use the buckets in the current cluster map.
       const guessed = boot.failure === undefined ? initialRange(map, partition) : placed?.range
       const buckets = boot.slice?.range ?? guessed ?? placed?.range
       if (buckets !== undefined)
@@ -236,10 +242,12 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       if (this.map !== undefined) this.#system?.machine.continueFrom(this.map)
       return
     }
-    // Let the incoming snapshot finish. The recovery request will be retried, and can then use it.
+    // A snapshot of the cluster map is arriving, so let it finish. The recovery request will be retried, and can then
+    // use that snapshot.
     if (found?.isReceiving === true) return
     this.#mapRestartTerm = term
-    // Once the replica is deleted, `replicasMayStart` triggers `#startSystem`.
+    // Delete the old replica of the cluster map's Raft group. Once it is gone, the `replicasMayStart` event makes
+    // `#startSystem` create the new one.
     if (found !== undefined) this.retire(found, found.group.lastIndex)
     if (this.map !== undefined && this.#self !== undefined) this.#startSystem(this.map, this.#self, nowMs)
   }
@@ -257,7 +265,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       this.#startNewReplica(this.map, placed, nowMs)
   }
 
-  /** Creates a replica that is missing here, if its buckets are free. */
+  /**
+   * Creates this node's missing replica of a partition, unless an earlier replica's data is still being deleted, or
+   * another local replica still holds some of its buckets.
+   */
   #startNewReplica(map: ClusterMap, placed: MapPartition, nowMs: number): void {
     if (
       this.#byPartition.has(placed.id) ||
@@ -269,9 +280,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Takes all boot states out of `boots`, and continues the deletion of retired replicas that earlier processes did not
-   * finish.
-   * @returns the boot states of all other replicas
+   * Empties `boots`, each partition's records as found on the disk at startup. For replicas that their groups have
+   * removed, it continues the deletion that an earlier process did not finish.
+   * @returns the entries of all other replicas
    */
   #readBoots(boots: Map<PartitionId, PartitionBoot>): Map<PartitionId, PartitionBoot> {
     const found = new Map(boots)
@@ -294,8 +305,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
     if (map.partitionIdMax < map.initialPartitionCount && initialRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
-    // If any local replica is damaged, assume that the new replica's buckets contain leftover records of the damaged
-    // one, which may have had more buckets than its metadata shows.
+    // If any replica on this node is damaged, assume that it has left records in the new replica's buckets. A damaged
+    // replica may have owned more buckets than its metadata shows.
     const remains = this.#replicas.some(({ isDamaged }) => isDamaged) && { hasRemains: true as const }
     this.#node.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range, ...remains }))
     return { ...boot, ...remains, group: { ...boot.group, installing: true } }
@@ -363,9 +374,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
         if (!absorbing.serves || replica.isDamaged) this.#oldHalves.add(partition)
         continue
       }
-      // The map may show that these buckets were split off again after the merge. Even then, the local replica of the
-      // buckets just below them may still have to apply the merge from its log, and needs this state for that
-      // (simulator, `--edits 7100044`).
+      // This replica's partition was merged into its left neighbour, and the map may show that its buckets were split
+      // off again since. Even then, the local replica of that neighbour may still have to apply the merge from its log,
+      // and needs this replica's state for that (simulator, `--edits 7100044`).
       const { first } = machine.slice.range
       const mayBeAbsorbed =
         !replica.isDamaged &&
@@ -399,14 +410,15 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    */
   retire(replica: Replica, retiredIndex: LogIndex): void {
     const buckets = replica.machine.slice?.range
-    // If a record was damaged, the replica's buckets are only a guess. If some of them belong to another replica, no
-    // data is deleted.
+    // If the replica's metadata was damaged, its bucket range is only a guess. If some of those buckets belong to
+    // another replica on this node, delete no keys.
     const isOthers = buckets !== undefined && this.#owners.others(buckets, replica.partition).size > 0
     this.#retire(replica, retiredIndex, isOthers ? undefined : buckets)
   }
 
   /**
-   * Like `retire`, but keeps the keys that belong to other groups now (`SplitMergeHandler.keepForOthers`).
+   * Removes the replica from this node, like `retire`. But it keeps the keys that now belong to other partitions after
+   * a split (`SplitMergeHandler.keepForOthers`).
    * @returns false if the replica has to stay for now
    */
   retireKeepingOthers(replica: Replica, retiredIndex: LogIndex): boolean {
@@ -445,23 +457,24 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Retires other replicas that have some of these buckets, because a snapshot for this replica contains the buckets.
+   * Makes room for a snapshot that `replica` is receiving for the buckets in `range`: retires (deletes) this node's
+   * other replicas that hold any of these buckets.
    */
   freeBuckets(replica: Replica, range: BucketRange): void {
     this.#splitAndMerge.freeBuckets(replica.partition, range)
   }
 
   /**
-   * Keeps the keys after bucket `last` as outdated replicas of the partitions that were split off. See
-   * `SplitMergeHandler.keepSplitOff`.
+   * For a replica that has missed partition splits: keeps its keys in the buckets after `last`, as outdated replicas of
+   * the partitions that were split off. They may be the last good copy. See `SplitMergeHandler.keepSplitOff`.
    */
   keepSplitOff(replica: Replica, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
     return this.#splitAndMerge.keepSplitOff(replica.partition, last, keys)
   }
 
   /**
-   * Starts the replica of the system partition if the disk has one or the map places it here, or starts it again after
-   * a recovery.
+   * Starts this node's replica of the system partition, which holds the cluster map, if the disk has one or the map
+   * assigns one to this node. Also restarts it after a recovery from quorum loss.
    */
   #startSystem(map: ClusterMap, self: MemberId, nowMs: number): void {
     const found = this.#boots?.get(SYSTEM_PARTITION)
@@ -520,7 +533,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     assert(self !== undefined, 'replicas run on members')
     const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
     // `initialVoters` is unknown if the partition was merged into another one and its stored configuration is damaged.
-    // A dummy voter is then listed, so that this replica is a non-voter.
+    // A dummy member is then listed as the only voter, so that this replica does not count as a voter.
     const configuration = boot.group.configuration ?? {
       index: toLogIndex(0),
       voters: initialVoters ?? [toMemberId(self + 1)],
@@ -681,8 +694,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Counts of work in progress: waiting requests, request queues that are handled in every turn, and waiting read
-   * indexes.
+   * Counts of work in progress: waiting requests, request queues that the main loop currently polls in every iteration,
+   * and pending Raft read index requests.
    */
   get inFlight(): Readonly<Record<string, number>> {
     let reads = 0

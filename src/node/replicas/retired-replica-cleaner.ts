@@ -34,8 +34,8 @@ export class RetiredReplicaCleaner {
   }
 
   /**
-   * What is kept of the partition's retired replica. Undefined if none was retired here, or if the partition has a
-   * replica here again.
+   * The Raft state that this node keeps of its retired replica of the partition (a replica that the Raft group has
+   * removed). Undefined if there is no such replica, or if the partition has a replica on this node again.
    */
   get(partition: PartitionId): PartitionBoot | undefined {
     return this.#kept.get(partition)
@@ -49,7 +49,10 @@ export class RetiredReplicaCleaner {
     return !this.#clearing.has(partition)
   }
 
-  /** Called at startup for a replica that an earlier process retired: its data may still be on the disk. */
+  /**
+   * Called at startup for a replica that was removed from this node before the restart. Resumes the deletion of its
+   * data, which may still be on the disk.
+   */
   resumeDeletion(partition: PartitionId, boot: PartitionBoot): void {
     this.#kept.set(partition, boot)
     this.#beginClearing(partition)

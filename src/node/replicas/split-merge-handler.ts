@@ -49,13 +49,16 @@ export interface ReplicaRegistry {
    * decides
    */
   openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void
-  /** Replaces a replica that `isDamaged` by a new one with the same stored state and the log in `boot`. */
+  /**
+   * Replaces a damaged replica (`isDamaged`) with a new one that has the same stored state. The new replica starts with
+   * the Raft log in `boot`.
+   */
   reopen(replica: Replica, boot: PartitionBoot): void
   /** Deletes a replica that its group has removed. See `ReplicaSet.retire`. */
   retire(replica: Replica, retiredIndex: LogIndex): void
   /** Retries postponed replica starts and recoveries in the next turn. See `ReplicaOwner.startAgain`. */
   startAgain(): void
-  /** Removes a replica from the set once it has ended. */
+  /** Removes a replica that has stopped from this node's set of replicas. */
   remove(replica: Replica): void
   /** Retires a replica, but does not delete the data in its hash buckets, because another replica takes them over. */
   retireWithoutBuckets(replica: Replica): void
@@ -84,8 +87,8 @@ export interface SplitAndMergeParts {
 export class SplitMergeHandler implements Neighbours {
   readonly #parts: SplitAndMergeParts
   /**
-   * Replicas whose state another replica has absorbed. Their records are deleted in the disk batch in which the
-   * absorbing replica stores its new state.
+   * Replicas of partitions that were merged into another partition. Their records are deleted in the disk batch in
+   * which that partition's replica stores its merged state.
    */
   readonly #absorbed = new Map<PartitionId, Replica>()
 
@@ -114,11 +117,12 @@ export class SplitMergeHandler implements Neighbours {
   }
 
   /**
-   * Creates the replica of a partition that is split off. The replica starts only once its first records are durable.
-   * Otherwise, after a crash, the group's first master could lead the same term again with other entries.
+   * Creates this node's replica of the new partition in a split. The replica starts only once its first records are
+   * durable. Otherwise, after a crash, the group's first master could lead the same term again with other entries.
    *
-   * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries
-   * that the state from the split does not reflect. In that case the keys become an old replica (`keepSplitOff`).
+   * If this node had an earlier replica of the new partition, that replica may have cast votes and acknowledged entries
+   * that the state from the split does not reflect. In that case the keys are only kept as an outdated replica, which
+   * waits for a snapshot (`keepSplitOff`).
    */
   splitOff(left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
     const { commit, log, buckets, replicas, retired } = this.#parts
@@ -161,7 +165,8 @@ export class SplitMergeHandler implements Neighbours {
         { right: id }
       )
       this.#parts.buckets.claim(id, range)
-      // The term and vote of an earlier replica are kept.
+      // Mark the split-off partition's replica as retired, which deletes its keys here. If this node had a replica of
+      // that partition before, its term and vote are kept.
       const { hardState, voteFloor } = retired.get(id)?.group ?? emptyPartition.group
       retired.retire(id, voteFloor, hardState, range)
     }
@@ -197,9 +202,10 @@ export class SplitMergeHandler implements Neighbours {
   }
 
   /**
-   * Returns why a snapshot with these buckets cannot be installed for the replica `old`, or undefined if it can. There
-   * are two reasons. Some of the buckets may belong to another partition on this node that the cluster may still be
-   * using. Or `old` has keys beyond `range`, which cannot be handed to the split-off partitions yet.
+   * Returns why a snapshot of the buckets in `range` cannot be installed for the replica `old`, or undefined if it can.
+   * There are two possible reasons. Some of the buckets may belong to another partition on this node that the cluster
+   * may still be using. Or `old` has missed a split, and cannot yet hand its keys beyond `range` to the partitions that
+   * were split off.
    */
   bucketConflict(old: Replica, range: BucketRange): string | undefined {
     const { map } = this.#parts.replicas
@@ -215,9 +221,9 @@ export class SplitMergeHandler implements Neighbours {
         map !== undefined &&
         (isMergedAway(map, partition) || partitionById(map, partition)?.merge?.sealedAt !== undefined)
       const replica = this.#parts.replicas.get(partition)
-      // An empty replica gives up its buckets, to avoid a deadlock. Its partition is about to be split off from
-      // `receiver`, but the group of `receiver` may be unable to commit that split until this snapshot is installed
-      // (simulator, `--losses 910023`).
+      // A replica that has never had any data gives up its buckets to the snapshot for the partition `receiver`.
+      // Otherwise there could be a deadlock: its partition is about to be split off from `receiver`, but the group of
+      // `receiver` may be unable to commit that split until this snapshot is installed (simulator, `--losses 910023`).
       const isBlank = replica?.group.isInstalling === true && replica.group.lastIndex === 0
       if (replica === undefined || replica.group.isContradicted || !(hasEnded || isBlank))
         return `buckets that a snapshot of partition ${receiver} brings belong to partition ${partition} here`
@@ -226,8 +232,8 @@ export class SplitMergeHandler implements Neighbours {
   }
 
   /**
-   * Retires the replicas of other partitions that have some of these buckets, because a snapshot for the partition
-   * `receiver` contains the buckets' keys. The data of the retired replicas is deleted together with the old state of
+   * Makes room for an incoming snapshot of the partition `receiver`, which covers `range`: removes this node's replicas
+   * of other partitions that still hold some of these buckets. Their data is deleted together with the old state of
    * `receiver`.
    */
   freeBuckets(receiver: PartitionId, range: BucketRange): void {
@@ -239,12 +245,12 @@ export class SplitMergeHandler implements Neighbours {
   }
 
   /**
-   * Hands a replica's buckets after `last` to the partitions that begin there, as if it had applied the splits that it
-   * has missed. Each of these partitions gets an outdated replica, which stays until a snapshot replaces it, or until
-   * its group says that this node is no member. It may have the last good copy of a value, and a recovery can fall back
-   * on it.
-   * @param keys `Replica.storedKeys` before its state was abandoned
-   * @returns the buckets of these replicas
+   * Used when the replica of partition `left` has missed splits. Hands its buckets after `last` to the partitions that
+   * now own them, as if it had applied those splits. Each of these partitions gets an outdated replica on this node,
+   * because that may hold the last good copy of a value, for a recovery to fall back on. It stays until a snapshot
+   * replaces it, or until its Raft group says that this node is no member.
+   * @param keys the replica's `Replica.storedKeys` from before its state was abandoned
+   * @returns the bucket ranges of the new replicas
    */
   keepSplitOff(left: PartitionId, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
     const machine = this.#parts.replicas.queue(left)?.machine
@@ -264,10 +270,10 @@ export class SplitMergeHandler implements Neighbours {
     this.#parts.replicas.get(id) === undefined && this.#parts.retired.isClear(id)
 
   /**
-   * Called before a replica is retired, because its group has removed it or its partition was merged away. If it has
-   * missed splits or merges, its keys belong to other groups now, and are kept as outdated replicas of those groups
-   * (`keepSplitOff`). Such an outdated replica may cover only part of its partition's buckets, like any replica that
-   * predates a merge.
+   * Called before a replica is retired (deleted), because its group has removed it or its partition was merged away. If
+   * the replica has missed splits or merges, some of its keys belong to other partitions now. Those keys are kept, as
+   * outdated replicas of those partitions (`keepSplitOff`). Such a replica may cover only part of its partition's
+   * buckets, like any replica that predates a merge.
    * @returns 'rest' if the caller has to retire the replica with the buckets that it still has, 'done' if it is
    * retired, and 'wait' if it has to stay until another replica is deleted
    */
@@ -295,7 +301,8 @@ export class SplitMergeHandler implements Neighbours {
   }
 
   /**
-   * Starts an outdated replica of partition `id` with the keys of `state` and no log. It waits for a snapshot.
+   * Keeps the keys in `state`, which were split off into partition `id`, as an outdated replica without a Raft log.
+   * That replica waits for a snapshot from the partition's master.
    * @returns the replica's buckets
    */
   #keep(id: PartitionId, state: KvState, keys: StoredKeys): BucketRange {
@@ -312,7 +319,10 @@ export class SplitMergeHandler implements Neighbours {
   }
 }
 
-/** Deletes, in the next disk batch, the records that say how far a partition's state was applied or installed. */
+/**
+ * Deletes, in the next disk batch, two records of a partition's replica: the one that says how far its log was applied,
+ * and the one that marks a snapshot installation as unfinished.
+ */
 export function forgetState(commit: GroupCommit, partition: PartitionId): void {
   for (const key of [replicaStateKey(partition), installingKey(partition)]) commit.delete(key)
 }

@@ -17,8 +17,8 @@ import type { PendingRead, RequestResult, PendingWrite } from '../replicas/propo
 import { hasIdempotencyKey } from '../replicas/state-machine/write-needs.js'
 
 /**
- * How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an
- * election takes.
+ * How long a request waits for this node to find the partition's master, in ms. After that, it is forwarded through
+ * another node. Longer than an election takes.
  */
 const DETOUR_AFTER_MS = 1000
 
@@ -28,10 +28,13 @@ export type QueryResponse<Kind extends Query['kind'] = Query['kind']> =
   | Failed
 export type GatewayResponse = KvResponse | CommandResponse | QueryResponse | ProgramResponse
 
-/** Requests with one bucket and timeout that are sent as one write (`DESIGN.md`, "Batched programs"). */
+/**
+ * Clients' Redis requests that have the same bucket and timeout, and are sent together as one write (`DESIGN.md`,
+ * "Batched programs").
+ */
 export interface BatchedPrograms {
   readonly members: readonly ClientRequest[]
-  /** Builds one write from the programs of all `members` that are not done yet. */
+  /** Builds one write from the Redis commands of all requests in this batch (`members`) that are not done yet. */
   build(): LoggedWrite
 }
 
@@ -42,7 +45,10 @@ export type RequestContent = Pick<ClientRequest, 'key' | 'bucket' | 'write' | 'q
 export interface RequestOwner {
   readonly self: PeerId
   readonly generation: Generation
-  /** The lowest sequence number among the gateway's pending writes. */
+  /**
+   * The lowest sequence number among this node's client writes that are still in flight. Replicas may forget the
+   * results of earlier writes, which will not be retried.
+   */
   readonly floor: number
   /** A replica on this or another node has responded. */
   onSettled(request: ClientRequest, result: RequestResult): void
@@ -72,15 +78,17 @@ export class ClientRequest implements PendingRead, PendingWrite {
    */
   partition: PartitionId
   /**
-   * The write to log, or undefined for a read. It changes only for a batch of programs, and only while the request is
-   * idle.
+   * The write to append to the Raft log, or undefined for a read. It changes only if this request is a batch of several
+   * clients' Redis commands, and only between attempts.
    */
   write: LoggedWrite | undefined
-  /** Set if this request carries the programs of several other requests as one batched write. */
+  /**
+   * Set if this request is a batch that carries the Redis commands (programs) of several other requests as one write.
+   */
   programBatch: BatchedPrograms | undefined
   /**
-   * The batch request that carries this write, if any. On a failure, its stage tells whether the write may have been
-   * applied.
+   * The request for a batch of several clients' writes that includes this write, if any. On a failure, that request's
+   * `stage` tells whether the write may have been applied.
    */
   batchedIn: ClientRequest | undefined
   readonly query: Query | undefined
@@ -93,11 +101,11 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** Set if the client requested tracing. */
   tracer: Tracer | undefined
   requester: Requester | undefined
-  /** The epoch of the map by which `requester` was last checked. */
+  /** The version (epoch) of the cluster map against which the credential of `requester` was last checked. */
   epoch = 0
   /**
-   * When this node accepted the write, as Unix time in ms (see `Command.beganMs`). It may only change while no attempt
-   * can have reached a log.
+   * When this node accepted the write, as Unix time in ms (see `Command.beganMs`). It may be updated only while it is
+   * certain that no attempt to send the write has reached a Raft log.
    */
   beganMs: number | undefined
   readonly #gateway: RequestOwner
@@ -106,14 +114,14 @@ export class ClientRequest implements PendingRead, PendingWrite {
    * sent to another node.
    */
   stage: 'idle' | 'local' | 'forwarded' | 'done' = 'idle'
-  /** The forwarded message's id and receiver. */
+  /** Set when the request is forwarded to another node: `id` is the id of that message, and `target` is that node. */
   id = 0
   target: PeerId | undefined
-  /** The stream on which the request was sent. */
+  /** The transport channel on which the request was last forwarded to another node. */
   channel: RequestChannel = 'kv'
   /**
-   * The stream on which `target` first replied to an inquiry with "this request is not pending here". Undefined if
-   * there was no such reply.
+   * A node inquires about its overdue forwarded requests. This is the stream on which the receiver, `target`, first
+   * replied "this request is not pending here". Undefined if there was no such reply.
    */
   absentOn: RequestChannel | undefined
   sentAtMs = 0
@@ -131,7 +139,8 @@ export class ClientRequest implements PendingRead, PendingWrite {
    */
   isHeldBack = false
   /**
-   * The number of the batch in which the request was routed, or 0 if it was routed without one. See `BatchedRequest`.
+   * The number, from 1, of the batch of requests in which `RoutingBatcher` released this request for routing. 0 if it
+   * was routed without batching. See `BatchedRequest`.
    */
   batch = 0
   batchedAtMs = 0
@@ -265,7 +274,9 @@ function commandResponse(result: CommandResult, request: ClientRequest): Gateway
   }
 }
 
-/** Whether the kind of a response fits the request. A correct peer sends no other. */
+/**
+ * Whether the kind of a response matches the kind of the request. A mismatch means that the responding peer is faulty.
+ */
 export function matchesRequest(response: RequestResult, { write, query }: ClientRequest): boolean {
   switch (response.kind) {
     case 'failed':

@@ -2,11 +2,14 @@ import type { Scheduler } from '../../ports/index.js'
 import type { CompletedRequest, MeteredRequest, RequestMeter } from './request-meter.js'
 
 /**
- * Defers responses to clients to the end of the turn: each response is a system call, and disk and network work should
- * start first.
+ * Defers responses to clients to the end of the current iteration of the node's main loop. Each response is a system
+ * call, and disk and network work should start first.
  */
 export class DeferredResponseQueue {
-  /** When this turn's first input arrived. The latency of the turn's requests is measured from this time. */
+  /**
+   * When the first input of the current main-loop iteration arrived. The latency of all requests of that iteration is
+   * measured from this time.
+   */
   arrivedMs = 0
   readonly #meter: RequestMeter
   #responses: Array<CompletedRequest & { readonly callback: (response: never) => void }> = []
@@ -15,7 +18,10 @@ export class DeferredResponseQueue {
     this.#meter = meter
   }
 
-  /** Wraps `callback` so that it receives the response to `request` at the end of the turn. */
+  /**
+   * Wraps `callback` so that it receives the response to `request` only at the end of the current iteration of the
+   * node's main loop.
+   */
   defer<Result>(callback: (response: Result) => void, request: MeteredRequest): (response: Result) => void {
     const { arrivedMs } = this
     return (response) => {
@@ -23,7 +29,10 @@ export class DeferredResponseQueue {
     }
   }
 
-  /** Delivers the deferred responses. To be called at the end of each turn. */
+  /**
+   * Passes the queued responses to their callbacks, once this main loop iteration's messages have been sent. To be
+   * called at the end of each iteration.
+   */
   deliver(
     { scheduler, stopwatch }: { readonly scheduler: Scheduler; readonly stopwatch?: () => number },
     nowMs: number

@@ -21,9 +21,12 @@ const INQUIRE_EVERY_MS = 200
  * twice `INQUIRE_EVERY_MS`.
  */
 const SILENT_AFTER_MS = 500
-/** A forwarded request without a response for this many ms is overdue. */
+/** A request that was forwarded to another node may be resent if it has had no response for this many ms. */
 const RESEND_AFTER_MS = 1000
-/** An overdue request that keeps waiting is checked again after this many ms. */
+/**
+ * If a forwarded request's response is overdue but the request is not resent yet, it is checked again after this many
+ * ms.
+ */
 const STAY_MS = 100
 /**
  * The interval in ms at which a forwarded read without a response is checked. The first check only notes how many bytes
@@ -66,9 +69,9 @@ const BYTES_MAX = 2 * 1024 * 1024
 const COPY_AFTER_REQUESTS = 64
 
 /**
- * Whether the response may carry large values, so that the request follows the retry rules for reads. Besides reads,
- * that includes programs and transactions with a `get`. Resending such a transaction too early is harmful: a retry gets
- * the results stored in the session, which keeps no large values.
+ * Whether a request's response may carry large values, so that the request follows the retry rules for reads. Besides
+ * reads, this is true for Redis commands (`program`) and for transactions with a `get`. Resending such a transaction
+ * too early is harmful: the retry gets the result that was stored for deduplication, which omits large values.
  */
 const fetchesValues = ({ write, isWait }: ClientRequest): boolean =>
   write === undefined
@@ -93,9 +96,15 @@ export class ForwardedRequestTracker {
   /** The forwarded requests by message id, in the order in which they were sent. */
   #requests = new Map<number, ClientRequest>()
   #addedSinceCopy = 0
-  /** The total size of the values in these requests, for each receiver that has any. */
+  /**
+   * For each peer with forwarded requests in flight: the total size of the values in those requests. Peers with a total
+   * of 0 have no entry.
+   */
   readonly #bytes = new Map<PeerId, number>()
-  /** When each peer last replied to an inquiry. Silent peers are removed. */
+  /**
+   * When each peer last replied to a query whether forwarded requests are still pending there. Silent peers are
+   * removed.
+   */
   readonly #repliedMs = new Map<PeerId, number>()
   #inquireAtMs = 0
   readonly #node: ClusterContext
@@ -156,8 +165,8 @@ export class ForwardedRequestTracker {
   }
 
   /**
-   * Sends inquiries to check that long-pending requests are still at their receivers. To be called at least every
-   * `INQUIRE_EVERY_MS`.
+   * For forwarded requests that have been pending for a long time, queries the receiving nodes whether they still have
+   * them. To be called at least every `INQUIRE_EVERY_MS`.
    */
   inquire(nowMs: number): void {
     for (const [peer, repliedMs] of this.#repliedMs)
@@ -227,7 +236,8 @@ export class ForwardedRequestTracker {
 
   /**
    * Whether an overdue request should keep waiting instead of being resent. That is so if a retry would go to the same
-   * node, and the periodic inquiries there would detect a lost request anyway.
+   * node: this node periodically checks which of its requests that node still has, and so would notice a lost request
+   * anyway.
    */
   #stays(request: ClientRequest): boolean {
     const { target, write, bucket, partition, consistency, isDetour } = request

@@ -99,11 +99,14 @@ export class Gateway implements RequestOwner {
    * attempt.
    */
   readonly #unreached = new Set<PeerId>()
-  /** Requests that have to be routed in the next turn. */
+  /** Requests that have to be routed in the next iteration of the node's main loop. */
   #idle: ClientRequest[] = []
   readonly #unrouted: UnroutedRequestQueue<ClientRequest>
   #nextId: number
-  /** The offset that `#beganMs` adds to the monotonic time. It never decreases. */
+  /**
+   * The offset from the monotonic clock to the cluster's time, used to timestamp the start of each write. It never
+   * decreases, so that these timestamps never go backwards.
+   */
   #beganOffsetMs = -Infinity
   #nowMs: number
   #checkAtMs: number
@@ -137,7 +140,7 @@ export class Gateway implements RequestOwner {
     return this.#options.generation
   }
 
-  /** The lowest sequence number of a write that is not completed yet. */
+  /** The lowest sequence number among this node's client writes that are still in flight. */
   get floor(): number {
     return this.#writes.floor
   }
@@ -173,12 +176,18 @@ export class Gateway implements RequestOwner {
     )
   }
 
-  /** Whether a request came, or failed at one replica, after this turn's requests were routed. */
+  /**
+   * Whether the main loop must run again at once, because a request arrived, or needs another replica, after this
+   * iteration had routed its requests.
+   */
   get wantsTurn(): boolean {
     return this.#rerouted
   }
 
-  /** The peer that last responded for a partition without a replica here, or was named as its master. */
+  /**
+   * For a partition without a replica on this node: the peer that probably is its master. That is the peer that last
+   * responded to a request for it, or was last named as its master.
+   */
   masterHint(partition: PartitionId): PeerId | undefined {
     return this.#hints.get(partition)
   }
@@ -188,7 +197,10 @@ export class Gateway implements RequestOwner {
     return this.#nextId++
   }
 
-  /** Counts reads that `LocalReadBatch` has served. */
+  /**
+   * Adds to the request statistics the reads that `LocalReadBatch`, the fast path for reads from this node's own
+   * replicas, has served.
+   */
   countNearbyReads(count: number): void {
     this.#completed += count
   }
@@ -223,8 +235,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Logs a command other than a plain set or delete in the partition that has `bucket`. May be called at any point of a
-   * turn.
+   * Submits a write other than a plain set or delete to the Raft log of the partition that has `bucket`. May be called
+   * at any point in an iteration of the main loop.
    */
   command(
     bucket: Bucket,
@@ -238,8 +250,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Sends a query to a replica of the partition that has `bucket`. May be called at any point of a turn.
-   * @returns the request, for `withdraw`, unless it was rejected at once
+   * Sends a query to a replica of the partition that owns `bucket`. May be called at any point of the node's main loop.
+   * @returns the request, which `withdraw` can cancel, unless it was rejected at once
    */
   query<Request extends Query>(
     bucket: Bucket,
@@ -265,9 +277,9 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Accepts a program (a sequence of Redis commands) as `command` would, but holds it for batching. It is not routed
-   * before `release` or `sendBatch`.
-   * @returns undefined if it was rejected
+   * Accepts a program (a sequence of Redis commands) from a client, but holds it back so that it can be batched with
+   * others. It is not routed until `release` or `sendBatch` is called.
+   * @returns the pending request, or undefined if the program was rejected
    */
   hold(
     program: Program,
@@ -290,8 +302,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Routes a request that was held for batching individually instead, unless it is done. The caller must be sure that
-   * no batch has executed it or still can.
+   * Takes a request out of batching and routes it on its own, unless it is done. The caller must be sure that no batch
+   * has executed it or still can.
    */
   release(request: ClientRequest): void {
     request.lastReason = (request.batchedIn ?? request).lastReason
@@ -301,12 +313,18 @@ export class Gateway implements RequestOwner {
     this.#rerouted = true
   }
 
-  /** Completes a request that was sent in a batch with its part of the result, unless it is already done. */
+  /**
+   * Completes one request of a batch. `result` is its own part of the batch's result. Does nothing if the request is
+   * already done.
+   */
   complete(request: ClientRequest, result: ProgramResponse): void {
     if (request.stage !== 'done') this.#finish(request, result)
   }
 
-  /** Sends a batch of program requests as one write. `callback` has to `complete` or `release` each of them. */
+  /**
+   * Sends several requests with Redis commands (programs) as one write. `callback` has to call `complete` or `release`
+   * for each of these requests.
+   */
   sendBatch(batch: BatchedPrograms, callback: (result: CommandResponse) => void, nowMs: number): void {
     const { key, bucket, query, consistency, timeoutMs } = batch.members[0]!
     const request = this.#admit(
@@ -321,8 +339,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Called before each attempt to send a batch. Rechecks the permissions of its requests, and leaves out those that
-   * have ended.
+   * Called before each attempt to send a batch of client requests. Rechecks their permissions, and removes from the
+   * batch those that are rejected or already done.
    * @returns false if no request is left
    */
   #pruneBatch(request: ClientRequest, batch: BatchedPrograms): boolean {
@@ -430,9 +448,9 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Aborts a request that waits to be routed if its client has disconnected (`Requester.hasLeft`). A request that is
-   * recent and has not failed yet is kept.
-   * @param hasFailed whether it has found no master, or an attempt has got no response
+   * Aborts a request that is still waiting to be routed, if its client has disconnected (`Requester.hasLeft`). A
+   * request that is recent and has not failed yet is kept.
+   * @param hasFailed whether no master was found for the request, or an attempt to send it got no response
    */
   #dropIfLeft(request: ClientRequest, hasFailed: boolean): void {
     if (request.programBatch !== undefined && request.stage === 'idle')
@@ -545,8 +563,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Sends a request to another node.
-   * @param isDetour whether the peer should pass a write on to the master
+   * Forwards a client's request to another node.
+   * @param isDetour whether this node cannot find the master, so that the peer should pass a write on to it
    * @returns false if the request has to wait because too many bytes are in flight to the peer
    */
   #forward(request: ClientRequest, peer: PeerId, nowMs: number, isDetour = false): boolean {
@@ -569,8 +587,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * The object literals repeat the common fields, because V8 takes 4 µs to copy a shared object with `...` and add
-   * fields to the copy.
+   * Builds the message that forwards a request to another node. The object literals repeat the common fields, because
+   * V8 takes 4 µs to copy a shared object with `...` and add fields to the copy.
    */
   #messageFor(request: ClientRequest, nowMs: number): KvRequestMessage {
     const { id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, isDetour, client } = request
@@ -606,7 +624,10 @@ export class Gateway implements RequestOwner {
     this.#forwarded.inquire(nowMs)
   }
 
-  /** A peer's reply to an inquiry: the requests with these ids are not pending there. */
+  /**
+   * Handles a peer's reply to an inquiry about forwarded requests that have had no response. `ids` are those that are
+   * not pending at the peer, so the request or its response was lost. They are routed again.
+   */
   inquiryReply(from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): void {
     for (const request of this.#forwarded.takeReply(from, channel, ids, nowMs))
       this.#abandon(request, 'the request or its response was lost')
@@ -656,7 +677,7 @@ export class Gateway implements RequestOwner {
     this.onSettled(request, response)
   }
 
-  /** A replica on this or another node has responded. */
+  /** Handles the result that a replica, on this or another node, has returned for a client's request. */
   onSettled(request: ClientRequest, result: RequestResult): void {
     if (request.stage === 'done') return
     if (result.kind === 'failed') this.#onRejected(request, result)
@@ -734,8 +755,9 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Handles a write so old that the master may have dropped the session that tells whether it was applied. Fails it
-   * with `write_unknown` if an attempt may have reached a log; otherwise retries it with a new start time.
+   * Handles a write so old that the master may have dropped the deduplication record (session) that tells whether it
+   * was applied. Fails the write with `write_unknown` if an attempt may have reached a Raft log; otherwise retries it
+   * with a new start time.
    */
   #onSessionForgotten(request: ClientRequest, forgottenMs: number, reason: string): void {
     const masterMs = forgottenMs + sessionKeptMsOf(this.#node.options.tuning)
@@ -833,8 +855,8 @@ export class Gateway implements RequestOwner {
 }
 
 /**
- * Remembers a peer for a partition. A partition that a merge has removed is not deleted from `peers`, so `peers` is
- * cleared when it is too large.
+ * Sets the peer to which a partition's requests are routed. Entries of partitions that were merged away are never
+ * deleted one by one, so the whole map is cleared when it grows too large.
  */
 function remember(peers: Map<PartitionId, PeerId>, partition: PartitionId, peer: PeerId): void {
   if (peers.size >= 2 * PARTITION_COUNT_MAX && !peers.has(partition)) peers.clear()

@@ -8,8 +8,8 @@ import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import type { Gateway } from './gateway.js'
 
 /**
- * One call of `NodeApi.getNearby`. The keys of one partition wait at its replica as a single read. Nothing is forwarded
- * or tried again.
+ * Reads many keys from this node's own replicas, for one call of `NodeApi.getNearby`. The keys of one partition are
+ * queued at its replica as a single read. Nothing is forwarded or retried.
  */
 export class LocalReadBatch {
   readonly request: NearbyRequest
@@ -54,7 +54,9 @@ export class LocalReadBatch {
   }
 }
 
-/** Whether `Gateway` would give a linearizable read to this replica. */
+/**
+ * Whether this node's replica can serve a linearizable read, by the same rules with which `Gateway` routes requests.
+ */
 function isReadable(queue: RequestQueue, nowMs: number): boolean {
   const { replica } = queue
   return replica.serves && replica.group.isMember && replica.master !== undefined && !queue.sendsReadsToMaster(nowMs)
@@ -98,7 +100,7 @@ class PartitionRead implements PendingRead {
     reads.ended(readCount)
   }
 
-  /** Gives up the read of this partition's keys. Only called if they cannot be read on this node. */
+  /** Ends the read of this partition's keys without any values. Only called if they cannot be read on this node. */
   settle(): void {
     this.#reads.ended(0)
   }

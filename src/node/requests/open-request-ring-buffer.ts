@@ -6,8 +6,8 @@ import { assert } from '../../base/index.js'
  */
 const INITIAL_SIZE = 256
 /**
- * The ring's maximum capacity. While one write waits for a master, millions of later ones can come and go. The ring
- * does not grow with them.
+ * The ring buffer's maximum capacity. While one write waits for a master, millions of later ones can start and finish.
+ * The buffer does not grow with them: such old items move to a separate map.
  */
 const SIZE_MAX = 65_536
 
@@ -17,7 +17,7 @@ const SIZE_MAX = 65_536
  */
 export class OpenRequestRingBuffer<Item extends { readonly sequence: number }> {
   #ring: Array<Item | undefined> = new Array<Item | undefined>(INITIAL_SIZE)
-  /** The open items that are too old to fit into the ring any more, by sequence number, oldest first. */
+  /** The unfinished items that are too old to fit into the ring buffer any more, by sequence number, oldest first. */
   readonly #overtaken = new Map<number, Item>()
   /** The lowest sequence number in the ring. */
   #first = 1
@@ -29,7 +29,9 @@ export class OpenRequestRingBuffer<Item extends { readonly sequence: number }> {
     return this.#next
   }
 
-  /** The lowest sequence number that is still open, or `next` if none is. */
+  /**
+   * The lowest sequence number of a request that has not completed, or the next unused number if all have completed.
+   */
   get floor(): number {
     return this.#floor
   }

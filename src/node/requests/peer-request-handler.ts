@@ -28,7 +28,10 @@ interface CursorLookup {
   keyOf(query: PlaceQuery): Uint8Array | undefined
 }
 
-/** The exports that this node holds for backups. `ExportRegistry` implements it. */
+/**
+ * Serves queries for the point-in-time partition snapshots (exports) that this node keeps open for backups.
+ * `ExportRegistry` implements it.
+ */
 interface ExportSource {
   respond(query: HeldQuery, settle: (result: RequestResult) => void): void
 }
@@ -78,9 +81,9 @@ export class PeerRequestHandler {
   }
 
   /**
-   * Replies to a peer's inquiry with those of its request ids that are not pending here. The responses to these
-   * requests may still be in flight on the `kv` or the `values` stream. So a non-empty reply is sent on both streams,
-   * and arrives after any such response.
+   * Handles a peer's query whether its forwarded requests `ids` are still pending here, and replies with those that are
+   * not. Their responses may still be in flight on the `kv` or the `values` stream. So a non-empty reply is sent on
+   * both streams, and arrives after any such response.
    */
   inquiry(from: PeerId, ids: readonly number[]): void {
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const
@@ -135,8 +138,8 @@ export class PeerRequestHandler {
         settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
         return
       }
-      // A sender that cannot reach the master requests a relay by putting its own id in `request.origin`, instead of
-      // leaving that field unset.
+      // A sender that cannot reach the master wants this node to relay the request there. It signals that by putting
+      // its own id in `request.origin`, instead of leaving that field unset.
       if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== undefined) {
         const master = this.#node.cluster.peerOf(queue.replica.master)
         if (master !== undefined) {

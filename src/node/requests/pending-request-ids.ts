@@ -1,9 +1,9 @@
 import type { PeerId } from '../../base/index.js'
 
 /**
- * The senders and ids of the requests that wait at this node. Every forwarded request is added and removed, and lookups
- * are rare. So these are arrays whose elements are reused, which needs no hashing. They are as long as the most
- * requests that have waited at once.
+ * The senders and ids of the requests that other nodes have forwarded to this node and that are still pending. Every
+ * such request is added and removed, but lookups are rare. So they are stored in arrays with reused slots, which needs
+ * no hashing. The arrays grow to the peak number of pending requests.
  */
 export class PendingRequestIds {
   /** The sender of each request. Undefined at a free index. */
@@ -15,7 +15,10 @@ export class PendingRequestIds {
     return this.#ids.length - this.#freeIndexes.length
   }
 
-  /** @returns the array index, which has to be passed to `remove` once */
+  /**
+   * Records that the request `id` from `peer` is waiting at this node.
+   * @returns its array index, which has to be passed to `remove` once
+   */
   add(peer: PeerId, id: number): number {
     const index = this.#freeIndexes.pop() ?? this.#ids.length
     this.#peers[index] = peer

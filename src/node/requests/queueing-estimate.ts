@@ -2,12 +2,15 @@ import type { PartitionId } from '../../base/index.js'
 
 /** The weight of a new sample in the moving average. */
 const SAMPLE_WEIGHT = 1 / 128
-/** Each partition's baseline (its lowest latency) is measured anew after this many ms, because masters move. */
+/**
+ * Each partition's baseline (its lowest request latency) is measured anew after this many ms, because the partition's
+ * master may have moved to another node.
+ */
 const BASE_LIFETIME_MS = 10_000
 
 /**
- * Estimates how much of a request's latency is spent in queues, for processors or disks: the part above the lowest
- * latency of its partition. Distance therefore does not count (Brakmo and Peterson, "TCP Vegas", 1995).
+ * Estimates how much of a request's latency is spent queueing for CPU or disk: the part above the lowest latency seen
+ * for its partition. The network's round-trip time therefore does not count (Brakmo and Peterson, "TCP Vegas", 1995).
  */
 export class QueueingEstimate {
   readonly #baseMs = new Map<PartitionId, number>()
@@ -15,7 +18,7 @@ export class QueueingEstimate {
   #resetAtMs = -Infinity
   #meanMs = 0
 
-  /** @param sampleMsMax caps each sample, so that a failover does not dominate the average */
+  /** @param sampleMsMax caps each latency sample, in ms, so that a failover does not dominate the average */
   constructor(sampleMsMax: number) {
     this.#sampleMsMax = sampleMsMax
   }

@@ -25,7 +25,10 @@ class SingleMasterDetector {
   }
 }
 
-/** Decides which of a gateway's requests are routed in batches. Reads never wait for writes. */
+/**
+ * Decides which client requests are delayed so that they can be routed to replicas in batches. Reads and writes are
+ * batched separately, so reads never wait for writes.
+ */
 export class RequestBatchPolicy {
   readonly #isEnabled: boolean
   readonly #reads = new RoutingBatcher<ClientRequest>(0)
@@ -43,7 +46,10 @@ export class RequestBatchPolicy {
     return this.#reads.waitingCount + this.#writes.waitingCount
   }
 
-  /** When `take` has to be called at the latest, or Infinity. See `RoutingBatcher.nextDeadlineMs`. */
+  /**
+   * The time by which `take` has to be called to get the next batch of queued requests, or Infinity. See
+   * `RoutingBatcher.nextDeadlineMs`.
+   */
   get nextDeadlineMs(): number {
     return Math.min(this.#reads.nextDeadlineMs, this.#writes.nextDeadlineMs)
   }
@@ -58,14 +64,17 @@ export class RequestBatchPolicy {
   }
 
   /**
-   * Whether writes are batched. They are not if they all go to one master. But it stays true while writes wait for
-   * their batch, so that later ones do not overtake them.
+   * Whether new writes are held back to form batches. That is off while all recent writes have gone to the same master.
+   * It stays on as long as any write still waits for its batch, so that later writes cannot overtake that one.
    */
   get #batchesWrites(): boolean {
     return !this.#writeStreak.isLong || this.#writes.waitingCount > 0
   }
 
-  /** Moves the requests whose batches are ready to `due`. See `RoutingBatcher.take`. */
+  /**
+   * Appends the requests whose batches are ready to be sent to the array `due`, and removes them from the batches. See
+   * `RoutingBatcher.take`.
+   */
   take(due: ClientRequest[], nowMs: number): void {
     this.#reads.take(due, nowMs)
     this.#writes.take(due, nowMs)

@@ -20,7 +20,7 @@ import type {
 } from '../../ports/index.js'
 import { HotKeyTracker } from './hot-key-tracker.js'
 
-/** Rates cover the current second and this many before it. */
+/** The reported request rates are averaged over the current second and this many seconds before it. */
 const RATE_SECONDS = 3
 /**
  * About this many requests per second have their keys sampled, or all if there are fewer. On a busy node, a sample
@@ -94,8 +94,8 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
 
 /**
  * Measures the requests of this node's clients, from all front ends (`DESIGN.md`, "Measuring requests"). The responses
- * of a turn are counted together, at a cost of a few additions each. Keys are examined only for sampled requests, and
- * for the slowest request of the turn.
+ * of one main-loop iteration are counted together, at a cost of a few additions each. Keys are examined only for
+ * sampled requests, and for the slowest request of the iteration.
  */
 export class RequestMeter {
   /** The keys of all bulk writes (blocks) completed since startup, counted by outcome. */
@@ -116,7 +116,10 @@ export class RequestMeter {
   #ms = 0
   #place = 0
   #outcome = OK
-  /** The slowest request of the turn, if it is slow enough to be listed. */
+  /**
+   * The slowest request in the current iteration of the node's main loop, if it is slow enough for the list of slow
+   * requests.
+   */
   readonly #slowest = { ms: 0, database: 0, key: undefined as Uint8Array | undefined, isWrite: false }
 
   constructor(random: Prng, nowMs: number) {
@@ -130,7 +133,7 @@ export class RequestMeter {
     return Object.values(this.#tallies)
   }
 
-  /** Counts the responses of one turn, which leave at `nowMs`. */
+  /** Records metrics for the responses of one iteration of the main loop, which are sent at `nowMs`. */
   record(responses: readonly CompletedRequest[], nowMs: number): void {
     this.#advance(nowMs)
     const tallies = this.#tallies
@@ -178,7 +181,8 @@ export class RequestMeter {
     this.#countBefore = number === this.#second.number + 1 ? this.#second.count : 0
     this.#second = new PerSecondStats(number)
     this.#seconds = [...this.#seconds.filter((second) => second.number >= number - RATE_SECONDS), this.#second]
-    // Reset the sampling gap: one chosen under load would miss the first requests of a quiet period.
+    // If the last second had few requests, go back to sampling the key of every request. The long sampling interval
+    // chosen under load would skip the first requests of a quiet period.
     if (this.#countBefore < SAMPLES_PER_SECOND) this.#gap = this.#untilSample = 1
   }
 
@@ -199,8 +203,8 @@ export class RequestMeter {
   }
 
   /**
-   * Counts a program's steps, each under its first key. If the program stopped early, the remaining steps are counted
-   * when they are resent.
+   * Records the metrics of a program: each of its steps (a Redis command or `MULTI`) counts as one request for the
+   * step's first key. If the program stopped early, the remaining steps are counted when they are resent.
    */
   #program({ database, steps }: ProgramRequest, response: ProgramResponse): void {
     const tally = this.#tallies[hasWrites(steps) ? 'program' : 'read_program']
@@ -209,7 +213,8 @@ export class RequestMeter {
       const { commands, isTransaction } = steps[at]!
       this.#outcome = reply.startsWith('-') ? INVALID : isTransaction && /^(\*-|_)/.test(reply) ? CONFLICT : OK
       this.#count(tally, 1)
-      // Finding the key takes work, so it is done only if the key will be examined.
+      // Extracting the command's key takes work. So it is done only if this command is due to be sampled for the
+      // hot-key statistics, or is the slowest so far.
       if (this.#untilSample > 1 && this.#ms <= this.#slowest.ms) this.#untilSample--
       else {
         const [key] = keysOfCommand(commands[0] ?? [])
@@ -218,7 +223,10 @@ export class RequestMeter {
     }
   }
 
-  /** Counts a blocking command. Its wait does not count as latency, nor a client's disconnect as a failure. */
+  /**
+   * Counts a blocking command (such as `BLPOP`) in the metrics. Its waiting time is not counted as latency, and a
+   * client's disconnect is not counted as a failure.
+   */
   #blocking(response: ProgramResponse): void {
     if (response.kind === 'failed' && response.detail.code === 'stopping') return
     const { outcomes } = this.#tallies.blocking
@@ -239,8 +247,8 @@ export class RequestMeter {
   }
 
   /**
-   * Counts the keys read by `NodeApi.getNearby`. A key that it left out is retried on the regular path, and counted
-   * then.
+   * Adds to the request statistics the keys that `NodeApi.getNearby`, the fast path for reads, has served. A key that
+   * it could not serve is retried on the regular path, and counted there.
    */
   #nearby({ database, keys }: NearbyRequest, values: readonly NearbyValue[]): void {
     let count = 0

@@ -9,7 +9,10 @@ import type { ClientRequest, Tracer } from './client-request.js'
 /** A trace keeps only this many of a request's last hops, however often the request is rerouted. */
 const HOP_COUNT_MAX = 8
 
-/** Builds a replica's trace when it responds to a request that has been at its node for `ms`. */
+/**
+ * Builds the replica's part of a request trace: its timing and Raft state. Called when the replica responds to a
+ * request that has been at its node for `ms`.
+ */
 export function buildTrace({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms: number): ReplicaTrace {
   const { term, leader, commitIndex, durableIndex, followers, configuration } = group
   // Count the voters that have the write. It is committed, so every log that reaches the commit index has it.
@@ -27,8 +30,8 @@ export function buildTrace({ group }: Pick<Replica, 'group'>, isWrite: boolean, 
 }
 
 /**
- * Records the hops of one request whose client requested tracing. It uses turn times, so a hop that ends within its
- * turn takes 0 ms.
+ * Records the hops of one request whose client requested tracing. The clock is read once per iteration of the node's
+ * main loop, so a hop that begins and ends in the same iteration takes 0 ms.
  */
 export class RequestTracer implements Tracer {
   readonly #node: ClusterContext

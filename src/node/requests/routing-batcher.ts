@@ -5,14 +5,20 @@ import { QueueingEstimate } from './queueing-estimate.js'
  * Requests are batched only if at least this many are in progress. With fewer, the wait costs more than a batch saves.
  */
 const CONCURRENCY_MIN = 4
-/** A batch of this size is routed at once: its fixed cost is negligible, and large batches should overlap. */
+/**
+ * Once this many requests are waiting, they are routed at once as a batch. The fixed cost of such a batch is
+ * negligible, so it need not wait for the previous batch.
+ */
 const BATCH_SIZE_MAX = 256
 /**
- * The fraction of a batch's responses, or of the expected new requests, that the next batch waits for. It is below 1
- * because some partitions are slow, and some clients send no further request.
+ * The next batch of requests is routed once this fraction of the previous batch's responses, or of the expected new
+ * requests, has arrived. It is below 1 because some partitions are slow, and some clients send no further request.
  */
 const MOST = 0.9
-/** A request waits for the previous batch for at most this multiple of the mean queueing time. */
+/**
+ * A new request is held back while the previous batch of requests is in flight, but for at most this multiple of the
+ * cluster's estimated mean queueing delay.
+ */
 const QUEUEING_FACTOR = 3
 /** The longest that a request waits for its batch to be routed, in ms, however loaded the cluster is. */
 export const BATCH_WAIT_MS_MAX = 150
@@ -39,7 +45,7 @@ export class RoutingBatcher<Request extends BatchedRequest> {
   #batch = 0
   #batchSize = 0
   #finishedCount = 0
-  /** When the fraction `MOST` of the newest batch's requests had finished, or Infinity until then. */
+  /** The time at which 90 % (`MOST`) of the newest batch's requests had finished. Infinity until then. */
   #finishedAtMs = -Infinity
   /** The highest number of requests that were waiting or unfinished together since the newest batch was routed. */
   #concurrency = 0
@@ -48,8 +54,9 @@ export class RoutingBatcher<Request extends BatchedRequest> {
   #deadlineMs = Infinity
 
   /**
-   * @param returnMsMax how long to wait for a finished batch's clients to send their next requests. If the cluster has
-   * no queueing delay, it also caps a request's total wait
+   * @param returnMsMax after a batch has completed, how long the next batch waits for the same clients to send new
+   * requests, in ms. While the cluster has no queueing delay, it also limits the total time that a request waits for
+   * its batch
    */
   constructor(returnMsMax: number) {
     this.#returnMsMax = returnMsMax
@@ -59,7 +66,10 @@ export class RoutingBatcher<Request extends BatchedRequest> {
     return this.#waiting.length
   }
 
-  /** When `take` has to be called at the latest, or Infinity. A time in the past means the next turn. */
+  /**
+   * The latest time at which `take` must be called to release the waiting requests, or Infinity if none wait. A time in
+   * the past means in the next iteration of the main loop.
+   */
   get nextDeadlineMs(): number {
     if (this.#waiting.length === 0) return Infinity
     return Math.min(this.#deadlineMs, this.#finishedAtMs + this.#returnMsMax)
@@ -83,8 +93,8 @@ export class RoutingBatcher<Request extends BatchedRequest> {
   }
 
   /**
-   * Moves the waiting requests to `due` as one batch, unless it is worth waiting for more requests. To be called in
-   * every turn.
+   * Moves all waiting requests as one batch to `due`, the requests to route now, unless it is worth waiting for more.
+   * To be called in every iteration of the node's main loop.
    */
   take(due: Request[], nowMs: number): void {
     const waiting = this.#waiting

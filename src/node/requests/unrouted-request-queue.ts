@@ -1,16 +1,17 @@
 import type { PartitionId } from '../../base/index.js'
 
 /**
- * How many waiting requests are checked per ms. The more requests wait, the less often they are checked, so that
- * checking never takes more than a few percent of the CPU time. If fewer than this many are waiting, all of them are
- * checked in every turn of the main loop. A higher value finds a new master sooner; a lower one uses less
- * CPU.
+ * How many of the requests that wait for a route to a master are rechecked per ms. The more requests wait, the less
+ * often each is checked, so that checking never takes more than a few percent of the CPU time. If fewer than this many
+ * are waiting, all are checked in every iteration of the main loop. A higher value finds a new master sooner; a lower
+ * one uses less CPU.
  */
 const CHECKS_PER_MS = 64
 
 /**
- * Once unrouted requests make up this share of the node's request limit, a new request is rejected if its partition
- * already has unrouted requests. The rest of the limit is reserved for partitions that have a master.
+ * Once the requests that wait to be routed to a master make up this fraction of the node's request limit, a new request
+ * is rejected if others already wait for its partition. The rest of the limit is reserved for partitions that have a
+ * master.
  */
 const SHARE_MAX = 7 / 8
 
@@ -24,8 +25,8 @@ export interface Unrouted {
   /** From this time on, the request may be sent through another node. */
   readonly detourAtMs: number
   /**
-   * Whether the request is only waiting for other large values to be sent. Its partition has a master, so other
-   * requests for it are not rejected.
+   * Whether the request is only waiting until other large values have been sent. Its partition has a master, so this
+   * wait is no reason to reject new requests for that partition.
    */
   readonly isHeldBack: boolean
 }
@@ -37,7 +38,10 @@ export class UnroutedRequestQueue<Request extends Unrouted> {
   #bytes = 0
   #partitions = new Set<PartitionId>()
   #checkAtMs = -Infinity
-  /** The earliest `retryAtMs` or `detourAtMs` that a request is waiting for, or Infinity if there is none. */
+  /**
+   * The earliest time at which a waiting request is due for a retry (`retryAtMs`) or for forwarding through another
+   * node (`detourAtMs`). Infinity if there is none.
+   */
   #dueMs = Infinity
 
   /** @param bytesMax the limit on the size of the values in all waiting requests (`NodeTuning.unroutedBytesMax`) */
@@ -77,7 +81,10 @@ export class UnroutedRequestQueue<Request extends Unrouted> {
     return requests
   }
 
-  /** The time by which `take` has to be called. */
+  /**
+   * The time by which `take` has to be called again, to check the requests that are waiting for a master. Infinity if
+   * none is waiting.
+   */
   get nextDeadlineMs(): number {
     if (this.#requests.length === 0) return Infinity
     return this.#requests.length < CHECKS_PER_MS ? Math.max(this.#checkAtMs, this.#dueMs) : this.#checkAtMs

@@ -40,7 +40,10 @@ export function hashRecords(hasher: Hasher, records: readonly BucketRecord[]): v
   flush()
 }
 
-/** Finalizes a bucket's hash with the replica's in-memory metadata for the bucket. @returns the hash in hex */
+/**
+ * Adds `facts`, the replica's in-memory metadata for a bucket as text, to the bucket's hash, and finalizes the hash.
+ * @returns the hash in hex
+ */
 export function finishHash(hasher: Hasher, facts: string): string {
   hasher.update(Buffer.from(facts))
   return Buffer.from(hasher.digest()).toString('hex', 0, BUCKET_HASH_SIZE_BYTES)

@@ -37,16 +37,19 @@ export interface BucketScanResult {
   /** The bucket's key count according to the replica's metadata. The scan checks it against the records. */
   readonly keyCount: number
   /**
-   * The replica's metadata for the bucket other than `keyCount`, such as its databases' generations. This text goes
-   * into the bucket's hash.
+   * The replica's metadata for the bucket other than `keyCount`, as text. It is included in the bucket's hash, so that
+   * replicas compare their metadata too.
    */
   facts: string
   fault: Fault
-  /** The explanation, if `fault` is `unreadable` or `vote` is `MISCOUNTED`. */
+  /**
+   * Why the bucket could not be read (`fault` is `unreadable`), or how its records contradict its stored key count
+   * (`vote` is `MISCOUNTED`).
+   */
   reason: string
   /**
-   * What this replica submits when the replicas are compared: the bucket's hash, `MISCOUNTED`, or `NO_VOTE` if there is
-   * any fault.
+   * What this replica reports for the bucket when replicas are compared: the bucket's hash, `MISCOUNTED` if its key
+   * count does not match its records, or `NO_VOTE` if the scan found any fault.
    */
   vote: string
 }
@@ -55,7 +58,7 @@ export interface BucketScanResult {
 export interface BucketScanOwner {
   /** Called with the size of the keys and values that the scan has just read. */
   read(sizeBytes: number): void
-  /** Called when `RecordRepairer` has a result for a damaged record. */
+  /** Called for each damaged record that the scan has found, once the attempt to repair it has a result. */
   onDamage(bucket: Bucket, record: Uint8Array, reason: string, fault: Fault): void
   /** Called when the scan has read all its buckets. */
   onScanned(scan: BucketScan): void
@@ -77,8 +80,8 @@ export class BucketScan implements SteppedScan {
   readonly #frozen: FrozenState
   readonly #sliceVersion: number
   /**
-   * The progress in the bucket that is being read: `#at` is its index in `readings`, `#rest` its unread key range, and
-   * the next two fields cover the records read so far.
+   * The progress in the bucket that is being read. `#at` is its index in `readings`, and `#rest` its unread key range.
+   * `#hasher` and `#keyCount` cover the records read so far.
    */
   #at = 0
   #rest = WHOLE_BUCKET
@@ -114,7 +117,10 @@ export class BucketScan implements SteppedScan {
     return this.state === 'reading'
   }
 
-  /** False once the replica has ended or lost its state, or was split, merged or replaced by a snapshot. */
+  /**
+   * Whether this scan is still valid. False once the replica has stopped or lost its state, or was split, merged or
+   * replaced by a snapshot.
+   */
   get isCurrent(): boolean {
     return this.queue.replica.serves && this.queue.machine.sliceVersion === this.#sliceVersion
   }
@@ -164,7 +170,8 @@ export class BucketScan implements SteppedScan {
   }
 
   /**
-   * The disk reads for the next step: the rest of the current bucket, or as many small buckets as fit into `STEP_COST`.
+   * The next batch of disk reads for the scrub: the rest of the current bucket, or as many small buckets as fit into
+   * the budget `STEP_COST`.
    */
   #nextReads(): BucketRead[] {
     const { storedBytes, keyCount: allCount } = this.queue.machine

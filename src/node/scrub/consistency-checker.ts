@@ -13,12 +13,15 @@ import { decodeHashes, NO_VOTE, OUTCOME, computeOutcomes, findResyncSources } fr
 const SILENCE_MS = 3000
 /** A comparison waits for a slow replica for at most this many ms, plus three times what the fastest replica took. */
 const SLOW_REPLICA_TIMEOUT_MS = 30_000
-/** A comparison is kept for this many ms after its last message, so that a late vote is still evaluated. */
+/**
+ * The state of a comparison of replicas' hashes is kept for this many ms after its last message, so that a replica's
+ * late hashes are still evaluated.
+ */
 const KEPT_MS = 30_000
 /** The maximum number of tracked comparisons. Beyond it, the least recently active one is evicted. */
 const COMPARISONS_MAX = 256
 
-/** Identifies a comparison by the position of its log entry. */
+/** Identifies a comparison of a partition's replicas by the position of the Raft log entry that started it. */
 export interface ComparisonId {
   readonly partition: PartitionId
   readonly term: Term
@@ -44,7 +47,9 @@ interface Comparison {
  */
 export class ConsistencyChecker {
   readonly #node: ClusterContext
-  /** The comparisons, least recently active first. */
+  /**
+   * The comparisons of bucket hashes between a partition's replicas that this node tracks, least recently active first.
+   */
   readonly #comparisons = new Map<string, Comparison>()
   readonly #lastLogged = new WeakMap<RequestQueue, Omit<ComparisonId, 'partition'>>()
 
@@ -130,7 +135,8 @@ export class ConsistencyChecker {
     const outcomes = computeOutcomes(member, votes, voters)
     const isAwaited = (voter: MemberId): boolean =>
       !votes.has(voter) && this.#node.health.isPresent(voter) && nowMs < (heardMs.get(voter) ?? beganMs) + SILENCE_MS
-    // Skip waiting for slow replicas if this member's hashes all match a majority: later votes cannot change that.
+    // Do not wait for slow replicas if each bucket hash that this member has sent matches a majority of the replicas.
+    // The hashes that are still missing cannot change that result.
     const isSettled = outcomes.every((outcome, at) => outcome === OUTCOME.agreed || own[at] === NO_VOTE)
     if (!isSettled && nowMs < waitsUntilMs && voters.some(isAwaited)) return { state: 'pending' }
     const sources =

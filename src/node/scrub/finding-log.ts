@@ -18,9 +18,9 @@ const REASON_LENGTH_MAX = 160
 export class ScrubFindingLog {
   readonly #node: NodeContext
   readonly #ledger: ScrubLedger
-  /** The findings, oldest first. */
+  /** The problems that the scrub has found, each with the time of its discovery, oldest first. */
   readonly #found = new Map<string, { readonly finding: ScrubFinding; readonly atMs: number }>()
-  /** How many findings were dropped for lack of room, and when the newest of them was found. */
+  /** How many of the scrub's findings were dropped because this log was full, and when the newest of them was found. */
   #dropped = { count: 0, atMs: -Infinity }
 
   constructor(node: NodeContext, ledger: ScrubLedger) {
@@ -28,7 +28,10 @@ export class ScrubFindingLog {
     this.#ledger = ledger
   }
 
-  /** Adds a finding, and replaces any earlier one of the same kind about the same record or bucket. */
+  /**
+   * Records a problem that the scrub has found, and replaces any earlier one of the same kind about the same record or
+   * bucket.
+   */
   add({ kind, state, bucket, record, reason }: ScrubFinding): void {
     const name = nameOf(kind, bucket, record) + (bucket === undefined ? reason : '')
     this.#found.delete(name)

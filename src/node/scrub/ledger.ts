@@ -8,11 +8,20 @@ export const OWN_RECORDS = BUCKET_COUNT
 
 /** Bucket flag: the bucket has damage that no later scan has found repaired. */
 export const DAMAGED = 1
-/** Bucket flag: the bucket is well-formed, but differs from another replica, or from its own key count. */
+/**
+ * Bucket flag: the bucket's records are well-formed, but differ from those of another replica, or contradict the key
+ * count stored for the bucket.
+ */
 export const DIFFERS = 2
-/** Bucket flag, set with `DIFFERS`: a majority of the replicas agrees on another hash. */
+/**
+ * Bucket flag, only set together with `DIFFERS`: a majority of the replicas agrees on a hash of the bucket that is not
+ * this replica's.
+ */
 export const OUTVOTED = 4
-/** Bucket flag: at the bucket's last scrub, too few replicas sent a hash for a majority to confirm it. */
+/**
+ * Bucket flag: at the bucket's last scrub, too few replicas sent their hash of the bucket for a majority to confirm its
+ * contents.
+ */
 export const UNCOMPARED = 8
 /** Bucket flag: the bucket has not been scrubbed since it arrived on this node. */
 export const UNREAD = 16
@@ -33,7 +42,8 @@ export class ScrubLedger {
   readonly #readMs = new Float64Array(SCRUB_MARK_COUNT).fill(NaN)
   readonly #flags = new Uint8Array(SCRUB_MARK_COUNT)
   /**
-   * A bucket is not read before this time, so that a persistent fault does not cause constant rescans. Not persisted.
+   * For each bucket, the time before which the scrubber does not read it again, so that a persistent fault does not
+   * cause constant rescans. Not persisted.
    */
   readonly retryMs = new Float64Array(SCRUB_MARK_COUNT).fill(-Infinity)
   #storedMs = -Infinity
@@ -86,7 +96,10 @@ export class ScrubLedger {
     this.storeSoon(((before ^ after) & (DAMAGED | DIFFERS | OUTVOTED)) !== 0)
   }
 
-  /** Records a bucket of a new replica. It was verified during the transfer, so its scrub period begins now. */
+  /**
+   * Records that bucket `at` has arrived on this node with a new replica. Its data was verified during the transfer, so
+   * the time until its next scrub counts from now.
+   */
   recordArrival(at: number): void {
     this.#readMs[at] = this.#node.turn.nowMs
     this.#flags[at] = this.#flags[at]! | UNREAD
@@ -111,12 +124,15 @@ export class ScrubLedger {
     this.#storeAtMs = Math.min(this.#storeAtMs, isUrgent ? -Infinity : this.#storedMs + STORE_EVERY_MS)
   }
 
-  /** Puts the ledger into the next disk batch, if it is time to store it. */
+  /** Adds the scrub's per-bucket progress and findings to the next disk batch, if it is time to store them. */
   tick(nowMs: number): void {
     if (nowMs >= this.#storeAtMs) this.store()
   }
 
-  /** Puts the ledger into the next disk batch, if it has changed. */
+  /**
+   * Adds the scrub's record of when each bucket was last read, and what was wrong with it, to the next disk batch. Does
+   * nothing if the record has not changed.
+   */
   store(): void {
     if (this.#storeAtMs === Infinity) return
     const { commit, time, turn } = this.#node

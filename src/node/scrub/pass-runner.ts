@@ -25,8 +25,9 @@ const VOTE_EVERY_MS = 1000
  */
 const RESPONSE_MS_MAX = 4000
 /**
- * A node with this many scrub passes in progress takes no part in further comparisons, because each pass keeps a read
- * view (disk snapshot) open. The skipped buckets stay due, so the node requests their comparison later.
+ * A node with this many scrub passes (scans of a range of buckets) in progress takes no part in further comparisons of
+ * replicas, because each pass keeps a read view (disk snapshot) open. The skipped buckets still count as not scrubbed,
+ * so the node requests their comparison later.
  */
 const PASSES_MAX = 16
 
@@ -52,8 +53,8 @@ interface Pass {
 }
 
 /**
- * Runs the scrub passes of this node's replicas. Each scans its buckets and, in a comparison, sends its hashes until
- * the master returns a verdict.
+ * Runs scrub passes over this node's replicas. A pass scans some buckets for damage. If it also compares replicas, it
+ * then sends the buckets' hashes to the master repeatedly, until the master replies with the result.
  */
 export class ScrubPassRunner implements BucketScanOwner {
   readonly checker: ConsistencyChecker
@@ -84,7 +85,10 @@ export class ScrubPassRunner implements BucketScanOwner {
     return this.#open.size === 0 ? Infinity : this.#voteAtMs
   }
 
-  /** Requests a comparison from a replica's master, which may be on this node. */
+  /**
+   * Requests that a partition's master start a consistency check, in which all replicas hash a range of buckets and the
+   * hashes are compared. The master may be on this node.
+   */
   requestComparison({ replica }: RequestQueue, { range, isExpedited }: Comparing): void {
     const { partition, master, group } = replica
     const wanted = { kind: 'compare-wanted', partition, range, appliedIndex: group.appliedIndex, isExpedited } as const
@@ -93,12 +97,13 @@ export class ScrubPassRunner implements BucketScanOwner {
   }
 
   /**
-   * Starts a replica's scan for a comparison. Called while the replica applies the comparison's log entry, before any
-   * later entry.
+   * Starts hashing a replica's buckets for a consistency check, which compares the hashes of all replicas. Called while
+   * the replica applies the log entry that starts the check, before any later entry.
    */
   compare(queue: RequestQueue, { term, index }: AppliedPosition, { range, isExpedited }: Comparing): void {
     const { partition, master, group, isMaster } = queue.replica
-    // Skip a comparison from an earlier term: its master may be gone, and the entry may be days old.
+    // Skip a consistency check that was logged in an earlier term: the master that started it may be gone, and the
+    // entry may be days old.
     if (term !== group.term || master === undefined || !isComparable(queue, range)) return
     const comparison = { partition, term, index, master }
     if (isMaster) this.checker.begin(comparison, queue, range, this.#node.turn.nowMs)
@@ -188,7 +193,8 @@ export class ScrubPassRunner implements BucketScanOwner {
     const { scan } = pass
     pass.respondedMs = this.#node.turn.nowMs
     if (verdict.state === 'pending') return
-    // Use the verdict only if the scanned state is still current. It says nothing about a state that has replaced it.
+    // Use the master's verdict (the result of comparing the replicas' bucket hashes) only if this replica's state has
+    // not been replaced since it was scanned.
     if (scan.state === 'walked' && scan.isCurrent && verdict.outcomes.length === scan.readings.length)
       this.#listener.onVerdict(scan, verdict)
     this.#end(pass)

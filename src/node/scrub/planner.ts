@@ -15,20 +15,24 @@ import type { ScrubPassRunner } from './pass-runner.js'
  */
 const PASS_COST = 4 * 1024 * 1024
 /**
- * A node starts no scrub pass while this many are in progress. With two, one pass can read the disk while the other
- * waits for the result of its comparison.
+ * A node starts no scrub pass (a scan of a range of buckets) while this many are in progress. With two, one pass can
+ * read the disk while the other waits for its hashes to be compared with those of the other replicas.
  */
 const PASSES_WANTED = 2
 /**
- * A request for a comparison counts as a scrub pass in progress for this many ms, and is repeated after twice as many.
+ * After a replica has requested that its master compare the replicas' hashes, the scrub counts as in progress for this
+ * many ms. The request is resent after twice that time.
  */
 const REQUEST_PENDING_MS = 500
 /**
- * If no comparison begins within this many ms, which is enough for an election, a replica scrubs its buckets without
- * one.
+ * A replica that is due for a scrub requests its master to start a comparison of all replicas' hashes. If none begins
+ * within this many ms, which is enough for an election, the replica checks its buckets on its own.
  */
 const COMPARISON_TIMEOUT_MS = 5000
-/** A replica whose request for a comparison timed out waits this many ms before it retries with the same master. */
+/**
+ * If the master does not start a requested comparison of the replicas' hashes in time, the replica scrubs alone. It
+ * then waits this many ms before it sends the same master another request.
+ */
 const ALONE_MS = 60_000
 
 /**
@@ -46,7 +50,7 @@ interface Wait {
  * read locally.
  */
 export class ScrubPlanner {
-  /** While `gokeydb scrub` runs: every bucket that was last read before this time is due. */
+  /** Set while `gokeydb scrub` runs: every bucket that was last scrubbed before this time must be scrubbed now. */
   urgentSinceMs: number | undefined
   readonly #node: ClusterContext
   readonly #ledger: ScrubLedger
@@ -85,8 +89,8 @@ export class ScrubPlanner {
   needs(): (at: number, queue: RequestQueue) => 'read' | 'compared' | undefined {
     const { repairs, turn } = this.#node
     const ledger = this.#ledger
-    // The buckets whose damage `RecordRepairer` knows completely. That damage causes no rescan, which would find
-    // nothing new.
+    // The buckets for which `RecordRepairer` already tracks every damaged record. Their damage causes no rescan, which
+    // would find nothing new.
     const known = new Set([...repairs.openIn(ALL_BUCKETS), ...repairs.lostIn(ALL_BUCKETS).map(({ bucket }) => bucket)])
     for (const bucket of repairs.overflowed) known.delete(bucket)
     return (at, { replica }) => {
@@ -163,8 +167,8 @@ export const bytesIn = ({ storedBytes, keyCount, counts }: KvMachine, at: number
   (storedBytes * counts.keyCountIn(toBucket(at))) / Math.max(1, keyCount)
 
 /**
- * The bucket range for the next scrub pass: the buckets from `first` on that are due, up to a cost of about
- * `PASS_COST`.
+ * The bucket range to scrub next in one scan: the buckets from `first` on that are due for a scrub, up to an estimated
+ * amount of work of about `PASS_COST`.
  */
 function rangeFrom(first: number, machine: KvMachine, isDue: (at: number) => boolean): BucketRange {
   const costOf = (at: number): number =>

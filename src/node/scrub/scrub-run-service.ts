@@ -15,8 +15,8 @@ const POLL_MS_MAX = 1000
 const RETRY_EVERY_MS = 400
 
 /**
- * Serves `gokeydb scrub`. A run is named by the cluster's time at its start. The serving node keeps no state for the
- * run, so the client can continue at any other node.
+ * Serves `gokeydb scrub`, which checks all stored data for damage. The id of a scrub is its start time on the cluster's
+ * clock. The serving node keeps no state for it, so the client can poll its progress at any other node.
  */
 export class ScrubRunService {
   readonly #node: ClusterContext

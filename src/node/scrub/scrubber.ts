@@ -24,7 +24,10 @@ import type { BucketScanResult, BucketScan } from './bucket-scan.js'
 const LOOK_EVERY_MS = 1000
 /** After how many ms a bucket with damage may be read again, to see whether it was repaired. */
 const DAMAGE_RETRY_MS = 10_000
-/** After how many ms a comparison that could not decide is repeated, if the period is not shorter. */
+/**
+ * If comparing a bucket's hashes among the replicas has not ended in agreement, it is repeated after this many ms, or
+ * after the regular scrub interval if that is shorter.
+ */
 const COMPARE_RETRY_MS = 10 * 60_000
 /**
  * A replica whose data differs from the majority's waits this many ms for a master with good data to resync from. Then
@@ -72,7 +75,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   readonly #counts = { readBytes: 0, differences: 0, resyncs: 0, rewritten: 0 }
   readonly #resyncs = new Map<Replica, PendingResync>()
   /**
-   * The buckets whose damage was repaired, and which are being read a second time, to get a hash for the comparison.
+   * The buckets whose damage was repaired, and which are being read a second time, to get a hash to compare with the
+   * other replicas.
    */
   readonly #rereading = new Set<Bucket>()
   /** The start time of each recent run of `gokeydb scrub`, by run id. */
@@ -81,7 +85,10 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   #metadataScan: MetadataScan | undefined
   /** A description of the damaged metadata (records outside the buckets) that the last scan could not repair. */
   #ownDamage: string | undefined
-  /** Like `#ownDamage`, for the scan in progress. */
+  /**
+   * A description of the damaged metadata (records outside the buckets) that the scan in progress has found and could
+   * not repair.
+   */
   #newOwnDamage: string | undefined
   #isVerifyingFiles = false
   #fileError: string | undefined
@@ -99,8 +106,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   }
 
   /**
-   * Scrubs this node's replica of a partition as it is now, at the higher rate that `gokeydb scrub` uses, and has any
-   * damage repaired. `done` is called once, in a later turn.
+   * Checks this node's current replica of a partition for damage (a scrub), at the higher rate that `gokeydb scrub`
+   * uses, and has any damage repaired. `done` is called once, in a later iteration of the main loop.
    */
   verify(partition: PartitionId, done: (outcome: Verified) => void): void {
     const queue = this.#node.replicas.queue(partition)
@@ -228,8 +235,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   }
 
   /**
-   * The next deadline. While the scrubber is idle, the turns that membership and heartbeats cause are enough to notice
-   * new work.
+   * The time at which `tick` must be called next. An idle scrubber sets no timer to look for new work, because
+   * membership probes and heartbeats wake the main loop often enough.
    */
   get nextDeadlineMs(): number {
     if (this.#node.replicas.map === undefined) return Infinity
@@ -275,8 +282,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   }
 
   /**
-   * Updates the ledger with the replicas that were added to or removed from this node, and with the damage that
-   * `RecordRepairer` knows of.
+   * Updates `#ledger`, the scrub state of each bucket, with the replicas that were added to or removed from this node,
+   * and with the damage that `RecordRepairer` knows of.
    */
   #updateLedger(): void {
     const { replicas, repairs } = this.#node
@@ -320,8 +327,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     for (const [at, reading] of scan.readings.entries()) {
       const { bucket, fault, vote } = reading
       const outcome = verdict?.outcomes[at] ?? outcomeAlone(vote, replica)
-      // The first time that a bucket could not be compared, retry at once: the other replicas may have sent no hash
-      // because they were repairing it.
+      // The first time that a bucket's hash could not be compared with the other replicas', retry at once: they may
+      // have sent no hash because they were repairing the bucket.
       const isSoonCompared = outcome === OUTCOME.uncompared && !ledger.has(bucket, UNCOMPARED)
       if (this.#note(reading, outcome, verdict !== undefined)) differing.push(bucket)
       // A bucket that was repaired during the scan got no hash, so it is read again. But only once: the disk may damage
@@ -349,7 +356,10 @@ export class Scrubber implements PassListener, MetadataScanOwner {
       this.#resyncs.set(replica, { scan, sources: verdict.sources, untilMs: turn.nowMs + RESYNC_WAIT_MS })
   }
 
-  /** Records a bucket's outcome in the ledger. @returns whether the bucket is newly found to differ */
+  /**
+   * Records the result of comparing this replica's copy of a bucket with the other replicas' copies.
+   * @returns whether the copies differ and were not already known to differ
+   */
   #note({ bucket, vote, reason: miscount }: BucketScanResult, outcome: number, isVerdict: boolean): boolean {
     const ledger = this.#ledger
     if (outcome === OUTCOME.uncompared && vote !== NO_VOTE) ledger.set(bucket, UNCOMPARED, UNCOMPARED)
@@ -358,8 +368,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     if (outcome !== OUTCOME.outvoted && outcome !== OUTCOME.undecided) return false
     const isNews = !ledger.has(bucket, DIFFERS)
     const isOutvoted = outcome === OUTCOME.outvoted
-    // Keep an existing `OUTVOTED` flag until the replicas agree: a comparison may be undecided just because a replica
-    // of the majority is absent.
+    // If an earlier comparison found that this replica differs from the majority (`OUTVOTED`), keep that flag until the
+    // replicas agree. This comparison may have found no majority just because a replica is absent.
     ledger.set(bucket, isVerdict ? UNCOMPARED : 0, isOutvoted ? DIFFERS | OUTVOTED : DIFFERS)
     const description = isOutvoted
       ? 'a majority of the replicas agrees on something else'
@@ -414,8 +424,8 @@ export class Scrubber implements PassListener, MetadataScanOwner {
 const BUCKETS: readonly Bucket[] = Array.from({ length: BUCKET_COUNT }, (_, at) => toBucket(at))
 
 /**
- * The outcome for a bucket that was scrubbed without a comparison. It counts as `agreed` only if this replica is the
- * sole voter, and so is a majority by itself.
+ * The outcome for a bucket that was scrubbed without comparing its hash (`vote`) with other replicas. It counts as
+ * `agreed` only if this replica is the sole Raft voter, and so is a majority by itself.
  */
 function outcomeAlone(vote: string, { voterCount, group }: Replica): number {
   if (vote === MISCOUNTED) return OUTCOME.undecided

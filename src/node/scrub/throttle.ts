@@ -6,18 +6,19 @@ import { KIB, TokenBucket } from '../../base/index.js'
  */
 export const COST = { record: KIB, read: 16 * KIB, entry: 256 * KIB } as const
 /**
- * The cost of each additional bucket in a scrub step, on top of `COST.read`. Every bucket needs its own iterator, which
- * under load has to skip many old versions of its keys.
+ * The throttling cost of each additional bucket that one step of a scrub (the background check of stored data) reads,
+ * on top of `COST.read`. Every bucket needs its own LevelDB iterator, which under load has to skip many old versions of
+ * its keys.
  */
 export const SMALL_BUCKET_COST = 48 * KIB
 /**
- * The work of one scrub step, in the units of `COST`. A step runs in one turn, so a larger value blocks the main loop
- * for longer.
+ * How much work one step of a scrub (the background check of stored data) does, in the units of `COST`. A step runs
+ * without interruption, so a larger value blocks the main loop for longer.
  */
 export const STEP_COST = 256 * KIB
 /**
- * The rate limits, as multiples of `NodeTuning.scrubBytesPerSecond`. Urgent work on a node without clients has no
- * limit.
+ * The scrub's rate limit on a node without client traffic, as a multiple of `NodeTuning.scrubBytesPerSecond`.
+ * `URGENT_FACTOR` is the multiple for urgent scrubs. Urgent scrubs on a node without clients have no limit.
  */
 const WITHOUT_CLIENTS_FACTOR = 4
 const URGENT_FACTOR = 32
@@ -27,7 +28,10 @@ export interface SteppedScan {
   readonly isExpedited: boolean
   /** False once the scan has ended or was aborted. */
   readonly isOpen: boolean
-  /** Scans the next portion of the data. Calls `done` once, in a later turn, with the cost of that work. */
+  /**
+   * Scans the next portion of the data. Calls `done` once, asynchronously, with the cost of that work for the scrub's
+   * rate limit.
+   */
   step(done: (cost: number) => void): void
 }
 

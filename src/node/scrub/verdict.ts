@@ -1,9 +1,15 @@
 import type { MemberId } from '../../base/index.js'
 import { BUCKET_HASH_SIZE_BYTES } from '../../../protocols/cluster/index.js'
 
-/** Sent instead of a bucket's hash if the bucket could not be read completely. */
+/**
+ * A special hash value. When replicas compare bucket hashes, a replica sends it to abstain, if it could not read the
+ * bucket completely.
+ */
 export const NO_VOTE = '00'.repeat(BUCKET_HASH_SIZE_BYTES)
-/** Sent instead of a bucket's hash if its records contradict its key count, which proves the bucket faulty. */
+/**
+ * A special hash value. When replicas compare bucket hashes, a replica sends it if the bucket's records contradict the
+ * stored key count, which proves its copy faulty.
+ */
 export const MISCOUNTED = 'ff'.repeat(BUCKET_HASH_SIZE_BYTES)
 
 /** The outcome of a comparison for one bucket of one replica. */

@@ -8,7 +8,9 @@ import type { Scrubber } from '../scrub/scrubber.js'
  * the deletions that were waiting for the result. A later deletion needs a new verification.
  */
 const VALID_MS = 2000
-/** A replica that was not intact is read again after this many ms, once its repairs have ended. */
+/**
+ * If a replica's verification found damage, it is repeated after this many ms, but not before the repairs have ended.
+ */
 const RETRY_MS = 5000
 
 interface Verification {
@@ -16,7 +18,8 @@ interface Verification {
   endedMs: number | undefined
   isIntact: boolean
   /**
-   * Whether the deletion of another replica has become due since this verification began, so that a new one is needed.
+   * Whether this check of the master's own replica must be repeated, because the deletion of another replica became due
+   * after the check began.
    */
   isOutdated: boolean
   onIntact: (() => void) | undefined
@@ -24,16 +27,16 @@ interface Verification {
 
 /**
  * Lets a master make sure that its own replica is intact, before another replica is deleted (`DESIGN.md`, "The last
- * intact replica"). Damage that the verification finds is repaired, from the other replica if need be. A lost value
- * does not count as damage: the other replica does not have it either.
+ * intact replica"). Damage that the verification finds is repaired, from the other replica if need be. A value that is
+ * already known to be lost on all replicas does not count as damage.
  */
 export class ReplicaVerifier {
   readonly #node: ClusterContext
   readonly #scrubber: Pick<Scrubber, 'verify'>
   readonly #last = new WeakMap<Replica, Verification>()
   /**
-   * The members that have received a complete snapshot which began after the last `invalidate`, each with the
-   * snapshot's term.
+   * For each local replica, the members that have received a complete snapshot of it, each with the snapshot's term.
+   * Only snapshots that began after the last `invalidate` count: reading them has shown that the replica is intact.
    */
   readonly #sent = new WeakMap<Replica, Map<MemberId, Term>>()
 
@@ -43,8 +46,8 @@ export class ReplicaVerifier {
   }
 
   /**
-   * Discards earlier verifications and snapshots as proof that this replica is intact. Called when the deletion of
-   * another replica becomes due.
+   * Forgets the evidence that this replica is intact: its earlier verification, and the snapshots that were read from
+   * it and sent. Called when another member's replica becomes due for deletion, which needs fresh evidence.
    */
   invalidate(replica: Replica): void {
     this.#sent.delete(replica)
@@ -61,21 +64,23 @@ export class ReplicaVerifier {
   }
 
   /**
-   * Whether this master has sent the member a complete snapshot in this term, which began after the last `invalidate`.
+   * Whether this master has sent the member `to` a complete snapshot in the current term. Snapshots that began before
+   * the last call of `invalidate` do not count.
    */
   hasSent(replica: Replica, to: MemberId): boolean {
     return this.#sent.get(replica)?.get(to) === replica.group.term
   }
 
-  /** Whether the replica has just been verified as intact. */
+  /** Whether the replica's last verification found no damage, is not outdated, and ended less than `VALID_MS` ago. */
   isIntact(replica: Replica): boolean {
     const last = this.#last.get(replica)
     return last?.isIntact === true && !last.isOutdated && this.#node.turn.nowMs < (last.endedMs ?? 0) + VALID_MS
   }
 
   /**
-   * Like `isIntact`, but also starts a verification if needed. The caller polls until the result is true.
-   * @param onIntact called if that verification succeeds, in place of any earlier callback
+   * Returns whether the replica's data is known to be intact. If not, starts a verification of that data when one is
+   * due. The caller polls until the result is true.
+   * @param onIntact called if that verification succeeds. It replaces the callback of an earlier call
    */
   ensure(replica: Replica, onIntact?: () => void): boolean {
     const { repairs, turn, log } = this.#node

@@ -35,8 +35,8 @@ const MORE_FREE_SPACE = 5 / 4
 const REPLACED_SHARE = 3 / 4
 
 /**
- * A small snapshot is accepted even if the disk is full. Its size limit is this factor times
- * `NodeTuning.smallPartitionBytes`, by default 1 MiB.
+ * A small snapshot is accepted even if the disk is full. Small means at most this factor times
+ * `NodeTuning.smallPartitionBytes`; the product is 1 MiB by default.
  */
 const ALWAYS_FITS_FACTOR = 16
 
@@ -81,9 +81,12 @@ interface Install {
   arrivedBytes: number
   /** Bytes of records that are not durable yet. */
   unstoredBytes: number
-  /** The part of `unstoredBytes` for which no flush has been requested yet. */
+  /**
+   * The bytes of received snapshot records for which no disk flush has been requested yet. They are part of
+   * `unstoredBytes`.
+   */
   gatheredBytes: number
-  /** Whether the stream is paused until some of its records are durable. */
+  /** Whether the incoming snapshot stream is paused until some of the records received so far are durable. */
   isPaused: boolean
 }
 
@@ -110,11 +113,11 @@ export class SnapshotReceiver {
   /** For each replica that waits for a snapshot, the most bytes that an attempt has received. */
   readonly #furthestBytes = new WeakMap<Replica, number>()
   /**
-   * The progress of incoming snapshots, in bytes of records. A retry counts only once it has got further than the
-   * failed attempts.
+   * A running total of the record bytes received in snapshots, which shows that transfers make progress. A retried
+   * snapshot counts only the bytes beyond what its failed attempts had received.
    */
   advancedBytes = 0
-  /** Streams that wait until fewer snapshots are being installed. */
+  /** Incoming snapshot streams that wait until fewer snapshots are being installed. */
   #waiting: Array<{ readonly stream: number; readonly peer: PeerId }> = []
 
   constructor(node: ClusterContext) {
@@ -190,7 +193,10 @@ export class SnapshotReceiver {
     else this.#forget(install, reason)
   }
 
-  /** Takes the next step of an installation. Does nothing if the installation has ended in the meantime. */
+  /**
+   * Continues installing a snapshot after one of its asynchronous steps, such as deleting old data, has completed. Does
+   * nothing if the installation has ended in the meantime.
+   */
   onCompleted(completion: InstallCompletion, nowMs: number): void {
     const install = this.#installs.get(completion.stream)
     if (install === undefined) return
@@ -336,7 +342,10 @@ export class SnapshotReceiver {
     )
   }
 
-  /** Begins to write the new state beside the old one, as soon as the data of any earlier draft has been deleted. */
+  /**
+   * Begins to write an incoming snapshot as a draft: a second copy of the buckets, beside the replica's current data.
+   * First waits until the data of any earlier draft has been deleted.
+   */
   #beginDraft(install: Install, replica: Replica, range: BucketRange): void {
     const { sides } = this.#node
     if (install.phase === 'abandoned') {
@@ -357,9 +366,10 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Requests the next records. If this node's disk has no free space, the stream is ended instead of paused, because an
-   * open stream prevents the sender from reclaiming disk space. If the ended stream was writing a draft, the next
-   * attempt deletes the old state first, unless more space is free by then (`MORE_FREE_SPACE`).
+   * Requests the snapshot's next records. If this node's disk is full, the stream is ended instead of paused, because
+   * an open stream prevents the sender from reclaiming disk space. If the snapshot was being written alongside the
+   * replica's old state, the next attempt deletes that state first, unless more space is free by then
+   * (`MORE_FREE_SPACE`).
    *
    * The check uses `freeBytes` and not `GroupCommit.freeSpace`, which can still report `short` (nearly full) after
    * space has been freed.
@@ -398,7 +408,7 @@ export class SnapshotReceiver {
     }
     const { replica } = install
     if (replica?.failure !== undefined) {
-      // The replica has ended, so stop deleting: its buckets may belong to another partition by now.
+      // The replica has stopped, so stop deleting its old data: its buckets may belong to another partition by now.
       this.#fail(install, `partition ${replica.partition} has ended on this node: ${replica.failure}`)
       return
     }
@@ -461,8 +471,8 @@ export class SnapshotReceiver {
     try {
       const old = install.draft === undefined ? undefined : disk.get(sides.keyOf(key, false))
       const stored = old && decodeValueRecord(key, old)
-      // Use the old value with the record header from the snapshot, because the expiry may have changed without a new
-      // revision.
+      // The snapshot has only this record's header. If this replica's old record has the same revision, take the value
+      // from there. Keep the snapshot's header, because the expiry may have changed without a new revision.
       const record =
         stored?.revision === head.revision ? encodeValueRecord(key, { ...head, value: stored.value }) : undefined
       if (record !== undefined && decodeRecordHeader(key, record).checksum === head.checksum) return record
@@ -537,8 +547,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Puts the complete draft in the place of the old state. Repeats the checks from the beginning of the snapshot,
-   * because the replica and its buckets may have changed since.
+   * Replaces the replica's old state with the completely received snapshot, which was staged beside it (the draft).
+   * Repeats the checks that were made when the snapshot began, because the replica and its buckets may have changed
+   * since.
    */
   #replaceOld(install: Install, draft: BucketRange, header: SnapshotHeader, replica: Replica, nowMs: number): void {
     const { replicas, sides } = this.#node
@@ -550,7 +561,8 @@ export class SnapshotReceiver {
         : replicas.bucketConflict(replica, range)
     if (crowded !== undefined) throw new DecodeError(crowded)
     const { storedKeys } = replica
-    // `keepSplitOff` below keeps some of the old keys, so their latest values must be on the disk.
+    // Write the replica's pending changes to the disk first. `keepSplitOff` below keeps the old keys that now belong to
+    // other partitions, so their latest values must be stored.
     if (storedKeys === 'state') replica.store()
     if (!replica.abandonState(header, nowMs))
       throw new DecodeError(

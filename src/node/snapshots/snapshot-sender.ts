@@ -126,8 +126,8 @@ export async function* snapshotFrames(
         }
       }
     }
-    // Check the key count here, although the receiver does too: this master has to learn of the damage, because only
-    // another master can send a better snapshot.
+    // Check the key count here, although the receiver does too. A mismatch means that this master's data is damaged,
+    // and the master has to learn that, because only another master can then send a correct snapshot.
     if (slice !== undefined && keyCount !== state.keyCount)
       throw new DecodeError(`the disk has ${keyCount} of the ${state.keyCount} keys of partition ${from.partition}`)
     if (records.length > 0) yield encodeSnapshotFrame({ kind: 'records', records })
@@ -142,8 +142,8 @@ export async function* snapshotFrames(
 }
 
 /**
- * Returns a record's damage, or undefined if it is intact. @throws {DecodeError} for damage outside the buckets, which
- * has no repair
+ * Returns a description of a record's damage, or undefined if the record is intact.
+ * @throws {DecodeError} for a damaged metadata record (one outside the buckets), because those cannot be repaired
  */
 function damageOf({ key, value, damage }: RangeEntry): Damage | undefined {
   if (!isDataKey(key)) {
@@ -159,7 +159,11 @@ function damageOf({ key, value, damage }: RangeEntry): Damage | undefined {
   }
 }
 
-/** Returns the entry to send in place of a damaged record. @throws {Error} if the snapshot has to begin again later */
+/**
+ * Returns the snapshot entry to send in place of a damaged record: the copy that was fetched from another replica, or a
+ * placeholder if the value is lost.
+ * @throws {Error} if the fetch has failed, so that the snapshot has to begin again later
+ */
 function toReplacement({ key }: DiskEntry, fetched: FetchResult): DiskEntry {
   if (fetched.kind === 'record') return { key, value: fetched.record }
   if (fetched.kind === 'lost') return { key, value: fetched.hole }
@@ -218,9 +222,9 @@ export class SnapshotSender {
     if (replica === undefined || clusterId === undefined) return
     if (this.#scrubber.withholds(replica, to)) {
       replica.snapshotSent(to, false, turn.nowMs)
-      // A scrub found that this master's data differs from the majority's, so transfer leadership to a follower that
-      // has caught up. The scrubber cannot do that itself now: it cannot pick a member with good data while a replica
-      // of the majority has no state.
+      // A scrub found that this master's data differs from the majority's, so it must not send a snapshot. Transfer
+      // leadership to a follower that has caught up instead. The scrubber would normally do that, but it cannot tell
+      // which member has good data while one of the agreeing replicas has no state.
       replica.group.followers.some(
         ({ member, isCaughtUp }) => isCaughtUp && member !== to && replica.transfer(member, turn.nowMs)
       )
@@ -233,8 +237,8 @@ export class SnapshotSender {
       return
     }
     const progress = replica.beginSnapshot(to)
-    // Already being sent: the Raft group repeats its request after a timeout, and a large snapshot takes longer than
-    // that.
+    // An undefined `progress` means that a snapshot is already being sent to this member. The Raft group repeats its
+    // request after a timeout, and a large snapshot takes longer than that.
     if (progress === undefined) return
     const receivers = this.#receivers.get(partition) ?? new Set()
     this.#receivers.set(partition, receivers.add(to))

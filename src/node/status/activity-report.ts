@@ -7,8 +7,8 @@ import type { ActivityReport, Latency, PlacedKey, Rates } from '../../ports/inde
 import { keyId, largest, WINDOW_MS } from '../requests/hot-key-tracker.js'
 
 /**
- * The maximum number of keys in a list. A client is shown fewer, because keys that it may not read are removed
- * afterwards.
+ * The maximum number of keys in each of the activity report's lists, such as that of the slowest keys. A client may be
+ * shown fewer, because keys that it may not read are removed afterwards.
  */
 const KEY_COUNT_MAX = 128
 const PARTITION_COUNT_MAX = 20

@@ -11,8 +11,8 @@ import { activityReport } from './activity-report.js'
 import { selectMembersToSurvey } from './survey.js'
 
 /**
- * A round of requests begins at most this often, in ms; other clients get the last report. A client that polls every
- * second gets a new one each time.
+ * The members are queried for their activity at most this often, in ms. Clients that request it in between get the last
+ * report. A client that polls every second gets a new one each time.
  */
 export const ROUND_EVERY_MS = 900
 /** How long one query of all members (a round) waits for replies, in ms. A later reply is used in the next round. */
@@ -25,11 +25,11 @@ const FORGET_AFTER_MS = 30_000
 const CLIENTS_MAX = 256
 
 /**
- * Collects the activity of all members while clients request it, and serves the queries of other members
- * (`src/node/requests/DESIGN.md`, "Measuring requests").
+ * Collects the request statistics (activity) of all members while clients request them, and serves the same queries
+ * from other members (`src/node/requests/DESIGN.md`, "Measuring requests").
  */
 export class ActivitySurvey {
-  /** No timer is needed: dropping cached replies can wait for the next turn. */
+  /** This class needs no timer: stale cached replies can be dropped whenever the node's main loop next runs. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #meter: RequestMeter

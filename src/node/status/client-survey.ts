@@ -11,7 +11,7 @@ import { selectMembersToSurvey } from './survey.js'
 
 /** The members are queried at most this often, in ms, so that no client can saturate the links between nodes. */
 const ROUND_EVERY_MS = 50
-/** How long one query of all members (a round) waits for replies, and how often it retries, in ms. */
+/** How long a query to all members waits for replies, in ms. `RETRY_EVERY_MS` is how often it is resent meanwhile. */
 const ROUND_MS_MAX = 1000
 const RETRY_EVERY_MS = 250
 /** The size limit for the replies of all members to one query, in bytes. Each member gets an equal share. */

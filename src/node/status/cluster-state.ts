@@ -18,7 +18,7 @@ export class ClusterStateCache {
   #state: ClusterState | undefined
   readonly #inputs: unknown[] = []
 
-  /** The current state. Undefined if the node has no map. */
+  /** The state of the whole cluster as this node sees it now. Undefined if the node has no cluster map. */
   of(view: NodeView): ClusterState | undefined {
     const {
       cluster: { map },
@@ -44,7 +44,8 @@ export class ClusterStateCache {
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
         // Until its master has reported, a partition that was just split off is presumed to be on its initial voters.
-        // The desired placement would mislead, because the plan may already want the partition elsewhere.
+        // The replicas that the cluster map lists would mislead, because the scaling plan may already have assigned it
+        // to other members.
         return {
           id,
           buckets: range,
@@ -205,7 +206,7 @@ function groupStates(
   }
 }
 
-/** The masters that a survey has found. */
+/** Lists the master and term of each partition, as far as a survey (a query to the other members) has found them. */
 export function masterNews({ cluster: { map } }: NodeView, findings: SurveyResults): MasterNews[] {
   if (map === undefined) return []
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`

@@ -8,7 +8,10 @@ import type { PlacementReporter } from '../coordinator/placement-reporter.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Scrubber } from '../scrub/scrubber.js'
 
-/** While a replica on this node has a fault, the fault is reported to the other members this often, in ms. */
+/**
+ * While a replica on this node has damaged or inconsistent data, that is reported to the other members this often, in
+ * ms.
+ */
 const REPORT_EVERY_MS = 1000
 const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
 const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
@@ -21,7 +24,7 @@ export const hasFaults = ({ damaged, lost, differing }: ReplicaFaults): boolean 
  * other members.
  */
 export class IntegrityReporter {
-  /** No timer is needed: a node runs a turn at least once a second. */
+  /** This reporter needs no timer, because the node's main loop runs at least once a second anyway. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #scrubber: Scrubber
@@ -35,7 +38,10 @@ export class IntegrityReporter {
     this.#reports = reports
   }
 
-  /** Brings the next report forward, so that a newly connected member does not count on a faulty replica here. */
+  /**
+   * Brings forward the next report of this node's damaged replicas, so that a newly connected member does not count on
+   * one of them.
+   */
   reportSoon(): void {
     this.#reportAtMs = -Infinity
   }
@@ -71,8 +77,8 @@ export class IntegrityReporter {
   }
 
   /**
-   * Like `faults`, but this node's voting replicas that wait for a resync also count as damaged. Other nodes learn of
-   * such replicas from the masters' reports, a moment later than this node.
+   * The faulty replicas that `faults` reports, plus this node's voting replicas that are waiting for a resync, which
+   * count as damaged. Other nodes learn of the latter a moment later, from the masters' reports.
    */
   faultsWithResyncs(): ReplicaFaults {
     const { cluster, replicas } = this.#node

@@ -33,7 +33,8 @@ export function readinessReport(view: NodeView): ReadinessReport {
       ok: map !== undefined,
       detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}`
     },
-    // Skip the admission check without a map: it would only repeat the first check's failure.
+    // If this node has no cluster map, skip the `admitted` check: it would only repeat the failure of the `cluster`
+    // check.
     ...(map === undefined ? [] : [{ name: 'admitted', ...checkAdmission(view) }]),
     {
       name: 'identity',
@@ -138,7 +139,10 @@ function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }
   return absent.length === 0 ? text : `${text}; ${notices.unreachedText(absent)}`
 }
 
-/** The admission check. A member without replicas counts as admitted for as long as it is connected. */
+/**
+ * The readiness check for whether the cluster has admitted this node as a member. A node that is configured to hold no
+ * replicas counts as admitted for as long as it is connected to the cluster.
+ */
 export function checkAdmission(view: NodeView): { readonly ok: boolean; readonly detail: string } {
   const { cluster, options } = view
   if (options.hasNoReplicas === true)
@@ -220,8 +224,8 @@ function fileNotes(view: NodeView): readonly string[] {
 }
 
 /**
- * Whether this node's configuration file places replicas here, but the file that the cluster follows does not, and no
- * change is running.
+ * Whether this node's configuration file assigns replicas to this node, but the cluster map has none here, because the
+ * map follows another version of the file. Always false while a scaling plan is running.
  */
 function isPlacedOnlyByOwnFile({ options: { origin, name }, cluster: { map, selfMember } }: NodeView): boolean {
   if (

@@ -55,7 +55,7 @@ export interface NodeView {
   readonly startedMs: number
   readonly nowMs: number
   /**
-   * Measures how long this node has known of no master for any partition, in ms. Implemented by
+   * Measures for how long this node has been unable to reach the master of even one partition, in ms. Implemented by
    * `MasterlessTimer`.
    */
   readonly masterlessTime: { measure(view: NodeView): number }
@@ -79,8 +79,8 @@ const mastersView = (view: NodeView): Omit<ToleranceView, 'isFaulty'> & MastersV
 })
 
 /**
- * The inputs for computing the failure tolerance. This node's own faulty replicas count at once, and those of other
- * members once they are reported.
+ * Collects the inputs for computing how many node failures the cluster tolerates. This node's own faulty replicas are
+ * taken into account at once, and those of other members once they are reported.
  */
 export function toleranceView(view: NodeView): ToleranceView {
   const { damaged, lost, differing } = view.integrity.faultsWithResyncs()

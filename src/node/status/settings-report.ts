@@ -17,9 +17,9 @@ import type { SettingsResponse } from '../coordinator/settings-service.js'
 /**
  * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config`
  * returns them.
- * @param response a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that lists
- * who requested which value. If undefined, the values come from this node's copy of the map, and their origins are
- * unknown
+ * @param response a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that
+ * lists who requested which value. If undefined, the values come from this node's copy of the map, and their origins
+ * are unknown
  */
 export function settingsReport(
   map: ClusterMap,
@@ -37,8 +37,8 @@ export function settingsReport(
     changing: runningPlan(map) !== undefined,
     settings: SETTING_NAMES.map((setting) => {
       const followed = followedRequest(requests, setting)
-      // The coordinator shortens long values, so take the full text from this node's map, unless that map disagrees (it
-      // may be outdated).
+      // The coordinator truncates long setting values in its response. So take the full text from this node's cluster
+      // map, unless that map has a different value, in which case it may be outdated.
       const value =
         followed === undefined || followed.value === valuesOf(shape)[setting]
           ? fullValuesOf(shape)[setting]

@@ -25,15 +25,19 @@ const RETRY_EVERY_MS = 250
 export const SURVEY_DIALS_MAX = 16
 
 /**
- * What a survey is about. Callers with the same subject share a running survey. The coordinator has its own subject,
- * `liveness`, because it must not share a survey that began earlier.
+ * The topic of a survey, a status query that this node sends to the other members. Callers with the same subject share
+ * a survey that is already running. `liveness` is only for the coordinator (the node that decides on placement), which
+ * needs responses that are newer than its request.
  */
 export type SurveySubject = 'members' | 'partitions' | 'masters' | 'liveness'
 
 /** A node's response to a survey. */
 export type SurveyResponse = RpcReply<'survey'>
 
-/** Provides this node's response to a survey. `LocalApi` implements it. */
+/**
+ * Provides this node's response to a survey (a status query that one node sends to the other members). `LocalApi`
+ * implements it.
+ */
 export interface SurveySource {
   surveyResponse(wantsReported: boolean): SurveyResponse
 }
@@ -42,7 +46,7 @@ export interface SurveySource {
 export interface MasterClaim {
   readonly master: MemberId
   readonly term: Term
-  /** The master's own report on the partition. Absent if the claim comes from another source. */
+  /** The master's own report on the partition. Absent if this node learned who the master is from another source. */
   readonly confirmed?: MasteredPartition
 }
 
@@ -63,7 +67,10 @@ export class SurveyResults {
     this.#claims = new Map(map?.partitions.map(({ id }) => [id, undefined]))
   }
 
-  /** The claim with the highest term, or undefined if no reply names a master. */
+  /**
+   * The partition's master according to the members' replies. If they disagree, the highest term wins. Undefined if no
+   * reply names a master.
+   */
   claimOf(partition: PartitionId): MasterClaim | undefined {
     return this.#claims.get(partition)
   }
@@ -84,7 +91,10 @@ export class SurveyResults {
   }
 }
 
-/** The claim with the higher term. A term has only one master, so within a term the master's own word is preferred. */
+/**
+ * Chooses between two reports of who is a partition's master: the one with the higher term. A term has only one master,
+ * so within a term a report that the master itself has confirmed is preferred.
+ */
 export function betterClaim(first: MasterClaim | undefined, second: MasterClaim | undefined): MasterClaim | undefined {
   if (first === undefined || second === undefined) return first ?? second
   return second.term > first.term || (second.term === first.term && second.confirmed !== undefined) ? second : first
@@ -99,7 +109,7 @@ export class MemberSurveyor {
   readonly #reports: PlacementReporter
   readonly #source: SurveySource
   readonly #rpc: BroadcastRpc<'survey'>
-  /** For each running survey, the callbacks that wait for its results. */
+  /** For each running survey (a query sent to the other members), the callbacks that wait for its results. */
   readonly #running = new Map<SurveySubject, Array<(findings: SurveyResults) => void>>()
 
   constructor(node: ClusterContext, calls: RpcDispatcher, reports: PlacementReporter, source: SurveySource) {
@@ -124,9 +134,10 @@ export class MemberSurveyor {
   }
 
   /**
-   * Begins a survey, or shares the one that is running on the same subject. All its callers get the same findings.
+   * Starts a survey (a query to the other members) on `subject`, or joins the one that is already running on it. All
+   * callers of one survey get the same results.
    * @param callback called once, when all members have responded, or after `SURVEY_MS_MAX` at the latest
-   * @param isWanted limits the members that a new survey queries
+   * @param isWanted selects the members that a new survey queries
    */
   request(
     subject: SurveySubject,

@@ -77,7 +77,10 @@ function ownCondition(view: NodeView): NodeCondition {
   }
 }
 
-/** Like `memberReports`, but with what each member has said about itself in a survey. */
+/**
+ * The status of each member as this node sees it, extended with what the member reported about itself in a survey (a
+ * status query to all members).
+ */
 export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyResults): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
   // `cannotReach` lists only running members. A member counts as running if it responded to this survey, or responds to
@@ -109,7 +112,9 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyRe
   })
 }
 
-/** Like `partitionReports`, but with the masters that a survey of the other members has found. */
+/**
+ * Like `partitionReports`, but names the masters that this node has found by querying the other members (`findings`).
+ */
 export function surveyedPartitions(view: NodeView, findings: SurveyResults): SurveyedPartition[] {
   const { map } = view.cluster
   if (map === undefined) return []
@@ -135,8 +140,8 @@ export function surveyedPartitions(view: NodeView, findings: SurveyResults): Sur
 }
 
 /**
- * The newest claim about who is a partition's master. Undefined if there is none, or if the supposed master is gone or
- * denies being master.
+ * The most recent information on who is a partition's master. Undefined if there is none, or if the supposed master is
+ * gone or denies being master.
  */
 function standingClaim(view: NodeView, findings: SurveyResults, partition: PartitionId): MasterClaim | undefined {
   const claim = ownClaims(view, partition).reduce(betterClaim, findings.claimOf(partition))
@@ -157,7 +162,8 @@ function ownClaims({ cluster, replicas, rebalancer, gateway }: NodeView, partiti
   if (report !== undefined) claims.push({ master: report.master, term: report.term })
   const hint = gateway.masterHint(partition)
   const hinted = hint === undefined ? undefined : cluster.memberOf(hint)
-  // The gateway's hint has no term. Give it term 0, so that any other claim wins.
+  // The request router's (`gateway`) guess of the master has no Raft term. Give it term 0, so that any other source of
+  // the master's identity takes precedence.
   if (hinted !== undefined) claims.push({ master: hinted, term: toTerm(0) })
   return claims
 }

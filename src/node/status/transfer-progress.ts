@@ -10,13 +10,16 @@ const SAMPLE_EVERY_MS = 1000
 
 /** Tracks the progress of replica transfers to or from this node, and for how long they have stalled. */
 export class ReplicaTransferProgress {
-  /** No timer is needed: a node runs a turn at least once a second. */
+  /** This class needs no timer, because the node's main loop runs at least once a second anyway. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #snapshots: SnapshotReceiver
   readonly #rebalancer: Rebalancer
   #sampleAtMs = -Infinity
-  /** A fingerprint of the progress at the last sample. Empty if there was nothing to transfer. */
+  /**
+   * A fingerprint of how far the replica transfers had got at the last sample, to detect a stall. Empty if there was
+   * nothing to transfer.
+   */
   #mark = ''
   #advancedMs = 0
 
@@ -64,8 +67,8 @@ export class ReplicaTransferProgress {
 }
 
 /**
- * Estimates a member's share of the replicas. The coordinator assigns only a few replicas at a time, so the map does
- * not tell how many a member will get.
+ * Estimates how many replicas a member will hold once they are spread evenly. The cluster map does not tell that yet,
+ * because the coordinator assigns only a few replicas at a time.
  */
 function evenShare(map: ClusterMap): number {
   if (map.replicaCount === PLACED_BY_FILE) return 0

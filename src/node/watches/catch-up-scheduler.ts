@@ -13,31 +13,39 @@ import { TargetIndex } from './targets.js'
 import type { Watch, WatchOwner } from './watch.js'
 
 /**
- * Limits the concurrency of catching up: one read (of changes, or of a page of keys) may be in flight per this many
- * bytes of the readers' queue budget. The other watches wait.
+ * Limits how many lagging watches catch up concurrently. One read (of changes, or of a page of keys) may be in flight
+ * per this many bytes of the memory budget for queued watch events. The other watches wait.
  */
 const READ_BYTES = 4 * 1024 * 1024
 /**
- * The separate concurrency limit for history pulls that have already tried all nodes without success. They wait up to
- * five seconds for an unresponsive node, and seldom get changes.
+ * A watch that is behind fetches (pulls) missed changes from other nodes. Pulls that have already tried all nodes
+ * without success have this separate concurrency limit. They wait up to five seconds for an unresponsive node, and
+ * seldom get changes.
  */
 const DOUBTFUL_PULLS_MAX = 240
 /**
- * A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to coalesce. Others
- * do not read ahead.
+ * A watch with `latestOnly` delivers only each key's newest change. To find changes to coalesce, it fetches ahead of
+ * its client until this many bytes are queued. Other watches do not fetch ahead.
  */
 const READ_AHEAD_BYTES = 1024 * 1024
 
-/** A watch that is catching up, and so tracks its own position instead of the live feed's. */
+/**
+ * A watch that is still fetching past changes. Until it has caught up with the node's shared stream of new changes, it
+ * tracks a position of its own.
+ */
 interface CatchUp {
   readonly watch: Watch
   readonly position: Position
   readonly index: TargetIndex<Watch>
-  /** Reads the existing keys while the watch is being reset. Undefined at other times. */
+  /**
+   * Reads the current values of the watched keys while the watch is being reset, that is, sent the full state instead
+   * of changes. Undefined at other times.
+   */
   state: CurrentStateReader | undefined
   /**
-   * The position at which a reset is complete and the watch gets its `current` event. Set once the state is read: keys
-   * written during that read are skipped, and arrive as changes up to this position.
+   * For a watch that starts over by reading all existing keys: the position at which it is up to date, and gets its
+   * `current` event. Set once the keys are read. Keys that were written during the read are skipped by it, and arrive
+   * as changes up to this position.
    */
   currentAt: Position | undefined
   pull: ChangeHistoryPull | undefined
@@ -58,26 +66,31 @@ export interface CatchUpSchedulerParts {
 }
 
 /**
- * Advances the watches that are behind the live feed. Each watch pulls the changes that it lacks, as fast as its reader
- * consumes them. In partitions where it has caught up, it takes the feed's changes, so it catches up one partition at a
- * time. It joins the feed once their positions are equal.
+ * Brings watches up to date that lag behind the live feed, which delivers changes as they happen. Each such watch
+ * fetches the changes that it lacks, as fast as its client consumes them. It catches up one partition at a time, and
+ * takes the feed's changes for the partitions in which it has caught up. Once it has caught up in all, it is handed
+ * over to the feed.
  */
 export class CatchUpScheduler {
   readonly #parts: CatchUpSchedulerParts
   readonly #readsMax: number
   /**
-   * The limit on bytes queued for all of the node's watch readers. Above it, a paused reader's remaining changes are
-   * not queued, but pulled again later. At twice the limit, slow readers' watches are ended.
+   * A threshold for the total bytes of events that are queued for all watches of this node. Above it, no more changes
+   * are queued for a watch whose client has paused reading; they are fetched again later. At twice this size, the
+   * watches of slow clients are ended.
    */
   readonly #crowdedBytes: number
   readonly #all = new Map<Watch, CatchUp>()
   /**
-   * `#due`: the watches that may be able to advance. `#queued`: those that only wait because too many reads are in
-   * flight.
+   * Watches that are catching up on past changes. Those in `#due` may be able to make progress now. Those in `#queued`
+   * wait only because too many reads are in flight.
    */
   readonly #due = new Set<CatchUp>()
   readonly #queued = new Set<CatchUp>()
-  /** The watches with a pull or page read in flight, including those removed since they requested the page. */
+  /**
+   * The watches with a request in flight, either for past changes or for a page of current keys. A watch that was
+   * removed after requesting a page still counts.
+   */
   readonly #reading = new Set<CatchUp>()
 
   /** @param queuesBytesMax the limit on the events queued for all readers (`NodeTuning.watchQueuesBytesMax`) */
@@ -88,8 +101,9 @@ export class CatchUpScheduler {
   }
 
   /**
-   * Makes a watch catch up from `position`, which is copied.
-   * @param state after a reset: reads the existing keys, which are delivered first
+   * Makes a watch fetch the changes that it has missed since `position`, which is copied.
+   * @param state given if the watch has to start over. It reads the existing keys, which are delivered before the
+   * changes
    */
   add(watch: Watch, position: Position, state?: CurrentStateReader): void {
     watch.stage = state === undefined ? 'catching-up' : 'resetting'
@@ -130,7 +144,10 @@ export class CatchUpScheduler {
     if (catchUp !== undefined) this.#due.add(catchUp)
   }
 
-  /** Offers the live feed's newest changes to the watches that are catching up. */
+  /**
+   * Passes newly arrived changes to the watches that are still catching up. A watch takes them only if it has received
+   * all earlier changes of these buckets.
+   */
   onFeedSpan(span: ChangeSpan): void {
     for (const catchUp of this.#all.values()) {
       if (catchUp.state !== undefined || !hasCapacity(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range))
@@ -141,8 +158,9 @@ export class CatchUpScheduler {
   }
 
   /**
-   * Delivers a span of changes to a watch, unless the watch lacks earlier changes in one of the span's buckets.
-   * @returns the bucket that lacks earlier changes, if any
+   * Delivers the changes of a bucket range (`span`) to a watch, unless that would leave a gap: in one of these buckets,
+   * the watch still lacks changes from before the span.
+   * @returns the bucket with the gap, if any
    */
   #take(catchUp: CatchUp, span: ChangeSpan): Bucket | undefined {
     const { position, watch } = catchUp
@@ -153,7 +171,10 @@ export class CatchUpScheduler {
     return undefined
   }
 
-  /** Advances the watches that are catching up, and starts their next reads. To be called in every turn. */
+  /**
+   * Processes the watches that are catching up on past changes, and starts their next reads of the change history. To
+   * be called in every iteration of the node's main loop.
+   */
   step(): void {
     for (const catchUp of this.#due) {
       this.#due.delete(catchUp)
@@ -187,8 +208,9 @@ export class CatchUpScheduler {
   }
 
   /**
-   * Sends the `current` event once a reset is complete, then tries to move the watch to the live feed.
-   * @returns whether it was moved
+   * If a watch that was reset has now received all existing keys, sends it the `current` event, which says so. Then
+   * tries to move the watch from reading past changes to the live feed of new ones.
+   * @returns whether the watch was moved
    */
   #settles(catchUp: CatchUp): boolean {
     const { watch, position, currentAt } = catchUp
@@ -215,8 +237,9 @@ export class CatchUpScheduler {
   }
 
   /**
-   * Fetches the changes that a watch lacks, starting with the bucket that has the lowest revision among those behind
-   * the live feed. If no bucket is behind, the feed will deliver what is missing.
+   * Fetches the changes that a lagging watch has missed. Among the buckets in which the watch is behind this node's
+   * live feed of changes, it starts with the one at the lowest revision. If there is none, the feed will deliver the
+   * rest.
    */
   #pull(catchUp: CatchUp): void {
     const { feed, pulls, owner } = this.#parts

@@ -10,26 +10,30 @@ import { hasBucket } from './ranges.js'
 /** A request for a watch's next changes (a pull) fails if it finds no replica with a live master for this many ms. */
 export const PULL_TIMEOUT_MS = 5000
 /**
- * A pull moves on to the next node if the response is this many ms later than the long poll's limit (`PULL_WAIT_MS`),
- * unless a large response is arriving.
+ * A request for key changes is retried on the next node if its response is this many ms overdue after the long poll's
+ * timeout (`PULL_WAIT_MS`), unless a large response is arriving.
  */
 const RESPONSE_MS_MAX = 1500
 /**
- * A pull waits up to this many ms for a node's response as long as large values keep arriving from that node. These
- * values may also belong to other requests.
+ * The extended timeout, in ms, of a request for key changes. It applies as long as large values keep arriving from the
+ * queried node, because the response may be queued behind them. They may belong to other requests.
  */
 const LARGE_RESPONSE_MS_MAX = 30_000
 /**
- * How long a pull pauses before it queries all nodes again, in ms. While any pull finds no replica with a master, this
- * is also the interval between timeout checks.
+ * How long a request for key changes (a pull) pauses before it queries all nodes again, in ms. While any such request
+ * finds no replica with a master, this is also the interval between timeout checks.
  */
 const RETRY_MS = 100
 /**
- * How long a pull pauses before it queries all nodes again, in ms, once two such rounds have not found the changes and
- * only an unresponsive node may have them. Hundreds of pulls may be in that state.
+ * A pull is a request for past changes that a watch needs. If two queries to all nodes have not found the changes, and
+ * only an unresponsive node may have them, the pull waits this many ms before each further query, because hundreds of
+ * pulls may be in that state.
  */
 const DOUBTFUL_RETRY_MS = 500
-/** The interval in ms between checks for timed-out pulls, as long as every pull finds a replica with a master. */
+/**
+ * The usual interval in ms between checks for timed-out requests for changes (pulls). Checks are more frequent while a
+ * pull finds no replica with a master.
+ */
 const CHECK_EVERY_MS = 500
 /**
  * Beside a partition's replicas, at most this many other nodes are queried. One of them may have had a replica that was
@@ -39,7 +43,7 @@ const FORMER_REPLICAS_MAX = 32
 
 export type PullResult =
   | { readonly kind: 'span'; readonly span: ChangeSpan }
-  /** No node has the changes any more. */
+  /** The requested changes are no longer in any node's change history. */
   | { readonly kind: 'gone' }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
@@ -59,26 +63,35 @@ export interface PullTarget {
 export class ChangeHistoryPull {
   readonly wanted: PullTarget
   readonly done: (result: PullResult) => void
-  /** The id of the request in flight, or 0 while the pull pauses before it queries all nodes again. */
+  /**
+   * The id of the request in flight for a watch's changes. 0 during the pause after all nodes were tried and before
+   * they are tried again.
+   */
   id = 0
   peer: PeerId | undefined
   sentMs = 0
   dueMs = 0
   arrivedBytes = 0
-  /** The nodes that this pull has queried in its current round over all nodes. */
+  /**
+   * A request for past changes (a pull) tries the nodes one after another, repeatedly. These are the nodes that it has
+   * queried in the current pass.
+   */
   queried: PeerId[] = []
   /**
-   * Whether a replica has reported that it no longer has the requested changes. `wasForgotten` is the same flag as of
-   * the start of this round of queries.
+   * Whether a replica has reported that it no longer has the requested changes. The nodes are queried one after
+   * another, repeatedly; `wasForgotten` is this flag's value at the start of the current pass over the nodes.
    */
   isForgotten = false
   wasForgotten = false
   /**
-   * Whether a node has failed to respond in the pull's current round over all nodes. That node may still have the
-   * changes.
+   * A request for a watch's changes (a pull) tries the nodes one after another. This is true if one of them has not
+   * responded in the current pass. That node may still have the changes.
    */
   isAnySilent = false
-  /** Since when no replica with a master has responded, or Infinity if the last response came from one. */
+  /**
+   * The time since which this request for changes has had no response from a replica that knows a master. Infinity if
+   * the last response came from such a replica.
+   */
   unavailableSinceMs = Infinity
 
   constructor(wanted: PullTarget, done: (result: PullResult) => void) {
@@ -105,8 +118,8 @@ export class ChangeHistoryClient {
   #checkAtMs = Infinity
   #nowMs = 0
   /**
-   * The recovery count (`recoveryCountOf`) for which the revisions of all pulls are valid. A quorum-loss recovery
-   * raises it.
+   * The cluster's number of recoveries from quorum loss (`recoveryCountOf`) as of the revisions in this client's
+   * requests. Revisions from before a recovery cannot be compared with later ones.
    */
   recoveryCount = 0
 
@@ -175,8 +188,8 @@ export class ChangeHistoryClient {
       this.#skipPeer(pull, 'elsewhere')
       return
     }
-    // If the pull ended without changes, query this node first next time: it may have got a replica, or its replica may
-    // have caught up.
+    // If the response had no changes, forget which node sent it, so that this node's own replica is tried first next
+    // time: this node may have got a replica by then, or its replica may have caught up.
     if (from === this.#self || (span.upTo === after && pull.unavailableSinceMs === Infinity))
       this.#sources.delete(bucket)
     else this.#sources.set(bucket, from)
@@ -206,7 +219,8 @@ export class ChangeHistoryClient {
     if (next !== undefined) this.#sendRequest(pull, next)
     else if (pull.wasForgotten && !pull.isAnySilent) this.#finish(pull, { kind: 'gone' })
     else {
-      // Query all nodes again before declaring the changes gone: one may have applied them since it was queried.
+      // No node had the requested changes. Query all nodes again before reporting the changes as gone, because a node
+      // may have applied them since it was queried.
       pull.dueMs = nowMs + (pull.wasForgotten ? DOUBTFUL_RETRY_MS : RETRY_MS)
       pull.wasForgotten = pull.isForgotten
       pull.isAnySilent = false
@@ -216,7 +230,10 @@ export class ChangeHistoryClient {
     }
   }
 
-  /** The next node that a pull should query, or undefined if it has tried all of them in this round. */
+  /**
+   * The next node to query for the changes that a `ChangeHistoryPull` wants, or undefined if all candidates are already
+   * in `queried`.
+   */
   #next({ wanted, queried, isForgotten }: ChangeHistoryPull): PeerId | undefined {
     const { cluster, transport } = this.#node
     if (!queried.includes(this.#self)) return this.#self
@@ -234,8 +251,8 @@ export class ChangeHistoryClient {
   }
 
   /**
-   * Updates the time, and handles the timeouts and retries of pulls. To be called in every turn, before the other
-   * methods.
+   * Updates the time, and handles the timeouts and retries of pending requests for changes. To be called in every
+   * iteration of the main loop, before the other methods.
    */
   tick(nowMs: number): void {
     this.#nowMs = nowMs

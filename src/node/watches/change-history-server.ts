@@ -8,18 +8,19 @@ import { contains, overlaps } from './ranges.js'
 import type { WatchedBuckets } from './watched-buckets.js'
 
 /**
- * A pull gets a response after at most this many ms even if nothing has changed, to show that the replica and its
- * master are alive.
+ * The timeout of a long poll for key changes (a pull), in ms. After this time it gets a response even if nothing has
+ * changed, to show that the replica and its master are alive.
  */
 export const PULL_WAIT_MS = 2000
 /**
- * Waiting pulls are checked this often, in ms. Their responses are sent together, so an idle node sends one frame for
- * all its partitions.
+ * The interval in ms at which requests that wait for key changes (long polls) are checked. Their responses are sent
+ * together, so an idle node sends one frame for all its partitions.
  */
 const CHECK_EVERY_MS = PULL_WAIT_MS / 2
 /**
- * A replica whose state may be older than this many ms has no live master. The replica of an idle group may go two
- * seconds without a heartbeat. With a longer election timeout than the default, the limit is three election timeouts.
+ * A replica is assumed to have no live master if it has not been confirmed as up to date for this many ms. The limit
+ * allows for idle Raft groups, which may go two seconds without a heartbeat. With a longer election timeout than the
+ * default, the limit is three election timeouts.
  */
 export const MASTERLESS_MS = 3000
 /**
@@ -28,8 +29,9 @@ export const MASTERLESS_MS = 3000
  */
 const WAITING_PER_PEER_MAX = 2048
 /**
- * Once the responses of a turn have this many changes or bytes, the remaining pulls wait for the next turn, so that
- * clients' writes can pass.
+ * Limits the key changes that are sent in response to watches' requests in one iteration of the main loop
+ * (`TURN_BYTES_MAX` limits their bytes). Remaining requests wait for the next iteration, so that clients' writes are
+ * not starved.
  */
 const TURN_CHANGES_MAX = 20_000
 const TURN_BYTES_MAX = 8 * 1024 * 1024
@@ -51,7 +53,10 @@ export class ChangeHistoryServer {
   /** Sends a response to a node, which may be this one. */
   readonly #transmit: (to: PeerId, response: PullResponse) => void
   readonly #masterlessMs: number
-  /** Requests for changes (pulls): `#ready` ones are examined in this turn, and `#waiting` ones wait for a change. */
+  /**
+   * Pending requests for key changes, which nodes send to serve their clients' watches. Those in `#ready` are processed
+   * in this event loop turn. Those in `#waiting` are held until a key changes.
+   */
   #ready: WaitingPull[] = []
   #waiting: WaitingPull[] = []
   readonly #countByPeer = new Map<PeerId, number>()
@@ -84,7 +89,7 @@ export class ChangeHistoryServer {
     this.#wake(span.range)
   }
 
-  /** Makes this turn check every waiting request for changes (pull) again. */
+  /** Makes the current event loop turn re-examine every request that is waiting for key changes. */
   wakeAll(): void {
     if (this.#waiting.length > 0) this.#checkAtMs = 0
   }
@@ -147,8 +152,8 @@ export class ChangeHistoryServer {
   }
 
   /**
-   * Looks up the changes that a pull requests. Returns them or a rejection, or undefined if the pull has to keep
-   * waiting.
+   * Looks up the key changes that another node has requested for its watches (a pull). Returns the changes or a
+   * rejection, or undefined if the request has to keep waiting.
    */
   #find(
     { request: { recoveryCount, bucket, after, range }, dueMs }: WaitingPull,

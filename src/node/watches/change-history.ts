@@ -18,13 +18,15 @@ import type { WatchHistoryLoader } from '../persistence/watch-history-loader.js'
 import { hasBucket, isSameRange } from './ranges.js'
 
 /**
- * A chunk of the history is closed once its changes have this many bytes. A response to a pull is not extended beyond
- * this size either. Decoding that much takes about 1 ms.
+ * The history of key changes is stored in chunks, and a chunk is closed once its changes have this many bytes. A
+ * response to another node's request for changes is not extended beyond this size either. Decoding that much takes
+ * about 1 ms.
  */
 const CHUNK_BYTES = 256 * KIB
 /**
- * Each chunk counts as at least this many bytes of the history's size. That limits the number of chunks, whose labels
- * (descriptors) are all kept in memory: 65,536 with the default `historyBytes`.
+ * The change history is stored in chunks, and each chunk counts as at least this many bytes of the history's size
+ * limit. That limits the number of chunks (65,536 with the default `historyBytes`), because metadata about each one
+ * stays in memory.
  */
 const CHUNK_BYTES_MIN = 4 * KIB
 /**
@@ -32,7 +34,10 @@ const CHUNK_BYTES_MIN = 4 * KIB
  * frame. A transaction has at most 4 MiB itself, but could overwrite 128 MiB.
  */
 const PREVIOUS_BYTES_MAX = 3 * KIB * KIB
-/** At most this many chunks are deleted in one turn, which takes a few ms. */
+/**
+ * At most this many chunks (disk records) of the change history are deleted in one iteration of the main loop. Deleting
+ * that many takes a few ms.
+ */
 const DELETIONS_MAX = 1024
 
 /** The newest changes of one partition, which are not on the disk yet. */
@@ -45,31 +50,34 @@ interface OpenChunk {
 }
 
 interface Chunk extends HistoryLabel {
-  /** The chunk's encoded changes, in parts. Only set until they are on the disk. */
+  /**
+   * The encoded key changes of this chunk of the history, as a list of buffers. Only set until they are on the disk.
+   */
   record?: readonly Uint8Array[] | undefined
 }
 
 /**
- * The changes that this node's replicas have applied, as a list of chunks, for watches. Each chunk is a `ChangeSpan`,
- * and stays valid whatever happens to the replica afterwards. So chunks may overlap, there may be gaps, and splits,
- * snapshots, moves and restarts need no special handling. Only a quorum-loss recovery invalidates them.
+ * Stores the key changes that this node's replicas have applied, so that watches can read past changes. They are kept
+ * as a list of chunks (`ChangeSpan`), which stay valid whatever happens to the replica afterwards. Chunks may overlap
+ * or leave gaps, so splits, snapshots, moves and restarts need no special handling. Only a quorum-loss recovery
+ * invalidates them.
  */
 export class ChangeHistory {
   readonly #node: NodeContext
   readonly #bytesMax: number
   /**
-   * The most bytes in open chunks, which are not on the disk yet. While the disk is short of free space, nothing is
-   * written, so this limits the whole history.
+   * The most bytes of history that may be only in memory, not on the disk yet. While the disk is short of free space,
+   * no history is written, so this then limits the whole history.
    */
   readonly #memoryBytesMax: number
   readonly #open = new Map<PartitionId, OpenChunk>()
   #openBytes = 0
-  /** The chunks, oldest first. */
+  /** The chunks in which the history of key changes is stored, oldest first. */
   #chunks: Chunk[]
   #bytes: number
   #nextSequence: number
   #recoveryCount: number
-  /** Numbers of chunks that are still to be deleted from the disk. */
+  /** The sequence numbers of the change history's chunks that are still to be deleted from the disk. */
   readonly #obsolete: number[]
 
   constructor(node: NodeContext, boot: WatchHistoryLoader) {
@@ -105,7 +113,7 @@ export class ChangeHistory {
     this.keepOnly(() => false)
   }
 
-  /** Adds what a partition's replica has just applied. */
+  /** Adds the key changes that a partition's replica has just applied to the history. */
   add(partition: PartitionId, { range, after, upTo, changes }: ChangeSpan): void {
     let open = this.#open.get(partition)
     if (open === undefined || open.upTo !== after || !isSameRange(open.range, range))
@@ -138,8 +146,8 @@ export class ChangeHistory {
   }
 
   /**
-   * Puts a partition's newest changes into the next disk batch. Has to be called when its state is stored, since a
-   * restart will then no longer replay them.
+   * Adds a partition's newest key changes, so far only in memory, to the next disk batch. Has to be called when the
+   * partition's state is stored, since a restart will then no longer replay the log entries that made those changes.
    */
   close(partition: PartitionId): void {
     const open = this.#open.get(partition)
@@ -187,14 +195,14 @@ export class ChangeHistory {
     return false
   }
 
-  /** Whether `trim` has more to delete. */
+  /** Whether old chunks of the change history are still waiting to be deleted by `trim`. */
   get isTrimming(): boolean {
     return this.#obsolete.length > 0
   }
 
   /**
-   * Deletes the oldest chunks while the history is too large. The newest one stays in any case, for the watches that
-   * are about to request it.
+   * Deletes the oldest chunks of the change history while it is too large. The newest chunk always stays, for the
+   * watches that are about to request it.
    */
   trim(): void {
     const { commit } = this.#node
@@ -229,8 +237,8 @@ export class ChangeHistory {
   }
 
   /**
-   * Extends `span` with the later chunks that continue it, searching from index `from`. This saves a watch a round trip
-   * for each small chunk.
+   * Appends to `span` (a sequence of changes in some buckets) the stored chunks of history that directly follow it,
+   * searching from `#chunks[from]`. This saves a watch a round trip for each small chunk.
    */
   #extend(span: ChangeSpan, from: number): ChangeSpan {
     const changes = [...span.changes]
@@ -248,13 +256,19 @@ export class ChangeHistory {
     return { ...span, upTo, changes }
   }
 
-  /** Deletes a chunk that cannot be read. Watches get its changes from another node. */
+  /**
+   * Deletes an unreadable chunk of the stored history of key changes. Watches that need those changes get them from
+   * another node.
+   */
   dropChunk(sequence: number, reason: string): void {
     this.#node.log.warn('a part of the history for watches cannot be read, and is dropped', { sequence, reason })
     this.keepOnly((chunk) => chunk.sequence !== sequence)
   }
 
-  /** Reads a chunk, and drops it if that fails. */
+  /**
+   * Loads one chunk (a stored run of key changes) of the change history. If it is unreadable, deletes it and returns
+   * undefined.
+   */
   #load(chunk: Chunk): ChangeSpan | undefined {
     try {
       const record =
@@ -273,7 +287,7 @@ export class ChangeHistory {
 
 const chargedBytes = ({ sizeBytes }: HistoryLabel): number => Math.max(CHUNK_BYTES_MIN, sizeBytes)
 
-/** Returns the span without its changes up to the revision `after`. */
+/** Returns a copy of a list of key changes (a `ChangeSpan`) with only the changes after the revision `after`. */
 function rest({ range, upTo, changes }: ChangeSpan, after: Revision): ChangeSpan {
   return { range, after, upTo, changes: changes.slice(changes.findLastIndex(({ revision }) => revision <= after) + 1) }
 }

@@ -1,4 +1,6 @@
-/** Turns a span of changes into events, and gives each to the watches that it concerns. */
+/**
+ * Turns a consecutive run of key changes into watch events, and delivers each event to the watches on the changed keys.
+ */
 import type { BucketRange } from '../../base/index.js'
 import { collectionTypeOf } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
@@ -17,9 +19,9 @@ export interface Audience {
 }
 
 /**
- * Delivers a span's changes to the watches of `audience`, except those that they have already received, and advances
- * the audience's position. The caller has to check that the position is at least `span.after` in all buckets of the
- * span.
+ * Delivers a run of consecutive changes (a `ChangeSpan`) to the watches in `audience`, which share one position. Skips
+ * changes that they have already received, and advances their position. The caller has to check that there is no gap:
+ * the position must be at least the span's `after` in all its buckets.
  * @param shouldStop is called before each event. If it returns true, delivery stops, and the position stays before that
  * event
  */
@@ -48,7 +50,10 @@ export function deliver(
   audience.position.raise(range, upTo)
 }
 
-/** The watches of the audience that this change concerns, and that have not received it yet. */
+/**
+ * Selects the watches that this change concerns from an `Audience`, a group of watches that have received changes up to
+ * the same position. Selects none if that position is unknown, or already includes the change.
+ */
 function watchesOf(change: Change, { position, index }: Audience): Array<Iterable<Watch>> {
   const buckets = bucketsOf(change)
   const lowest = change.kind === 'cleared' ? position.lowest(buckets) : change.bucket
@@ -94,8 +99,8 @@ interface Shared {
 }
 
 /**
- * Builds the shared objects of one event. All watches get the same object for a change, so that an endpoint such as
- * HTTP can encode it once.
+ * Builds the objects that describe one watch event, for all watches that receive it. All watches get the same object
+ * for a key change, so that a front end such as HTTP can encode it once.
  */
 class SharedEventFactory {
   readonly #event: readonly Change[]
@@ -133,9 +138,9 @@ class SharedEventFactory {
   }
 
   /**
-   * Returns the cached parts of the event, such as its encoded position, that all watches with the same buckets
-   * (`scope`) share. A watch that is being reset gets no position. Caching that is safe: such a watch has its events
-   * delivered separately (in its own `Audience`), so no other watch uses this cache.
+   * Returns the parts of the event, such as its encoded resume position, that are the same for all watches on the same
+   * buckets (`scope`). They are cached by scope. A watch that is being reset gets no position. That cannot affect other
+   * watches through the cache, because such a watch never shares a `SharedEventFactory` with another.
    */
   #shared({ scope, stage }: Watch): Shared {
     let shared = this.#byScope.get(scope)

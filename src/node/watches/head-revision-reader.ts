@@ -27,8 +27,8 @@ interface Round {
 export class HeadRevisionReader {
   readonly #read: (bucket: Bucket, done: (response: HeadResponse) => void) => void
   /**
-   * For each set of buckets, the round in progress: the reads of its partitions' newest revisions. Watches that arrive
-   * meanwhile wait for the next round.
+   * For each set of watched buckets, the reads in flight that fetch the newest revisions of its partitions. Watches
+   * that arrive meanwhile wait for the next such group of reads.
    */
   readonly #rounds = new Map<BucketSet, Round>()
   readonly #waiting = new Map<BucketSet, HeadCallback[]>()
@@ -46,7 +46,10 @@ export class HeadRevisionReader {
     this.#isDue = true
   }
 
-  /** Starts a read in each partition whose newest revision a watch is waiting for. To be called in every turn. */
+  /**
+   * Requests the current revision from each partition for which a watch is waiting to learn it. To be called in every
+   * iteration of the node's main loop.
+   */
   send(map: ClusterMap): void {
     if (!this.#isDue) return
     this.#isDue = false
@@ -81,10 +84,10 @@ export class HeadRevisionReader {
   }
 
   /**
-   * Records a partition's newest revision for its buckets. During a split or merge, two responses may cover the same
-   * bucket. Both are recent enough, and the one that covers more buckets wins. Otherwise the watch could start before a
-   * database clear in some buckets and after it in others. Replaying the clear would then make the reader drop newer
-   * keys.
+   * Records the newest revision that a partition reported, as the watch's start position in that partition's buckets.
+   * During a split or merge, two responses may cover the same bucket. Both are recent enough, and the one that covers
+   * more buckets wins. Otherwise the watch could start before a database clear in some buckets and after it in others,
+   * and replaying the clear would make its client drop newer keys.
    */
   #onResponse(round: Round, response: HeadResponse): void {
     const { position, widths } = round
@@ -103,8 +106,8 @@ export class HeadRevisionReader {
     }
     if (--round.openCount > 0) return
     this.#isDue = true
-    // A bucket's revision is still unknown if a partition has split and the map does not show that yet. The next `send`
-    // reads it.
+    // A bucket's revision is still unknown if its partition has split and the cluster map does not show that yet. Do
+    // not finish then: the next `send` queries the missing revision.
     if (round.failure === undefined && scope.buckets.some((bucket) => position.at(bucket) === UNKNOWN)) return
     this.#rounds.delete(scope)
     for (const done of round.callbacks) done(round.failure ?? position)

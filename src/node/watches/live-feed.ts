@@ -10,31 +10,44 @@ import { contains, rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch } from './watch.js'
 
-/** A range of buckets that the live feed fetches with one pull, because they are believed to be one partition. */
+/**
+ * A range of buckets whose changes the live feed fetches with one request (`pull`), because they are believed to be one
+ * partition.
+ */
 interface Lane {
   readonly range: BucketRange
   pull: ChangeHistoryPull | undefined
 }
 
-/** Receives the live feed's events. `WatchManager` implements this interface. */
+/**
+ * Receives the events of the live feed, the stream of current key changes that this node's up-to-date watches share.
+ * `WatchManager` implements this interface.
+ */
 export interface LiveFeedOwner {
-  /** These buckets are being watched, so their history has to be kept. */
+  /** Reports that the buckets in `range` are being watched, so that replicas keep the history of their changes. */
   markWatched(range: BucketRange): void
-  /** The next changes have arrived. The owner has to deliver them, which advances the feed's position. */
+  /**
+   * Called with the next key changes of some watched buckets. The callee has to deliver them to the watches, which
+   * advances the feed's position.
+   */
   onSpan(span: ChangeSpan): void
   /**
-   * The feed cannot continue in these buckets. The owner has to take all watches of these buckets off the feed.
-   * @param detail the error, or undefined if no node has the changes any more
+   * Called when the feed cannot deliver further changes for these buckets. The owner has to detach all watches of these
+   * buckets from the feed.
+   * @param detail the error, or undefined if the cause is that no node has the changes any more
    */
   onInterrupted(range: BucketRange, detail: KvErrorDetail | undefined): void
 }
 
 /**
- * Follows the newest changes of all buckets that are watched on this node, with one pull for each partition, however
- * many watches there are.
+ * Follows the newest key changes in all buckets that are watched on this node. It keeps one request for changes open
+ * per partition, however many watches there are.
  */
 export class LiveFeed {
-  /** The revision that the feed has reached in each bucket. `UNKNOWN` for buckets without a watch on this node. */
+  /**
+   * For each bucket, the revision up to which this node has received the live changes. `UNKNOWN` for buckets without a
+   * watch on this node.
+   */
   readonly position = new Position(EVERY_BUCKET)
   /** The live watches (those that have caught up with the feed), indexed by their keys and prefixes. */
   readonly index = new TargetIndex<Watch>()
@@ -53,7 +66,10 @@ export class LiveFeed {
     this.#owner = owner
   }
 
-  /** Follows the buckets of one more watch. Those that are not followed yet begin at `head`. */
+  /**
+   * Adds the buckets of one more watch (`scope`) to those whose changes this feed fetches. For a bucket that was not
+   * included yet, the feed starts at the revision given in `head`.
+   */
   follow(scope: BucketSet, head: Position): void {
     const count = this.#watchCounts.get(scope) ?? 0
     this.#watchCounts.set(scope, count + 1)
@@ -76,23 +92,25 @@ export class LiveFeed {
     return (this.#scopeCounts[bucket] = this.#scopeCounts[bucket]! + by)
   }
 
-  /** The buckets for which the feed has no replica with a live master at the moment. */
+  /**
+   * The watched buckets whose changes cannot be fetched at the moment, because no replica with a live master responds.
+   */
   get unavailable(): BucketRange[] {
     return [...this.#lanes].flatMap(({ pull }) =>
       pull === undefined || pull.unavailableSinceMs === Infinity ? [] : pull.wanted.range
     )
   }
 
-  /** Abandons all pulls in flight. The next `plan` starts new ones. */
+  /** Abandons all requests for changes that are in flight. The next call of `plan` starts new ones. */
   restart(): void {
     for (const lane of this.#lanes) this.#close(lane)
     this.#isPlanned = false
   }
 
   /**
-   * Makes sure that every watched bucket is in a lane: a bucket range with its own request for changes (pull). To be
-   * called in every turn. A lane that has lost all its watches stays open until its pull completes, and continues if a
-   * new watch has arrived by then.
+   * Makes sure that every watched bucket is in a lane: a bucket range for which the feed keeps one request for changes
+   * open. To be called in every iteration of the node's main loop. A lane that has lost all its watches stays until its
+   * request completes, and continues if a new watch has arrived by then.
    */
   plan(map: ClusterMap): void {
     if (this.#isPlanned) return
@@ -119,8 +137,8 @@ export class LiveFeed {
   }
 
   /**
-   * Starts to pull the changes of these buckets, as a new `Lane`. Does nothing if the range is empty or nobody watches
-   * it.
+   * Starts to fetch the changes of the buckets `first` to `last`, with one request at a time for the whole range (a
+   * `Lane`). Does nothing if the range is empty or nobody watches it.
    */
   #open(first: number, last: number): void {
     if (first > last) return
@@ -154,8 +172,8 @@ export class LiveFeed {
 
   #onPulled(lane: Lane, span: ChangeSpan, isOwn: boolean): void {
     if (span.upTo > span.after) {
-      // After a merge, one of the two former partitions may still have undelivered earlier changes. They have to come
-      // first, or the merged partition's changes would be out of order.
+      // After a partition merge, earlier changes of one of the two former partitions may still be undelivered. Fetch
+      // those first, or watchers would get the changes out of order.
       const laggingBucket = this.position.lowest(span.range)
       if (laggingBucket !== undefined && this.position.at(laggingBucket) < span.after) {
         this.#pull(lane, laggingBucket, rangeOf(laggingBucket, laggingBucket))
@@ -168,7 +186,10 @@ export class LiveFeed {
     else this.#open(lane.range.first, lane.range.last)
   }
 
-  /** Realigns a lane (a bucket range with its own pull) with a partition's buckets after a split or merge. */
+  /**
+   * After a split or merge, adjusts a lane to the partition's new bucket range. A lane is a bucket range for which the
+   * feed keeps one request for changes open.
+   */
   #rebuildLanes(lane: BucketRange, partition: BucketRange): void {
     let [first, last] = [Math.max(lane.first, partition.first), Math.min(lane.last, partition.last)]
     for (const other of contains(lane, partition) ? [] : this.#lanes) {

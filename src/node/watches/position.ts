@@ -3,14 +3,20 @@ import { BUCKET_COUNT, DecodeError, Reader, toBucket, Writer } from '../../base/
 import type { Bucket, BucketRange, ClusterId, KvErrorDetail } from '../../base/index.js'
 import { crc32 } from '../../core/disk-format/index.js'
 
-/** A position longer than this many bytes is sent only with `mark` events. */
+/**
+ * A watch's position (the token from which it can be resumed) that is longer than this many bytes is sent only with
+ * progress events (`mark`), not with changes.
+ */
 const SHORT_LENGTH_MAX = 512
 /**
  * The maximum length of an encoded position. In the worst case each bucket is a range of its own, of at most ten bytes
  * before base64 encoding.
  */
 const TEXT_LENGTH_MAX = 14_000
-/** An error message quotes at most this many characters of an invalid position. */
+/**
+ * An error message quotes at most this many characters of an invalid watch position (the text from which a watch
+ * resumes).
+ */
 const SHOWN_LENGTH_MAX = 60
 /** The sentinel for a bucket whose revision is not known. */
 export const UNKNOWN = -1
@@ -22,7 +28,10 @@ export const UNKNOWN = -1
 export class BucketSet {
   /** The buckets, in ascending order. */
   readonly buckets: readonly Bucket[]
-  /** 0 if the buckets are contiguous, otherwise a hash of the bucket list. */
+  /**
+   * A fingerprint that distinguishes bucket sets with gaps: a hash of the bucket list, or 0 if the buckets are
+   * contiguous.
+   */
   readonly gapsHash: number
 
   constructor(buckets: readonly Bucket[]) {
@@ -31,7 +40,7 @@ export class BucketSet {
     this.gapsHash = hasGaps ? (crc32(Buffer.from(buckets.join())) % 0x0fffffff) + 1 : 0
   }
 
-  /** The index of the first bucket that is at least `bucket`. */
+  /** The index in `buckets` of the first bucket that is at least `bucket`, or `buckets.length` if there is none. */
   indexFrom(bucket: number): number {
     const { buckets } = this
     if (buckets.length === BUCKET_COUNT) return bucket
@@ -61,7 +70,10 @@ export class Position {
     this.#revisions = scope.buckets.map((bucket) => revisionOf(bucket))
   }
 
-  /** The revision of a bucket. `UNKNOWN` if it has none, or lies outside the scope. */
+  /**
+   * The revision up to which the watch has received a bucket's changes. `UNKNOWN` if that is not known, or the bucket
+   * is not among the watched ones (`scope`).
+   */
   at(bucket: Bucket): number {
     const index = this.scope.indexFrom(bucket)
     return this.scope.buckets[index] === bucket ? this.#revisions[index]! : UNKNOWN
@@ -71,7 +83,10 @@ export class Position {
     this.#revisions[this.scope.indexFrom(bucket)] = revision
   }
 
-  /** Raises the known revisions in a range to at least `revision`. */
+  /**
+   * Advances this watch position to at least `revision` in each bucket of the range. Buckets whose revision is unknown
+   * stay unknown.
+   */
   raise({ first, last }: BucketRange, revision: number): void {
     const revisions = this.#revisions
     for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
@@ -80,7 +95,10 @@ export class Position {
     }
   }
 
-  /** The first bucket with the lowest known revision in a range, or undefined if the range has no known revision. */
+  /**
+   * A watch's position holds one revision per bucket. Returns the bucket in this range whose revision is the lowest
+   * (the first such bucket), or undefined if no revision in the range is known.
+   */
   lowest({ first, last }: BucketRange): Bucket | undefined {
     let found: Bucket | undefined
     let lowest = Infinity
@@ -100,8 +118,8 @@ export class Position {
 }
 
 /**
- * The cluster and recovery count to which revisions belong. Revisions cannot be compared with those of another cluster,
- * or with those before a recovery.
+ * Identifies the history to which revisions belong: the cluster, and its number of recoveries from quorum loss.
+ * Revisions cannot be compared with those of another cluster, or with those before a recovery.
  */
 export interface Timeline {
   readonly clusterId: ClusterId
@@ -112,10 +130,12 @@ const clusterTag = (clusterId: ClusterId): number => Number.parseInt(clusterId.s
 const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
 
 /**
- * Encodes a watch's position as base64url of varints. The timeline and `gapsHash` come first. Then, for each range of
- * buckets with the same revision: its distance from the previous range, its size less one, and the revision. A range
- * may span buckets that are not in `scope`. A checksum detects a typo or truncation. The recovery count is the very
- * first number because it is small: the text then begins with a letter, not with a `-` like a command-line flag.
+ * Encodes a watch's position (a revision for each watched bucket) as base64url of varints. First come the number of
+ * recoveries from quorum loss, a part of the cluster id, and `scope.gapsHash`, which identifies the watched buckets.
+ * Then, for each range of buckets with the same revision: its distance from the previous range, its size less one, and
+ * the revision. A range may span buckets that are not in `scope`. A checksum detects a typo or truncation. The number
+ * of recoveries is first because it is small: the text then begins with a letter, not with a `-` like a command-line
+ * flag.
  */
 export const encodePosition = (position: Position, scope: BucketSet, timeline: Timeline): string =>
   toText(writePosition(position, scope, timeline, Infinity))
@@ -127,7 +147,10 @@ export function encodeShortPosition(position: Position, scope: BucketSet, timeli
   return writer.length > bytesMax ? undefined : toText(writer)
 }
 
-/** Encodes a position. Stops as soon as it has written more than `bytesMax`. */
+/**
+ * Encodes a watch's position, which is a revision for each watched bucket. Stops early, leaving the encoding
+ * incomplete, once it has written more than `bytesMax`.
+ */
 function writePosition(
   position: Position,
   scope: BucketSet,

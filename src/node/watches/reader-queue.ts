@@ -64,7 +64,7 @@ export class ReaderQueue {
   #sharedEvents: SharedEvent[] = []
   #isBlocked = false
   #bytes = 0
-  /** Bytes that were added since `keepLatest` ran. */
+  /** The bytes of events queued since the queue was last reduced to each key's newest change (`keepLatest`). */
   #newBytes = 0
   /** The position from which the reader can resume its watch, according to the events that were delivered to it. */
   position: string | undefined
@@ -80,18 +80,19 @@ export class ReaderQueue {
   }
 
   /**
-   * Like `bytes`, without the first event. One event alone may have 7 MiB, and does not show that the reader is slow.
+   * The bytes of the events that are queued for the reader, not counting the first event. The first is left out because
+   * a single event may have 7 MiB, which does not mean that the reader is slow.
    */
   get backlogBytes(): number {
     return this.#bytes - (this.#sharedEvents[0]?.bytes ?? 0)
   }
 
-  /** Bytes that wait for all readers of the node. */
+  /** The total bytes of events that are queued for all watch clients of this node. */
   get totalBytes(): number {
     return this.#all.total
   }
 
-  /** Whether the reader has requested a pause. */
+  /** Whether the consumer of the watch's events has requested a pause (back-pressure). */
   get isBlocked(): boolean {
     return this.#isBlocked
   }

@@ -7,7 +7,8 @@ import { WATCH_TARGET_COUNT_MAX } from '../../ports/index.js'
 import type { WatchTarget } from '../../ports/index.js'
 
 /**
- * A target that matches every key of every database, but no clears. Only for internal watches, as their sole target.
+ * A watch target that matches changes to every key of every database, but not the events for clearing a database. Only
+ * for internal watches, as their sole target.
  */
 export const ALL_KEYS: WatchTarget = { database: -1, kind: 'prefix', key: new Uint8Array(0) }
 
@@ -118,12 +119,15 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
         if (database !== ALL_KEYS.database) for (const text of index[kind].keys()) yield { database, kind, text }
   }
 
-  /** The items with a target in this database. */
+  /** The items, such as watches, that watch any key or prefix in this database. */
   inDatabase(database: number): Iterable<Item> {
     return this.#databases.get(database)?.items ?? []
   }
 
-  /** The items that watch this key, as disjoint sets. */
+  /**
+   * The items (such as watches) that watch this key, exactly or by a prefix. They are returned as several sets, and no
+   * item is in two of them.
+   */
   matching(database: number, key: Uint8Array): Array<ReadonlySet<Item>> {
     const index = this.#databases.get(database)
     const everywhere = this.#databases.get(ALL_KEYS.database)?.items

@@ -8,7 +8,10 @@ import { distinctTargets, validateTargets } from './targets.js'
 import type { Target } from './targets.js'
 import { Watch } from './watch.js'
 
-/** The approximate memory of a watch in bytes, and the overhead of each target besides its key. */
+/**
+ * The approximate memory of a watch, in bytes. `TARGET_BYTES` is added for each watched key or prefix, besides the
+ * key's own bytes.
+ */
 const WATCH_BYTES = 1024
 const TARGET_BYTES = 512
 
@@ -49,7 +52,7 @@ export class WatchList {
     return [...this.queued.readers].flatMap((reader) => this.get(reader) ?? [])
   }
 
-  /** The oldest watch with these buckets. */
+  /** The oldest watch that covers exactly the buckets in `scope`. */
   oldestWith(scope: BucketSet): Watch | undefined {
     const [oldest] = this.#groups.get(nameOf(scope))?.watches ?? []
     return oldest

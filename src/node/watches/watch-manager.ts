@@ -21,29 +21,32 @@ import { WatchList } from './watch-list.js'
 import type { WatchGroup } from './watch-list.js'
 
 /**
- * The interval in ms at which watches get a `mark` event with their position. Even with the wait for the next check, it
- * is below the ten seconds that clients are guaranteed.
+ * The interval in ms at which each watch gets a `mark` event with its resume position. Clients are guaranteed one every
+ * ten seconds, which holds even if the event is `CHECK_EVERY_MS` late.
  */
 const MARK_EVERY_MS = 8000
 const CHECK_EVERY_MS = 1000
 /**
- * A live watch is ended as too slow if more than this many bytes wait behind its reader's next event when further
- * changes arrive.
+ * A watch that has caught up is ended because its client reads too slowly if, when further changes arrive, more than
+ * this many bytes are queued behind the next event to deliver.
  */
 const QUEUE_BYTES_MAX = 4 * MIB
 
 export interface WatchManagerParts {
   readonly pulls: ChangeHistoryClient
   readonly store: Pick<StoreApi, 'scan' | 'transact'>
-  /** Reads the newest revision of a bucket's partition, and calls back within a later turn. */
+  /** Reads the newest revision of a bucket's partition, and calls back in a later iteration of the node's main loop. */
   readHead(bucket: Bucket, done: (response: HeadResponse) => void): void
   /** These buckets are being watched, so their history has to be kept. */
   markWatched(range: BucketRange): void
-  /** Queues `work` to run inside a turn of the main loop. */
+  /** Queues `work` to run inside an iteration of the node's main loop. */
   soon(work: () => void): void
 }
 
-/** The watches of this node's clients, from their start to their end. `DESIGN.md` has their stages. */
+/**
+ * Manages the key watches of this node's clients, from their start to their end. `DESIGN.md` describes the stages that
+ * a watch goes through.
+ */
 export class WatchManager implements LiveFeedOwner, WatchOwner {
   readonly #parts: WatchManagerParts
   readonly #queuesBytesMax: number
@@ -98,8 +101,9 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * Sets the timeline to which revisions belong, and resets all watches. To be called before the first watch, and after
-   * each quorum-loss recovery, which may have lost changes that watches have already delivered.
+   * Sets the cluster id and recovery count (`timeline`) to which revisions belong, and makes all watches start over. To
+   * be called before the first watch, and after each quorum-loss recovery, which may have lost changes that watches
+   * have already delivered.
    */
   follow(timeline: Timeline): void {
     this.#timeline = timeline
@@ -109,7 +113,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
 
   /**
    * Starts a watch.
-   * @param skipsState whether a reset skips the existing keys (`Watch.skipsState`)
+   * @param skipsState if true, a watch that has to start over (a reset) continues from the present without sending the
+   * existing keys (`Watch.skipsState`)
    */
   start(request: WatchRequest, reader: WatchReader, nowMs: number, skipsState = false): void {
     const watch = this.#list.add(request, reader, nowMs + MARK_EVERY_MS)
@@ -135,8 +140,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * Reads the newest revisions of the watch's buckets (their head), makes the live feed follow these buckets, and then
-   * calls `next`.
+   * Reads the newest revisions of the watch's buckets (`head`), subscribes this node to further changes of these
+   * buckets, and then calls `next`.
    */
   #withHead(watch: Watch, next: (head: Position) => void): void {
     const startCount = ++watch.startCount
@@ -165,11 +170,12 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * The start position of a watch without `since`: `head` (its buckets' newest revisions), or the live feed's position
-   * where that is later, which saves catching up. The feed's position is used only if the watch has one bucket, or if a
-   * live watch has the same buckets. Otherwise the feed may be ahead in only some buckets of a partition, and the watch
-   * would get one change but miss a later one of the same log. The buckets of one partition cannot be recognized by
-   * their equal revisions in `head`, since two partitions may have merged after `head` was read.
+   * The start position of a watch without the option `since`. Normally that is `head`, the newest revisions of its
+   * buckets. Where the node's live feed of changes is already further, the feed's position saves catching up. It is
+   * used only if the watch has one bucket, or if an up-to-date watch has the same buckets. Otherwise the feed may be
+   * ahead in only some buckets of a partition, and the watch would get one change but miss a later one from the same
+   * Raft log. Equal revisions in `head` do not show which buckets share a partition, since two partitions may have
+   * merged after `head` was read.
    */
   #beginning(scope: BucketSet, head: Position): Position {
     const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'
@@ -184,8 +190,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   reset(watch: Watch): void {
-    // Invalidate the resume position: the reader may have received later events without a position, and would get them
-    // again.
+    // Invalidate the position from which the reader would resume this watch. The reader may have received later events
+    // that carried no position, and resuming would deliver those again.
     if (watch.skipsState) watch.queue.position = 'start'
     this.#leave(watch, 'starting')
     this.#withHead(watch, (head) => {

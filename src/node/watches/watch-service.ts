@@ -32,8 +32,8 @@ export class WatchService implements ChangeListener, OwnWatches {
   readonly #pulls: ChangeHistoryClient
   readonly #watches: WatchManager
   /**
-   * Queued calls and responses. They are handled at the end of a turn, because readers may take long, and other nodes
-   * should not wait for that.
+   * Queued watch calls and responses. They are handled at the end of the event loop turn, because the watchers'
+   * callbacks may be slow, and messages to other nodes should not wait for them.
    */
   #work: Array<() => void> = []
   #map: ClusterMap | undefined
@@ -106,14 +106,14 @@ export class WatchService implements ChangeListener, OwnWatches {
     this.#history.close(partition)
   }
 
-  /** The buckets of some replica have changed. */
+  /** To be called when the bucket range of a local replica has changed, for example by a split or merge. */
   onSliceChanged(): void {
     this.#server.wakeAll()
   }
 
   /**
-   * Handles a call for the node's own, internal watches. These do not read the existing keys after a reset. May be
-   * called between turns.
+   * Starts, resumes or cancels a watch that the node itself uses, not a client. Such watches do not read the existing
+   * keys after a reset. May be called from outside the main loop.
    */
   takeOwn(call: WatchCall): void {
     this.take(call, true)
@@ -179,8 +179,8 @@ export class WatchService implements ChangeListener, OwnWatches {
   }
 
   /**
-   * Reads the newest revision of a bucket's partition. Its replicas are first told to keep history, so that their
-   * history begins no later than that revision.
+   * Reads the newest revision of a bucket's partition. The partition's replicas are first told to record key changes
+   * for watches, so that their change history begins no later than that revision.
    */
   #readHead(bucket: Bucket, done: (response: HeadResponse) => void): void {
     const { turn } = this.#node

@@ -14,15 +14,17 @@ export class Watch {
   readonly requester: Requester | undefined
   readonly queue: ReaderQueue
   /**
+   * The watch's stage:
    * - `starting`: it waits for the current revisions of its buckets (`HeadRevisionReader`).
-   * - `resetting`: between `reset` and `current`, in `CatchUpScheduler`. Its events have no positions.
-   * - `catching-up`: it has a position of its own, in `CatchUpScheduler`.
-   * - `live`: its position is that of the `LiveFeed`.
+   * - `resetting`: it delivers the existing keys, between its `reset` and `current` events. It cannot be resumed from
+   * these events, so they have no positions.
+   * - `catching-up`: it fetches the changes that it has missed (`CatchUpScheduler`), and tracks its own position.
+   * - `live`: it gets new changes from the node's `LiveFeed`, and shares that feed's position.
    */
   stage: 'starting' | 'resetting' | 'catching-up' | 'live' | 'ended' = 'starting'
   /**
-   * Whether the watch skips reading the existing keys after `reset`. It then continues from the present, with a `mark`
-   * event in place of the keys and `current`.
+   * Whether the watch omits the listing of existing keys that normally follows a `reset` event. If so, it sends one
+   * `mark` event (its position) instead of the keys and the `current` event, and continues with new changes.
    */
   skipsState = false
   /** Incremented whenever the watch starts again, so that responses for an earlier start can be ignored. */
@@ -49,7 +51,10 @@ export class Watch {
 
 /** Is notified when a watch cannot continue. `WatchManager` implements this interface. */
 export interface WatchOwner {
-  /** Resets a watch because the history no longer has the changes that it needs next. */
+  /**
+   * Called when the change history no longer has the changes that the watch needs next. The watch then has to restart
+   * from the current state.
+   */
   reset(watch: Watch): void
   end(watch: Watch, detail: KvErrorDetail): void
 }

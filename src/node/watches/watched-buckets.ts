@@ -4,7 +4,9 @@ import { encodeWatched, watchedKey } from '../../core/disk-format/index.js'
 import type { WatchedRange } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
-/** For how many ms a partition's history is kept and continued after its last watch. */
+/**
+ * For how many ms after its last watch has ended a partition keeps its history of changes, and continues to record it.
+ */
 const KEPT_MS = 3_600_000
 /**
  * The interval in ms at which a watch renews the retention of its history, each time for `KEPT_MS` plus this interval.
@@ -13,8 +15,9 @@ const KEPT_MS = 3_600_000
 const RENEW_EVERY_MS = 60_000
 
 /**
- * Knows the buckets whose history has to be kept, and for how long. All connected nodes are told, whether they have
- * replicas of these buckets or not. So a replica that is moved or split off keeps history from its first entry on.
+ * Tracks the buckets whose history of changes has to be kept for watches, and for how long. The list is sent to all
+ * connected nodes, whether they have replicas of these buckets or not. So a replica that is moved or split off keeps
+ * history from its first log entry on.
  */
 export class WatchedBuckets {
   readonly #node: ClusterContext
@@ -23,15 +26,16 @@ export class WatchedBuckets {
   #isAnyWatched = false
   #storeAtMs = Infinity
   /**
-   * Whether a watch of this node has extended the time for which history is kept, and the peers have not been told yet.
+   * Whether this node still has to tell its peers that one of its watches has extended how long some buckets' change
+   * history must be kept.
    */
   #needsBroadcast = false
   /** Peers that get the next broadcast of watched buckets even if they have to be dialled first. */
   readonly #dialled = new Set<PeerId>()
 
   /**
-   * @param stored for how much longer the history of each bucket range has to be kept, as saved by the previous
-   * process. Downtime is not deducted
+   * @param stored for each bucket range, how much longer its history of key changes must be kept for watches, as saved
+   * by this node's previous process. The time for which the node was down is not subtracted
    */
   constructor(node: ClusterContext, stored: readonly WatchedRange[], nowMs: number) {
     this.#node = node
@@ -49,7 +53,10 @@ export class WatchedBuckets {
     return false
   }
 
-  /** Renews the history retention of these buckets. @returns whether it was extended */
+  /**
+   * Marks these buckets as still watched, so that their change history is kept for at least another `KEPT_MS`.
+   * @returns whether that extended the retention time
+   */
   renew(range: BucketRange, nowMs: number): boolean {
     for (let bucket: number = range.first; bucket <= range.last; bucket++) {
       if (this.#untilMs[bucket]! >= nowMs + KEPT_MS) continue
@@ -60,8 +67,8 @@ export class WatchedBuckets {
   }
 
   /**
-   * Makes the next `tick` send the watched buckets to all connected peers, and to `replicas` even if they have to be
-   * dialled.
+   * Makes the next `tick` send the list of watched buckets to all connected peers. The peers in `replicas` get it too,
+   * even if they have to be dialled first.
    */
   broadcast(replicas: readonly PeerId[]): void {
     this.#needsBroadcast = true
@@ -74,8 +81,8 @@ export class WatchedBuckets {
       const untilMs = nowMs + Math.min(forMs, KEPT_MS + RENEW_EVERY_MS)
       for (let bucket: number = range.first; bucket <= range.last; bucket++) {
         const beforeMs = this.#untilMs[bucket]!
-        // Store a newly watched bucket at once, so that entries that are replayed after a crash are recorded in its
-        // history too.
+        // Persist at once that the bucket is now watched, so that log entries that are replayed after a crash are added
+        // to its change history too.
         if (beforeMs === -Infinity) this.#storeAtMs = nowMs
         if (beforeMs < untilMs) this.#untilMs[bucket] = untilMs
       }
@@ -83,7 +90,7 @@ export class WatchedBuckets {
     }
   }
 
-  /** Sends a peer the buckets whose history has to be kept, and for how long. */
+  /** Tells a peer which buckets are being watched, so that it keeps the history of their changes, and for how long. */
   send(peer: PeerId, nowMs: number): void {
     if (this.#isAnyWatched) this.#node.outbox.kv(peer, { kind: 'keep-history', watched: this.#ranges(nowMs) })
   }
@@ -93,7 +100,8 @@ export class WatchedBuckets {
   }
 
   /**
-   * Broadcasts and stores the watched buckets when that is due, and ends expired retentions.
+   * When due, broadcasts and persists the list of watched buckets. Drops buckets from the list once their change
+   * history no longer has to be kept.
    * @returns whether some buckets have ceased to be watched
    */
   tick(nowMs: number): boolean {

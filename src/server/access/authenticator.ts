@@ -11,8 +11,8 @@ import { hashSecret, isOwnSecret, parseProof, redactSecrets } from './secrets.js
 import type { Proof } from './secrets.js'
 
 /**
- * A signed proof of a member's key is valid for this many ms before and after the time at which it was signed. The
- * signer's clock may differ from the cluster's.
+ * In place of a token, a client may present a timestamp signed with a member's private key (a proof). It is valid for
+ * this many ms before and after that timestamp, because the signer's clock may differ from the cluster's.
  */
 const PROOF_MS = 60_000
 /** How often long-lived requests are checked for a revoked or expired token, in ms. */

@@ -24,16 +24,20 @@ import type { Principal } from './principal.js'
 import type { TimeSliceScheduler } from './time-slice.js'
 
 /**
- * The estimated CPU time, in ms, that the node spends on each operation, command, block and so on of a call. The node
- * does that work later, when it cannot be attributed to a client, so the estimate is charged to the clients' time slice
- * in advance. Otherwise a single time slice could queue seconds of work. Single-key reads and writes are too cheap to
- * be charged, and key listings have their own limit in the node.
+ * The estimated CPU time, in ms, of each unit of an API call: an operation, a command, a watch target, a bulk write
+ * (block) or one of its bytes. The node does this work later, when it cannot be attributed to a client. So the estimate
+ * is charged in advance against the time that clients may use in one event loop iteration. Otherwise one iteration
+ * could queue seconds of work. Single-key reads and writes are too cheap to be charged, and key listings have their own
+ * limit in the node.
  */
 const COST_MS = { operation: 0.01, command: 0.05, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
 
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
-/** Returns the error for the first key of a transaction that the principal may not access. A check needs `read`. */
+/**
+ * Returns the error for the first key of a transaction that the principal may not access, or undefined. A key in the
+ * transaction's `checks` (preconditions) needs the `read` permission.
+ */
 export function authorizeTransaction(
   principal: Principal,
   { database, checks, operations }: Transaction
@@ -46,8 +50,8 @@ export function authorizeTransaction(
 }
 
 /**
- * Returns the error for the first key of these program steps that the principal may not access. Scripts are rejected,
- * because their keys are not known in advance.
+ * Returns the error for the first key of these steps (Redis commands or `MULTI` transactions) that the principal may
+ * not access. Scripts are rejected, because their keys are not known in advance.
  */
 function authorizeSteps(
   principal: Principal,
@@ -69,7 +73,10 @@ function authorizeSteps(
   return error
 }
 
-/** Returns the error for the first key of a block that the principal may not write. */
+/**
+ * Returns the error for the first key in a block (bulk write) that the principal may not write, or undefined if it may
+ * write all.
+ */
 function authorizeBlock(principal: Principal, { keys }: Block): KvErrorDetail | undefined {
   let error: KvErrorDetail | undefined
   try {
@@ -84,8 +91,8 @@ function authorizeBlock(principal: Principal, { keys }: Block): KvErrorDetail | 
 
 /**
  * Wraps the node's API with one principal's permission checks. Each call is checked when it is made, which may be long
- * after its request was admitted, and names its `Requester`, so that the node can check again later. The required
- * permissions are those in `CALLS` and `REPORTS`.
+ * after its request was admitted. The call also carries the client's identity (`Requester`), so that the node can check
+ * again later. The required permissions are those in `CALLS` and `REPORTS`.
  */
 export function guardedApi(
   api: NodeApi,

@@ -53,7 +53,7 @@ type ShownResource = keyof typeof SHOWN_AS
 
 export interface ClientLimiterOptions {
   readonly quota?: ClientQuota
-  /** Connections of all clients, with both protocols. Default: no limit. */
+  /** The maximum number of client connections, HTTP and Redis together. Default: no limit. */
   readonly connectionsMax?: number
   /** The node's own limit on pending requests (`tuning.requests_max`). */
   readonly requestsMax?: number
@@ -66,21 +66,26 @@ export class ClientLimiter {
   readonly quota: ClientQuota
   /** Whether clients have a rate limit on requests or bytes. If not, these need not be counted. */
   readonly hasRates: boolean
-  /** Connections whose client has been admitted. */
+  /** The budget for connections whose client has been granted access. Anonymous connections are tracked separately. */
   readonly connections: ResourceBudget
-  /** The budget for pending key requests. Its limit plus its reserve equals the node's overall request limit. */
+  /**
+   * Limits the pending requests on keys. Clients with few requests may exceed the limit by a reserve, and the two
+   * together equal the node's overall request limit.
+   */
   readonly requests: ResourceBudget
   /**
-   * The budget for pending requests for reports. `coordinatorRpcs` is the budget for the RPCs to the coordinator that
-   * they cause.
+   * Limits the pending requests for status reports, such as the member list. `coordinatorRpcs` limits the RPCs to the
+   * coordinator that such requests cause.
    */
   readonly reports: ResourceBudget
   readonly coordinatorRpcs: ResourceBudget
   readonly slice = new TimeSliceScheduler()
   readonly shared = new RequestCoalescer(this.slice)
-  /** Connections whose client has not been admitted, by `addressBlockOf`. */
+  /**
+   * Connections whose client has not been granted access yet, grouped by the client's address block (`addressBlockOf`).
+   */
   readonly anonymous = new FairQueue<string, ConnectionPermit>()
-  /** The one usage record that is shared by all clients that have not been admitted. */
+  /** The one record of resource usage that is shared by all clients that have not been authenticated yet. */
   readonly anonymousClient = new ClientUsage(ANONYMOUS.name)
   readonly #budgets = new Map<ShownResource, ResourceBudget>()
   readonly #clients = new Map<string, ClientUsage>()
@@ -114,7 +119,7 @@ export class ClientLimiter {
     return [...this.#budgets].map(([resource, { held, max }]) => ({ ...SHOWN_AS[resource], used: held, limit: max }))
   }
 
-  /** How many clients have a record. */
+  /** The number of clients whose resource usage is currently tracked. */
   get clientCount(): number {
     return this.#clients.size
   }
@@ -153,7 +158,7 @@ export class ConnectionPermit {
   client: ClientUsage
   /** Identifies the client in the connection's subsequent calls to the node. */
   requester: Requester
-  /** Closes the connection at once. Only called while it is anonymous. */
+  /** Closes the connection at once, to make room for others. Only called while its client has not authenticated. */
   readonly evict: () => void
   readonly #limits: ClientLimiter
   readonly #block: string
@@ -163,7 +168,10 @@ export class ConnectionPermit {
   #principal = ANONYMOUS
   #isReleased = false
 
-  /** @param protocolConnections a further limit, for the connections of one protocol */
+  /**
+   * @param protocolConnections an additional limit on the number of connections that use this connection's protocol,
+   * besides the general limits in `limits`
+   */
   constructor(
     limits: ClientLimiter,
     { address }: Pick<Caller, 'address'>,
@@ -231,14 +239,17 @@ export class ConnectionPermit {
     budget.add(this.client, amount)
   }
 
-  /** Calls `resume` in a later time slice. Clients are served round-robin; anonymous ones are grouped by address. */
+  /**
+   * Calls `resume` in a later time slice, so that other work can use the event loop first. Waiting clients are served
+   * round-robin; anonymous ones are grouped by address.
+   */
   awaitSlice(resume: () => void, ifLate: IfLate): void {
     this.#limits.slice.wait(this.isAnonymous ? this.#block : this.client.name, resume, ifLate)
   }
 
   /**
-   * Runs `step` for the connection's client, and charges its duration to the time slice. If the current slice is used
-   * up, `step` runs in a later one.
+   * Runs `step` for this connection, and charges its duration to the time slice: the time that client requests may use
+   * in one event loop iteration. If the current slice is used up, `step` runs in a later one.
    */
   inTurn(step: () => void): void {
     const { slice } = this.#limits
@@ -249,7 +260,10 @@ export class ConnectionPermit {
     else slice.run(step)
   }
 
-  /** Releases the permit when the connection closes or moves to another protocol. Further calls do nothing. */
+  /**
+   * Stops counting this connection against the connection limits. Called when it closes or moves to another protocol.
+   * Further calls do nothing.
+   */
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
@@ -275,8 +289,9 @@ export class ConnectionPermit {
         retryAfterSeconds: 1
       }
     }
-    // Only an anonymous connection needs free capacity. An admitted one may switch clients without it, because a proxy
-    // sends many clients' requests over the same connections.
+    // Only a connection that has no client yet needs room under the node's connection limits. One that already has a
+    // client may switch to another even at the limit, because a proxy sends many clients' requests over the same
+    // connections.
     return !this.isAnonymous ||
       (connections.hasCapacity(client, 1) && this.#protocolConnections?.hasCapacity(client, 1) !== false)
       ? undefined

@@ -46,8 +46,8 @@ export class Principal {
   /** The permissions as granted, for showing them to the client. */
   readonly permissions: Permissions
   /**
-   * Returns an error once the principal is invalid because its token was revoked or has expired. Undefined if that
-   * cannot happen.
+   * A function that returns an error once the client's token has been revoked or has expired. The field is undefined
+   * for a principal that cannot become invalid.
    */
   readonly invalidation: (() => KvErrorDetail | undefined) | undefined
   readonly #readable: readonly Pattern[]

@@ -21,9 +21,9 @@ interface Round {
 }
 
 /**
- * Computes a report once for all concurrent requests, like a group commit. Each request waits for its turn in the
- * time-slice scheduler, and the first to get one begins the computation. Requests that arrive after that share the next
- * computation (round), so no result is older than its request.
+ * Computes a report, such as the member list, once for all concurrent requests, like a group commit. Each request waits
+ * in the scheduler that shares CPU time between clients, and the first one to run begins the computation. Requests that
+ * arrive after that share the next computation, so no result is older than its request.
  */
 export class RequestCoalescer {
   readonly #slice: TimeSliceScheduler

@@ -6,17 +6,22 @@ import { FairQueue } from '../../base/index.js'
  */
 const SLICE_MS = { min: 0.25, max: 10 }
 /**
- * The target duration of an event loop pass while clients wait, in ms. Time slices are resized to meet it. The whole
- * pass is measured, because most of a request's cost comes after its slice, when the node logs, applies and responds to
- * it. The target is low because a flush takes several passes, and a master that is often late by a heartbeat interval
- * (100 ms) transfers leadership of its partitions.
+ * The target duration of one event loop iteration while clients are waiting, in ms. To meet it, the node adjusts how
+ * long it may read client requests in each iteration (the time slice). The whole iteration is measured, because most of
+ * a request's cost comes later, when the node logs, applies and responds to it. The target is low because a disk flush
+ * takes several iterations, and a master that is often late by a heartbeat interval (100 ms) transfers leadership of
+ * its partitions.
  */
 const PASS_MS = 20
-/** The smallest and largest factor by which the time slice is resized from one event loop pass to the next. */
+/**
+ * The time slice is the time that client requests may use in one event loop iteration. These are the smallest and
+ * largest factor by which it is resized from one iteration to the next.
+ */
 const CHANGE = { min: 0.5, max: 1.25 }
 /**
- * Once this fraction of a time slice is spent, the next event loop pass starts a fresh slice. So light work that is
- * spread over many passes never exhausts a slice.
+ * A time slice is the time that client requests may use before the event loop does other work. Once this fraction of it
+ * is spent, the next event loop iteration starts a fresh slice. So light work that is spread over many iterations never
+ * exhausts a slice.
  */
 const RENEW_SHARE = 1 / 5
 /** Once a connection has waited this many ms for a time slice, its requests may be rejected (load shedding). */
@@ -44,14 +49,20 @@ interface Waiter {
 export class TimeSliceScheduler {
   #sliceMs = SLICE_MS.max
   #spentMs = 0
-  /** When `run` began the work that is not charged yet. Undefined outside of `run`. */
+  /**
+   * The start time of the work that `run` is executing and has not yet charged to the time slice. Undefined outside of
+   * `run`.
+   */
   #runningSinceMs: number | undefined
   #isRenewing = false
   #isShedding = false
-  /** The start time of the last time slice, if connections were still waiting when it ended. */
+  /**
+   * When the last time slice for client requests began, if it was too short to serve all waiting connections. Otherwise
+   * undefined. Used to adapt the length of the next slice.
+   */
   #crowdedSinceMs: number | undefined
   readonly #queue = new FairQueue<string, Waiter>()
-  /** The waiters in `#queue` that may be shed. */
+  /** The waiters in `#queue` that may be rejected when the server is overloaded (load shedding). */
   readonly #sheddable = new FairQueue<string, Waiter>()
   readonly #waiting = new Set<() => void>()
 
@@ -74,13 +85,19 @@ export class TimeSliceScheduler {
     return nowMs
   }
 
-  /** Charges `ms` to the current time slice, for work that is not measured by `run`. */
+  /**
+   * Counts `ms` against the time that client requests may use in this pass of the event loop. For work that is not
+   * measured by `run`.
+   */
   charge(ms: number): void {
     this.#spentMs += ms
     if (this.#spentMs >= RENEW_SHARE * this.#sliceMs) this.#renewSoon()
   }
 
-  /** Runs `step` now, and charges its duration to the clients' time slice. Calls may be nested. */
+  /**
+   * Runs `step` now, and counts its duration against the limited time for which client work may occupy the event loop.
+   * Calls may be nested.
+   */
   run(step: () => void): void {
     const isNested = this.#runningSinceMs !== undefined
     this.#runningSinceMs ??= performance.now()
@@ -99,8 +116,8 @@ export class TimeSliceScheduler {
   }
 
   /**
-   * Queues `resume` for a later time slice, unless it is already queued. It must do its work synchronously. Owners are
-   * served round-robin.
+   * Queues `resume` to be called in a later time slice of the event loop, unless it is already queued. `resume` must do
+   * its work synchronously. The callbacks of different `owner`s are served round-robin.
    * @param ifLate with `shed`, a `resume` that waits too long is called with `isShedding` set, to reject its requests
    */
   wait(owner: string, resume: () => void, ifLate: IfLate): void {
@@ -127,7 +144,7 @@ export class TimeSliceScheduler {
 
   /**
    * Sheds load: rejects the requests of connections that have waited since `beforeMs` or longer, starting with the
-   * owner that has the most waiting.
+   * client that has the most waiting connections.
    */
   #shed(beforeMs: number): void {
     this.#spentMs = 0

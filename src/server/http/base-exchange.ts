@@ -29,7 +29,7 @@ import type { HttpShared } from './shared.js'
 /** The status of a request whose client has disconnected. It is never sent, only counted and logged, as in nginx. */
 const CLIENT_GONE = 499
 
-/** A response as a connection sends it. */
+/** An HTTP response, ready to be written to a connection. */
 export interface HttpResponse {
   readonly status: number
   readonly common: CommonHeaders
@@ -73,7 +73,7 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
    */
   onTrace: ((trace: RequestTrace) => void) | undefined
   readonly connection: Connection
-  /** Whether the client may not keep this connection. If so, the response closes it. */
+  /** Whether the connection must not be kept alive. If so, it is closed after the response. */
   protected mustClose = false
   readonly #readAtMs: number
   #settled = false
@@ -165,7 +165,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   }
 
   /**
-   * Counts bytes of the body against the limit until the exchange is settled.
+   * Charges bytes of the request body to the server's memory limit for bodies, until the request is responded to or
+   * abandoned.
    * @returns false if the limit is exceeded; the request has then been rejected
    */
   reserveBodyBytes(sizeBytes: number): boolean {
@@ -178,7 +179,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   }
 
   /**
-   * Stops counting the body against the limit. A long-lived request calls this once it has no more use for its body.
+   * Stops charging the request body to the server's memory limit for bodies. A long-lived request calls this once it no
+   * longer needs its body.
    */
   releaseBody(): void {
     this.shared.bodies.release(this.client, this.bodyBytes - this.#releasedBodyBytes)
@@ -230,7 +232,7 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     }
   }
 
-  /** Calls `cleanUp` once the exchange is settled, or now if it already is. */
+  /** Calls `cleanUp` once the request has its response or was abandoned, or now if that is already so. */
   whenSettled(cleanUp: () => void): void {
     if (this.#settled) cleanUp()
     else (this.#whenSettled ??= []).push(cleanUp)
@@ -275,8 +277,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   }
 
   /**
-   * Whether the response budget lets `succeed` send a body of this size. A request that has written must check first,
-   * because the error from `succeed` would claim that nothing was changed.
+   * Whether the memory budget for responses lets `succeed` send a body of this size. A handler that has already changed
+   * data must check this first, because the error from `succeed` would tell the client that nothing was changed.
    */
   hasResponseBudget(sizeBytes: number): boolean {
     const { responses } = this.shared
@@ -331,8 +333,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   }
 
   /**
-   * Settles the exchange and sends nothing. Either the client has disconnected, or the caller writes a response with
-   * this `status` itself.
+   * Marks the request as finished without sending a response. Either the client has disconnected, or the caller writes
+   * a response with this `status` itself.
    */
   abandon(status = CLIENT_GONE): void {
     this.#settle(status, this.responseBytes, undefined)
@@ -353,7 +355,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
     if (this.#moreHeaders !== undefined) response?.headers.push(...this.#moreHeaders)
     this.shared.middleware.notifyResponse(this)
-    // A streamed response has already counted its own bytes.
+    // Charge the request body and a successful response to the client. A streamed response (`response` is undefined)
+    // has already been charged.
     this.client.countBytes(this.bodyBytes + (response !== undefined && status < 400 ? responseBytes : 0))
     this.releaseRequest()
     this.releaseBody()

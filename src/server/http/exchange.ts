@@ -35,7 +35,7 @@ export class Exchange extends BaseExchange {
   readonly response: ServerResponse
   /** The query string, without the leading `?`. */
   readonly query: string
-  /** The part of the path for which `path` has `{key}` or `{db}`, still escaped. */
+  /** The part of the request's path that matches `{key}` or `{db}` in the route, still percent-encoded. */
   readonly pathParameter: string
   readonly #number: number
   /**
@@ -115,7 +115,7 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Pauses a large body until its turn comes, if the server has a `BodyQueue`.
+   * Pauses reading a large request body until the server's `BodyQueue`, if there is one, admits it.
    * @returns whether the body has entered the queue, or was rejected
    */
   queueBody(): boolean {
@@ -227,8 +227,9 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Whether to close the connection instead of reading the rest of the request. A client that was not told to continue
-   * may or may not send its body, so the server could not tell where the next request on this connection starts.
+   * Whether the request has an unread body that will not be read and discarded, so that the connection must be closed.
+   * This includes a client that sent `Expect: 100-continue` and got no `100 Continue`: it may or may not send its body,
+   * so the server could not tell where the next request starts.
    */
   #hasUnread(): boolean {
     const { complete, headers } = this.request

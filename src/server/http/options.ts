@@ -104,7 +104,7 @@ export interface HttpOptions {
 export interface NewInvite {
   readonly key: PeerId
   /**
-   * Returns the invite as the text that the joining node is given. Call it only once `key` is in this node's partition
+   * Returns the invite as the text that the joining node is given. Call it only once `key` is in this node's cluster
    * map. Returns undefined if this node knows no address of any member.
    */
   readonly text: (expiresAtMs: number) => string | undefined

@@ -10,8 +10,8 @@ import { respondWithReadiness } from './routes/readiness.js'
 const byPath = byPathAndMethod(routes)
 
 /**
- * Returns the permission that a request needs. `OPTIONS` runs no route, and neither browsers nor load balancers send a
- * token with it. Even the error for an unknown route needs a token.
+ * Returns the permission that a request needs. `OPTIONS` needs none: it runs no route, and neither browsers nor load
+ * balancers send a token with it. An unknown route needs read permission, so even its error requires a token.
  */
 export const requiredPermissionOf = (method: string, path: string): RequiredPermission =>
   method === 'OPTIONS' ? 'nothing' : (byPath.get(path)?.get(method)?.need ?? 'read')

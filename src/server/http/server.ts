@@ -54,7 +54,10 @@ export class HttpServer {
    * connections that need it.
    */
   readonly #listener = createListener({ allowHalfOpen: true })
-  /** This server never listens. Connections are handed to it by the fast path. */
+  /**
+   * The node:http server. It never listens: the fast path (a custom parser for common requests) gets each connection
+   * first, and hands over those that it cannot serve.
+   */
   readonly #server: Server
   readonly #shared: HttpShared
   readonly #front: FastPathServer
@@ -167,9 +170,9 @@ export class HttpServer {
   }
 
   /**
-   * Drains for `forMs`, then allows keep-alive again until the server stops. A client that is still here after `forMs`
-   * has no other node to switch to. If draining continued, that client would reconnect for each request, and could fail
-   * to connect just as the port closes.
+   * Ends long-lived requests and disables keep-alive, so that clients move to other nodes. After `forMs`, allows
+   * keep-alive again until the server stops. A client that is still here after `forMs` has no other node to switch to.
+   * Without keep-alive, it would reconnect for each request, and could fail to connect just as the port closes.
    */
   drainFor(forMs: number): void {
     this.drain()
@@ -199,8 +202,8 @@ export class HttpServer {
         const idledMs = performance.now() - idleFromMs
         this.#shared.longLived.finishAll()
         if (idledMs >= 0) connections.endAllIdle()
-        // Unlike `endAllIdle`, `closeIdleConnections` also closes connections on which a request has arrived but has
-        // not been read yet.
+        // `closeIdleConnections` is used only after a further delay, because unlike `endAllIdle` it also closes
+        // connections on which a request has arrived but has not been read yet.
         if (idledMs >= STRAY_BYTES_MS) server.closeIdleConnections()
       }, IDLE_CHECK_INTERVAL_MS)
       // Closing the port resets connections that are not accepted yet, so the event loop first accepts those in the

@@ -11,7 +11,10 @@ import type { ScanPageWriter } from './store/key-list.js'
 
 /** What all requests of one server share. */
 export interface HttpShared {
-  /** The node's API for a client without any permissions. An admitted request gets its own (`BaseExchange.api`). */
+  /**
+   * The node's API for a client without any permissions. A request that has passed access control uses
+   * `BaseExchange.api` instead, which has its client's permissions.
+   */
   readonly publicApi: NodeApi
   readonly gate: Authenticator
   readonly options: HttpOptions

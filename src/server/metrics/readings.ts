@@ -11,7 +11,7 @@ export interface RouteCounts {
   totalMs: number
 }
 
-/** Statistics of a node's adapters and front ends since its start. */
+/** Statistics of a node's I/O components (disk, peer connections, and the servers for clients) since its start. */
 export interface AdapterStats {
   readonly disk?: DiskMeasurement
   /** Statistics of the connections to other nodes. */

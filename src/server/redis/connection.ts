@@ -25,12 +25,12 @@ const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
 /** A connection may hold this many bytes of commands that are arriving or queued, whatever other connections hold. */
 const ALLOWANCE_BYTES = 16 * 1024
 /**
- * The most command bytes that an unauthenticated connection may hold, enough for the longest `HELLO`.
- * `OUTSIDER_COUNT_MAX` limits its pending replies. Both keep it from using up the budgets of other clients.
+ * The most command bytes that an unauthenticated connection may hold, enough for the longest `HELLO`. The next constant
+ * limits its pending replies. Both limits keep such a connection from using up the budgets of other clients.
  */
 const ANONYMOUS_BYTES_MAX = 2048
 const OUTSIDER_COUNT_MAX = 8
-/** How often a command that waits for capacity polls for it, in ms. */
+/** How often a command that has to wait because a resource limit is reached checks whether it may continue, in ms. */
 const RECHECK_MS = 20
 /**
  * After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and
@@ -46,7 +46,7 @@ const TCP_KEEPALIVE_DELAY_MS = 120_000
 export const STALLED_CHECK_COUNT = 8
 /** A connection counts as delayed once its next reply has taken this many ms: twice the target latency of writes. */
 const HELD_UP_MS = 1000
-/** How often `checkWait` is called, in ms. */
+/** How often each connection checks whether its next reply is overdue (`checkWait`), in ms. */
 export const WAIT_CHECK_MS = 250
 const STOPPED = errorReply('UNKNOWN this node stopped before it replied to the command; it may or may not take effect')
 
@@ -96,14 +96,19 @@ export class Connection implements ReplyListener {
    */
   #progress = ''
   #sameCount = 0
-  /** When the incoming command began to wait for capacity. Infinity if it is not waiting. */
+  /**
+   * Since when the command that is being received has been waiting for memory to become available. Infinity if it is
+   * not waiting.
+   */
   #awaitingCapacitySinceMs = Infinity
   /** Whether command processing is paused for a time slice or for memory. `#onWaited` resumes it. */
   #isWaiting = false
   #endPoint: EndPoint | undefined
   /** Whether received input is still waiting to be processed. */
   #isBehind = false
-  /** Whether the last `checkWait` found the next reply overdue. */
+  /**
+   * Whether the last call of `checkWait` found that the connection's next reply is overdue because the store is slow.
+   */
   #isHeldUp = false
   #isChanged = false
   #isPaused = false
@@ -167,7 +172,9 @@ export class Connection implements ReplyListener {
     if (changed.push(this) === 1) process.nextTick(flushChanged)
   }
 
-  /** Sends the replies that are next, and continues with the commands that waited for them. */
+  /**
+   * Writes the finished replies to the socket in command order, and resumes the commands that waited for those replies.
+   */
   flush(nowMs: number): void {
     const socket = this.#socket
     this.#isChanged = false
@@ -233,8 +240,9 @@ export class Connection implements ReplyListener {
   checkWait(nowMs: number): void {
     this.#isHeldUp = this.isDrained && this.#replies.waitedMs(nowMs) >= HELD_UP_MS
     if (!this.#isHeldUp) return
-    // Records the delay, except for exclusive commands such as `FLUSHDB` or `KEYS`, which may be slow in a healthy
-    // cluster. Their delay counts only once the client has left (`#onClientLeft`).
+    // Record that the client's reply is overdue, except for commands that run exclusively, such as `FLUSHDB` or `KEYS`,
+    // which may be slow even in a healthy cluster. Their delay counts only once the client has disconnected
+    // (`#onClientLeft`).
     if (!this.#dispatcher.runsAlone) this.#session.presence.recordDelay()
     if (this.#arrivingSinceMs !== Infinity) this.#arrivingSinceMs = nowMs
     if (this.#isPaused) this.changed()
@@ -269,15 +277,15 @@ export class Connection implements ReplyListener {
     this.#server.sessions.delete(this.#session)
     this.#replies.budget.close()
     this.#session.subscriptions.ended()
-    // Treats a connection reset, caused by closing with unread replies, as the end of input. As in Redis, received
-    // commands still run.
+    // A client that closes its socket with unread replies causes a connection reset. Treat that as the end of its
+    // input, so that the commands already received still run, as in Redis.
     if (hadError) this.#onEnd()
     else this.#end()
   }
 
   /**
-   * Handles the client's disconnect. Commands already read still run, since a client need not wait for replies. But
-   * once a command is delayed, the remaining writes are dropped.
+   * Handles the client's disconnect. Commands that were already read still run, since a client need not wait for
+   * replies. But once one of them fails or takes long, the remaining writes are dropped.
    */
   #onClientLeft(): void {
     this.#session.presence.hasLeft = true
@@ -405,7 +413,8 @@ export class Connection implements ReplyListener {
     const input = this.#reader.next()
     if (input !== undefined) this.#take(input, nowMs)
     else if (this.#isTooLargeForAnonymous(this.#reader.unfinishedBytes)) {
-      // Only an inline command gets here. The parser cannot skip the rest of it, so the connection is ended.
+      // An unauthenticated client's unfinished command exceeds the size limit. Only an inline command gets here, and
+      // the parser cannot skip the rest of one, so the connection is ended.
       this.#take({ kind: 'skipped', reason: 'command_too_large', name: '' }, nowMs)
       this.#session.isEnding = true
     }
@@ -416,8 +425,8 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Whether the next command may be read. Whenever this is false, some operation in progress will eventually call
-   * `changed`.
+   * Whether the connection may read its next command. Whenever this is false, some operation in progress will
+   * eventually call the method `changed`, so the connection cannot stall forever.
    */
   get #mayTakeCommand(): boolean {
     const replies = this.#replies
@@ -435,7 +444,8 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Whether the node's budgets have room for these commands. A connection's first pending command needs no such room.
+   * Whether `count` more commands of `sizeBytes` in total fit within the node's limits on pending requests and their
+   * memory. A connection's first pending command is exempt from this check.
    */
   readonly #fitsBudgets = (count: number, sizeBytes: number): boolean => {
     const { gate, options, commandBytes } = this.#server

@@ -88,7 +88,10 @@ export class CommandDispatcher implements Context, JobHost {
   readonly #replies: ReplyQueue
   readonly #lanes: LaneScheduler
   readonly #publisher: Publisher
-  /** The command that has to run alone. `begin` is undefined once it has begun. */
+  /**
+   * The command, such as `FLUSHDB`, that must run while no other command of this connection does. `begin` starts it,
+   * and is undefined once it has started.
+   */
   #exclusive: { readonly pending: PendingCommand; begin: (() => void) | undefined } | undefined
   /** The batch of pipelined `GET`s that is in flight on the fast path, if any. */
   #burst: GetBurst<PendingCommand> | undefined
@@ -120,8 +123,8 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * Whether the next command has to wait, because an exclusive command or a batch of pipelined `GET`s is in progress,
-   * or the reply to a `SUBSCRIBE` is not written yet.
+   * Whether the connection's next command has to wait. That is so while a command that must run alone or a batch of
+   * pipelined `GET`s is in progress, or while the reply to a `SUBSCRIBE` is not written yet.
    */
   get isBlocked(): boolean {
     return (
@@ -229,7 +232,8 @@ export class CommandDispatcher implements Context, JobHost {
     const { session, server } = this
     const { store } = job
     let bytes = 0
-    // Charges the replies to a script's commands to the command memory budget, because the job keeps them in memory.
+    // Charges the replies to the commands that a script calls to the memory budget for commands, because they stay in
+    // memory until the script has finished.
     const reserve = (more: number): ErrorReply | undefined => {
       if ((bytes += more) > TRANSACTION_SIZE_BYTES_MAX) return SCRIPT_REPLY_TOO_LARGE
       if (!server.commandBytes.hasCapacity(session.permit.client, more)) return errorReply(SKIPPED.over_budget)
@@ -304,8 +308,8 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * Checks the client's rate limit. Only commands that reach the store are rejected: dropping a `MULTI` or `SELECT`
-   * would change the meaning of later commands.
+   * Checks the client's rate limit. Only commands that access data or publish messages are limited: rejecting a `MULTI`
+   * or `SELECT` would change the meaning of later commands.
    */
   #checkRate({ kind }: Command, words: Args, pending: PendingCommand): KvErrorDetail | undefined {
     if (kind !== 'keyed' && kind !== 'exclusive' && kind !== 'publish') return undefined
@@ -519,8 +523,9 @@ export class CommandDispatcher implements Context, JobHost {
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
       else this.#lanes.add(watched?.database ?? database, pending)
     }
-    // An `EXEC` with keyless commands blocks later commands, because the keyless ones run after its commit. It also
-    // waits for earlier commands if it contains `PUBLISH`, key listings, or only scripts without declared keys.
+    // If the transaction has commands that run locally without a key, later commands of this connection must wait for
+    // the `EXEC`, because those local commands run only after the commit. The `EXEC` itself waits for earlier commands
+    // if it contains `PUBLISH`, commands that list keys, or only scripts without declared keys.
     const hasNoLane = database === 0 && actions.length > 0 && firstKey(pending) === undefined
     const follows = publications.size + queued.listings.size > 0 || hasNoLane
     if (localCount > 0 || follows) this.#exclusive = { pending, begin: follows ? begin : undefined }

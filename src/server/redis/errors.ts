@@ -42,7 +42,10 @@ export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|MI
 /** The error for keys that cannot be in one transaction. It begins with Redis Cluster's words, which clients know. */
 export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
 
-/** The error for two keys with different hash tags. @param url the URL of database 1 at this node */
+/**
+ * The `CROSSSLOT` error for two keys with different hash tags.
+ * @param url the URL of database 1 at this node. The message suggests it, because databases above 0 need no hash tags
+ */
 export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): string =>
   notAtomic(
     utf8(
@@ -127,7 +130,10 @@ const PREFIXES: {
   export_gone: 'INTERNAL'
 }
 
-/** The failure of a write that is not sent to the store, because its client has left (`ClientDisconnectTracker`). */
+/**
+ * The failure of a write that is dropped before it reaches the store, because its client has disconnected
+ * (`ClientDisconnectTracker`).
+ */
 export const CLIENT_LEFT: KvErrorDetail = { code: 'stopping' }
 const DROPPED = tryAgain('the client closed its side of the connection while the command had to wait')
 

@@ -23,7 +23,10 @@ export const QUEUED = status('QUEUED')
 export const NO_REPLY = new EncodedReply('')
 const NO_ACTIONS: readonly Action[] = []
 
-/** A command from when it is read until its reply is sent. If it is a job, the dispatcher fills in the job's fields. */
+/**
+ * A Redis command from when it is read until its reply is sent. If it has to be executed by the store, the dispatcher
+ * also fills in the fields of `CompositeJob`.
+ */
 export class PendingCommand implements CompositeJob {
   readonly order: number
   readonly sinceMs: number
@@ -47,7 +50,10 @@ export class PendingCommand implements CompositeJob {
   relistCount: CompositeJob['relistCount']
   messages: CompositeJob['messages']
   hasMessages = false
-  /** Whether this `EXEC` must also send the previous command's deferred `QUEUED` (`ReplyQueue.deferQueued`). */
+  /**
+   * Whether the `+QUEUED` reply to the transaction's last command was held back (`ReplyQueue.deferQueued`), and has to
+   * be sent before the reply to this `EXEC`.
+   */
   owesQueued = false
   /**
    * A hook that turns the store's reply into the reply for the client. To finish asynchronously, it returns undefined
@@ -56,7 +62,7 @@ export class PendingCommand implements CompositeJob {
   finish: ((reply: Reply) => Reply | undefined) | undefined
   /** The command's reply. Undefined while the command is pending. */
   reply: Reply | undefined
-  /** The bytes of the reply, or of its parts so far. */
+  /** The size in bytes of the command's reply, or of as much of it as has been assembled so far. */
   heldBytes = 0
   readonly #queue: ReplyQueue
 
@@ -106,10 +112,10 @@ export class PendingCommand implements CompositeJob {
     this.watched = this.replies = this.messages = undefined
   }
 
-  /** Gives the command its reply, whether its job has ended or not. */
+  /** Sets the command's reply, even if the command is still executing. */
   setReply(reply: Reply): void {
-    // For an `EXEC`, only the replies of its `KEYS` and `SCAN` commands have been charged to the reply budget so far.
-    // This charges the rest.
+    // For an `EXEC`, only the replies of its `KEYS` and `SCAN` commands have been counted against the memory limit for
+    // replies so far. Count the rest now.
     if (this.heldBytes > 0 && this.watched !== undefined) this.reserve(replyBytes(reply) - this.heldBytes, true)
     this.reply = this.heldBytes > 0 ? reply : this.keep(reply)
     this.#queue.recordReply(this)
@@ -187,8 +193,8 @@ export class ReplyQueue implements ReplyOrder {
   }
 
   /**
-   * Splits the newest pending command, a placeholder for `count` commands, into separate ones. `parent` becomes the
-   * first.
+   * Splits `parent`, the newest entry in the reply queue, into `count` entries. It has stood for that many pipelined
+   * commands that were started together. `parent` itself becomes the first entry.
    */
   divide(parent: PendingCommand, count: number): PendingCommand[] {
     assert(parent === this.#commands.at(-1), 'no command is taken behind one that may be divided')

@@ -32,11 +32,11 @@ const SCRIPTS_SHARE = 1 / 4
  */
 const MESSAGES_SHARE = 1 / 2
 
-/** A committed script or transaction that still has messages to publish. */
+/** A committed script or transaction whose Pub/Sub messages have yet to be published. */
 export interface Unpublished {
   /**
-   * Publishes the next message of the connection that sent this command.
-   * @returns false if that message has to wait, or if this command has no messages left
+   * Publishes the next pending pub/sub message of the connection that sent this script or transaction.
+   * @returns false if that message has to wait, or if this script or transaction has no messages left
    */
   advance(): boolean
 }
@@ -50,9 +50,9 @@ export class ServerState {
   readonly accessLog: Logger | undefined
   readonly scripts: ScriptCache
   readonly writes: WriteBudget
-  /** Connections whose client has been admitted. */
+  /** Counts and limits the Redis connections whose client has been granted access. */
   readonly connections: ResourceBudget
-  /** The bytes of commands that have no reply yet, or are arriving or queued. */
+  /** The memory budget, in bytes, for commands that are still being received, are queued, or have no reply yet. */
   readonly commandBytes: ResourceBudget
   /** The memory budget for replies, in bytes. A reply counts against it until it is sent or dropped. */
   readonly replies: ResourceBudget

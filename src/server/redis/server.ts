@@ -22,8 +22,8 @@ const LAST_REPLIES_MS = 100
  */
 const REJECTED_COUNT_MAX = 16
 /**
- * Replies to writes are kept even beyond the reply budget. Clients are disconnected once that excess is larger than
- * both the budget itself and this many bytes.
+ * Replies to writes are buffered even if they exceed the memory limit for unsent replies. Clients are disconnected once
+ * the excess is larger than both that limit and this many bytes.
  */
 const OVERDRAFT_BYTES_MIN = 16 * 1024 * 1024
 const NOTHING = Buffer.alloc(0)

@@ -21,11 +21,14 @@ export interface QueuedTransaction {
   readonly entries: Array<Action | (() => Reply)>
   /** The messages of `PUBLISH`, by their indexes in `entries`. They are published once the transaction is committed. */
   readonly publications: Map<number, Publication>
-  /** `KEYS` and `SCAN` in database 0, by their indexes in `entries`. They run once the transaction is committed. */
+  /**
+   * The transaction's `KEYS` and `SCAN` commands in database 0, by their indexes in `entries`. They run after the
+   * transaction is committed.
+   */
   readonly listings: Map<number, { readonly name: string; readonly args: readonly Buffer[] }>
   /**
-   * The SHA-1s of the transaction's scripts. Each script's text is charged once to the transaction, which retains it
-   * even if the script cache evicts it.
+   * The SHA-1s of the transaction's scripts. Each script's text counts once towards the transaction's size, because the
+   * transaction keeps the text in memory even if the script cache evicts it.
    */
   readonly scripts: Set<string>
   /**
@@ -36,7 +39,7 @@ export interface QueuedTransaction {
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number
-  /** Whether a command was rejected, so that `EXEC` will be too. */
+  /** Whether a command queued in this `MULTI` was rejected, so that `EXEC` will fail too. */
   isAborted: boolean
   /**
    * The error with which `EXEC` replies instead of the generic `EXECABORT`, because some clients show only the reply to
@@ -54,7 +57,7 @@ export interface WatchedKeys {
   readonly database: number
   /** The check that each watched key is unchanged, by the key as a Latin-1 string. */
   readonly checks: Map<string, StepCheck>
-  /** The approximate memory of `checks`, in bytes. */
+  /** The approximate memory used to track this connection's `WATCH`ed keys (`checks`), in bytes. */
   sizeBytes: number
   hasFailed: boolean
 }
@@ -82,8 +85,8 @@ export class Session {
   readonly presence = new ClientDisconnectTracker()
   readonly #server: SessionHost
   /**
-   * The store for subsequent commands, with the client's current permissions. Earlier commands keep the store, and so
-   * the permissions, with which they were sent.
+   * The store API through which new commands are executed, bound to the client's current permissions. It is replaced
+   * when those change; commands already sent keep the old object, and so the old permissions.
    */
   store: RetryingStore
   /**
@@ -91,7 +94,7 @@ export class Session {
    * client does not gain the permissions of tokenless clients.
    */
   principal = ANONYMOUS
-  /** Why the last token was rejected. */
+  /** Why the client's most recent access token was rejected. */
   #rejection: KvErrorDetail | undefined
   #admittedMs = this.sinceMs
   protocol: Protocol = 2

@@ -18,7 +18,7 @@ export function useClusterTime(): number {
     setNowMs(Date.now() + aheadMs)
   }
   useWhileVisible(async (signal) => {
-    // Errors are ignored here, because the shell reports an unreachable node.
+    // Errors are ignored here, because the UI's outer frame already reports an unreachable node.
     const status = await requestJson<{ time: { estimateMs: number } }>('/status', { signal }).catch(() => undefined)
     if (status !== undefined) aheadMs = status.time.estimateMs - Date.now()
     tick()

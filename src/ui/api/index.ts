@@ -1,4 +1,4 @@
-/** How views talk to the node. */
+/** The hooks and functions with which the web UI's views call the node's HTTP API. */
 export { useClusterTime } from './cluster-time.js'
 export { readEvents } from './events.js'
 export { type Loaded, useAction, useJson, useWhileVisible } from './hooks.js'

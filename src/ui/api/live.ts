@@ -7,7 +7,10 @@ import { pause } from './pause.js'
 import { ApiError, asApiError, requestJson, unreachable } from './requests.js'
 import { ObservableValue, useStore } from './observable-value.js'
 
-/** The web UI's cluster state. Views read it with `useStore(live)`; the shell keeps the one stream that feeds it. */
+/**
+ * The web UI's current state of the cluster. Views read it with `useStore(live)`. It is updated from a single event
+ * stream, which the page's top-level component keeps open.
+ */
 export interface Live {
   /** The last overview, which is stale while there is an `error`. */
   readonly overview: Json<Overview> | undefined

@@ -5,7 +5,7 @@ type Seen = Json<Overview>
 type Partition = Json<OverviewPartition>
 type Member = Json<OverviewMember>
 
-/** Something that has happened between two overviews. */
+/** A change in the cluster, found by comparing two consecutive status overviews. */
 export interface Change {
   readonly tone: 'info' | 'ok' | 'warning' | 'critical'
   readonly text: string
@@ -13,7 +13,10 @@ export interface Change {
   readonly places: ReadonlyArray<Partition['buckets']>
 }
 
-/** Changes of one kind between more pairs of nodes than this are summarised in one line. */
+/**
+ * Partition changes of one kind, such as new masters, are listed with one line per node. If more nodes than this are
+ * involved, they are summarised in a single line.
+ */
 const LINES_PER_KIND_MAX = 3
 
 /** What has happened from one overview to the next, causes before their effects. */
@@ -111,8 +114,8 @@ const without = (names: readonly string[], others: readonly string[]): string | 
   formatList(names.filter((name) => !others.includes(name))) || undefined
 
 /**
- * Whether a missing master is a fault: one of the named members has failed, or keys are unavailable. A leadership
- * transfer also leaves a partition without a master for a moment.
+ * Whether a partition's lack of a master is due to a failure: one of the members in `names` is not alive, or the
+ * cluster's health is critical. Otherwise it may be just a leadership transfer.
  */
 const isFault = ({ health, members }: Seen, names: readonly string[]): boolean =>
   health.status === 'critical' || members.some((member) => member.health !== 'alive' && names.includes(member.name))
@@ -127,7 +130,10 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
   })
   const total = after.partitions.length
   const kept = pairs.filter(({ was, is }) => sizeOf(was) === sizeOf(is))
-  /** Describes one kind of partition change, with one line for each node that `nodeOf` returns. */
+  /**
+   * Describes one kind of change to partitions, such as a new master. The partitions are grouped by the node that
+   * `nodeOf` returns, with one line for each node, or a single line if there are many nodes.
+   */
   const tell = (
     tone: Change['tone'],
     nodeOf: (pair: Pair) => string | undefined,

@@ -19,7 +19,10 @@ export interface Band {
 export const MASTER_BAND: Band = { inner: 142, outer: 178 }
 export const MARK_BAND: Band = { inner: 181, outer: 185 }
 export const NUMBER_RADIUS = 195
-/** The radius of the ring's empty centre. The slaves' bands lie between it and the masters' band. */
+/**
+ * The radius of the empty centre of the cluster's ring diagram. The slaves are drawn in concentric bands between this
+ * radius and the masters' band.
+ */
 export const CENTRE_RADIUS = 106
 const SLAVE_WIDTH_MAX = 15
 
@@ -43,7 +46,10 @@ export const bucketAt = (x: number, y: number): number =>
 export const pointAt = (radius: number, angle: number): string =>
   `${Math.round(radius * Math.sin(angle) * 100) / 100} ${Math.round(-radius * Math.cos(angle) * 100) / 100}`
 
-/** The SVG path of a sector of a band. Wide sectors leave a gap to their neighbours. */
+/**
+ * The SVG path of the part of a ring (between the radii `inner` and `outer`) that shows the buckets `first` to `last`.
+ * Wide sectors leave a gap to their neighbours.
+ */
 export function sector({ first, last }: Buckets, { inner, outer }: Band, hasGaps = true): string {
   const size = last - first + 1
   const gap = !hasGaps || size < 8 ? 0.05 : size < 32 ? 0.6 : 1.5 // never 0: an arc cannot end where it begins

@@ -7,7 +7,10 @@ export interface SeenChange extends Change {
   readonly id: number
   /** When the web UI noticed the change, as Unix time in ms. */
   readonly atMs: number
-  /** Whether the change happened at some time before `atMs`, while the tab was hidden or had no contact. */
+  /**
+   * Whether the UI noticed the change late, because the tab was hidden or could not reach the node. The change then
+   * happened at an unknown time before `atMs`.
+   */
   readonly isLate: boolean
 }
 

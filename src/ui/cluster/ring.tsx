@@ -23,7 +23,10 @@ import { recent } from './recent.js'
 type Partition = Json<OverviewPartition>
 type Role = 'master' | 'slave' | 'arriving' | 'down' | 'masterless'
 
-/** The highest partition counts at which the ring has space for partition numbers, and for the names of masters. */
+/**
+ * The ring shows partition numbers only up to this many partitions. `NAMED_COUNT_MAX` is the same limit for the names
+ * of masters.
+ */
 const NUMBERED_COUNT_MAX = 32
 const NAMED_COUNT_MAX = 16
 /**

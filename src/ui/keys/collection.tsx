@@ -25,7 +25,8 @@ interface Props {
   readonly name: Bytes
   readonly kind: Kind
   /**
-   * The key's state. Each read of the key creates a new object, and a new object makes the view reload the elements.
+   * The key as last read from the cluster. Each read creates a new object, which makes this component reload the
+   * collection's elements.
    */
   readonly stored: Stored
   readonly mayWrite: boolean

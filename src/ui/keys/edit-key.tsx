@@ -163,7 +163,8 @@ export function EditKey({ database, name, began, stored, format, refresh, onEnd 
   )
   const expiryHint =
     stored?.expiresAt === undefined ? 'Leave it empty for never.' : 'Leave it empty to keep the present expiry.'
-  // Hides the conflict notice while saving, because the watch may already report the user's own change.
+  // The notice that someone else has changed the key is hidden while saving, because the watch on the key may already
+  // report the user's own change.
   return (
     <ValueForm
       value={began.value}

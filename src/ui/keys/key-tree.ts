@@ -57,7 +57,10 @@ const SKIPPING_SCAN_LIMIT = 20
 /** The maximum number of scans per call of `dropEmptyFolders`. */
 const PROBE_COUNT_MAX = 4
 
-/** An open folder. `entries` is its current page, from the last of `starts` up to `next`. */
+/**
+ * An expanded folder of the key tree. `entries` is its current page, which begins at the last key in `starts` and ends
+ * before `next`.
+ */
 class Folder {
   readonly prefix: Bytes
   /** The start keys of all pages up to and including the current one. */

@@ -92,7 +92,7 @@ async function watchOnce(
     if (second.changeCount > options.changeCountMax || second.sizeBytes > options.sizeBytesMax) abort.abort()
     else listener.apply(changes)
   }
-  // The error is not shown, because the following reload reports it if it persists.
+  // An error of the watch is not shown. The keys are reloaded next, and that reload reports the error if it persists.
   await Promise.allSettled([watch(onChanges, signal)])
   return signal.aborted ? 'flooded' : 'broken'
 }

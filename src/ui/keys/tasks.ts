@@ -13,8 +13,8 @@ export function coalesce(work: () => Promise<void>): () => Promise<void> {
 }
 
 /**
- * Gives `work` a controller that is aborted with `outer`, and in any case afterwards. So a long-lived `outer` collects
- * no listeners, and no stream stays open.
+ * Runs `work` with its own `AbortController`, which is aborted when `outer` is, and in any case when `work` ends. So
+ * listeners do not pile up on a long-lived `outer`, and no stream stays open.
  */
 export async function withOwnSignal<Result>(
   outer: AbortSignal,

@@ -13,7 +13,10 @@ interface TreeProps {
   readonly treeRef: Ref<HTMLUListElement>
   /** Called when the user opens a key. `movesFocus` is true if that was done with Enter. */
   readonly onOpenKey: (key: Bytes, movesFocus: boolean) => void
-  /** Called with the prefix of the folder that is, or contains, the current row. */
+  /**
+   * Called with the key prefix of the current folder: the selected row if it is a folder, otherwise the folder that
+   * contains it.
+   */
   readonly onFolder: (prefix: Bytes) => void
 }
 

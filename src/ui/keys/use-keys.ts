@@ -83,7 +83,8 @@ export function useKeys({ database, prefix, separators, key, isPaused }: Shown):
   )
   const open = useMemo(() => (key === undefined ? undefined : createOpenKey(database, key)), [database, key])
   const [liveness, onLiveness] = useState<Liveness>('connecting')
-  // Holds the latest state for the watch's callbacks, because the watch outlives a change of the open key.
+  // A mutable object with the latest state, for the watch's callbacks. They need it because the watch keeps running
+  // when the user opens another key.
   const now = useMemo(() => ({ listing, open, isTreeStale: false, isKeyStale: false }), [])
   Object.assign(now, { listing, open })
   const refresh = async (): Promise<void> => {

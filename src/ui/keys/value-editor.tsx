@@ -15,7 +15,10 @@ import {
   validateSize
 } from './values.js'
 
-/** The editor's content: a draft, or raw bytes that no format can edit. */
+/**
+ * The editor's content: a draft (the value as editable text, JSON or hex), or raw bytes that cannot be edited in any
+ * format.
+ */
 export type Content = Draft | { readonly format?: undefined; readonly value: Bytes }
 
 export const contentOf = (value: Bytes, format: Format): Content =>
@@ -26,7 +29,10 @@ export const readContent = (content: Content): ReturnType<typeof readDraft> =>
 
 interface EditorProps {
   readonly content: Content
-  /** The result of `readContent(content)`. */
+  /**
+   * The editor's content converted to the value's bytes, or the error if it is invalid. The result of
+   * `readContent(content)`.
+   */
   readonly read: ReturnType<typeof readDraft>
   readonly onChange: (content: Content) => void
 }

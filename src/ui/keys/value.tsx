@@ -42,7 +42,10 @@ export function FormatChoice({
   )
 }
 
-/** Displays a value. It keeps the user's format for as long as the value allows it. */
+/**
+ * Displays a key's value. The display format that the user has chosen stays selected as long as the value can be shown
+ * in it.
+ */
 export function ValueView({
   value,
   label,

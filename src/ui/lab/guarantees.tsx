@@ -6,9 +6,7 @@ import type { LabProps } from './use-lab.js'
 interface GuaranteeRow {
   readonly kind: ViolationKind
   readonly title: string
-  /**
-   * The name of the counter of passed checks that support this guarantee. `what` is the label shown with that count.
-   */
+  /** The name of the counter that is shown as evidence for this guarantee. It counts the checks that have passed. */
   readonly evidence: 'foundAgain' | 'reads' | 'stayedAbsent'
   readonly what: string
 }

@@ -16,7 +16,7 @@ const POLL_MS = 400
 export interface LabRequest extends Pick<RequestOptions, 'query'> {
   readonly method: 'POST' | 'DELETE'
   readonly path: 'faults' | 'repair' | 'check'
-  /** The message announced on success. */
+  /** The message for the user when the request has succeeded. */
   readonly done: string
 }
 

@@ -8,7 +8,7 @@ const PATHS: Readonly<Record<Tone, string>> = {
   info: 'M10 2.5a7.5 7.5 0 1 0 0 15a7.5 7.5 0 0 0 0-15zM10 9.3v4.2M10 6.6v.1'
 }
 
-/** An icon with a distinct shape for each tone, shown beside text with the same meaning. */
+/** A status icon with a distinct shape for each severity (`tone`), shown beside text with the same meaning. */
 export function StatusIcon({ tone }: { readonly tone: Tone }): JSX.Element {
   return (
     <svg class={`icon status-icon ${tone}`} viewBox="0 0 20 20" aria-hidden="true">

@@ -1,4 +1,7 @@
-/** Keys for the checks, and a hash of a cluster's contents that uses nothing of `src/client/backup`. */
+/**
+ * Test data for the backup tests, and a hash of a cluster's contents. The hash does not use the code under test
+ * (`src/client/backup`).
+ */
 import { createHash } from 'node:crypto'
 import type { Client } from '../../client/http/test-client.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
@@ -87,8 +90,8 @@ export async function hashContents(client: Client, isIncluded = (_line: string):
 }
 
 /**
- * Runs each step in a loop. The returned function stops the loops, and returns the number of rounds or throws the first
- * failure.
+ * Calls each function in `steps` in a loop of its own. The returned `stop` ends the loops, and returns the total number
+ * of completed calls or throws the first failure.
  */
 export function keepRunning(steps: ReadonlyArray<(round: number) => Promise<unknown>>): {
   readonly roundCount: () => number

@@ -132,7 +132,7 @@ export function backUpThroughFaults(): Promise<string> {
       await client.get(0, 'anything') // waits for a new master
       await cluster.revive(index)
     }
-    // The backup connects to node2, whose replica holds the export. The master is node1.
+    // The backup connects to node2, so node2's replica holds the snapshot that is backed up. The master is node1.
     const faults: Array<(path: string) => Promise<unknown>> = [
       async () => {
         await killed(await cluster.masterOf(0))

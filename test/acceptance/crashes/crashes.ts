@@ -27,7 +27,7 @@ const WRITERS = 48
  * nodes have persisted their state.
  */
 const LOAD_MS = { min: 200, max: 3000 } as const
-/** After every Nth crash, the nodes are also killed during startup. */
+/** After one in this many crashes, the nodes are killed a second time, during their startup. */
 const INTERRUPTED_EVERY = 5
 
 export interface CrashPlan {
@@ -38,8 +38,8 @@ export interface CrashPlan {
 }
 
 /**
- * A ledger with values of mixed sizes. Values are random throughout, so that the bytes of one write cannot be mistaken
- * for another's.
+ * A record of the test's writes (a ledger) that generates values of mixed sizes. Values are random throughout, so that
+ * the bytes of one write cannot be mistaken for another's.
  */
 class MixedSizeWriteLedger extends WriteLedger {
   override valueOf(key: number, write: number): string {

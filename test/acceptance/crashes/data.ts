@@ -8,7 +8,10 @@ const POOL = randomBytes(768 * 1024).toString('base64url')
  */
 const STRIDE = 611_953
 
-/** The value of a key, always the same within one process. */
+/**
+ * Returns the test value, `bytes` long, for key number `key`. The same arguments give the same value within one
+ * process.
+ */
 export function valueOf(key: number, bytes: number): string {
   const at = (key * STRIDE) % (POOL.length - bytes)
   return POOL.slice(at, at + bytes)

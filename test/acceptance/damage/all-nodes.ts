@@ -5,8 +5,8 @@ import { requestWithRetry } from './key-workload.js'
 import type { Round } from './rounds.js'
 
 /**
- * Corrupts large values on all three nodes. Some values stay intact on one or two replicas, and in most rounds some
- * stay intact on none.
+ * Corrupts large values on all three nodes. Some values keep an intact copy on one or two replicas. In most test
+ * rounds, some values are corrupted on every replica.
  */
 export async function damageAllNodes({ cluster, keys, random, describe }: Round): Promise<string> {
   const { members } = cluster

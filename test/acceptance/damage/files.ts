@@ -30,7 +30,8 @@ export type Damage = (typeof DAMAGES)[number]
 
 const ZEROED_BYTES_MAX = 64 * 1024
 /**
- * The largest file that `readFileVersions` saves, so that it can be rolled back later. Only the ballast file is larger.
+ * The largest file that `readFileVersions` saves, so that it can be rolled back later. Only the ballast, a filler file
+ * that reserves disk space, is larger.
  */
 const KEPT_BYTES_MAX = 32 * 1024 * 1024
 

@@ -5,7 +5,8 @@ import type { Exit, RestartableNode } from './cluster.js'
 const NO_COUNTS = { repaired: 0, corrected: 0, snapshotsReceived: 0 }
 
 /**
- * Names the most expensive recovery step that was needed. If the node noticed nothing, the corruption hit unused bytes.
+ * Names the most expensive way in which a node had to recover from injected corruption. Returns `no loss` if the node
+ * noticed nothing, which means that the corruption hit unused bytes.
  */
 export async function classifyOutcome(
   member: RestartableNode,

@@ -15,8 +15,8 @@ export interface Round {
   readonly keys: KeyWorkload
   readonly random: Prng
   /**
-   * Records what the round has damaged. `row` labels the round's row in the table of outcomes, and `details` describes
-   * the damage in full.
+   * Records what this test round has damaged. `row` is the label under which the round is counted in the table of
+   * outcomes, and `details` describes the damage in full.
    */
   readonly describe: (row: string, details: string) => void
 }
@@ -26,7 +26,10 @@ export function showProgress(share?: number, text = ''): void {
   if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${share === undefined ? '' : `${barText(share)} ${text}`}`)
 }
 
-/** Counts how often each outcome occurs in each row. */
+/**
+ * Formats a table of how often each outcome occurred, with a column for each outcome, a row for each `row` label, and a
+ * row of totals.
+ */
 function outcomeTable(results: ReadonlyArray<readonly [row: string, outcome: string]>): string {
   const distinct = (at: 0 | 1): string[] => [...new Set(results.map((result) => result[at]))].toSorted()
   const count = (row: string | undefined, outcome: string): string =>

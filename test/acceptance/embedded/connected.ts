@@ -50,7 +50,8 @@ export const countThroughOneAddress = (): Promise<string> =>
     )
     const stopMs = await through(signal('SIGSTOP'), signal('SIGCONT'))
     expectNoFailure(notes)
-    // Read through the formerly frozen node, which now processes the stale requests buffered in its sockets.
+    // Read through the node that was stopped with SIGSTOP. It has resumed, and now processes the stale requests that
+    // were buffered in its sockets.
     const db = await connect(cluster.urls[0]!)
     const figures = await expectExactlyOnce(db, notes)
     await db.close()

@@ -16,7 +16,7 @@ interface Tape {
   createHarness(): Test & { createStream(options: { objectMode: true }): Readable }
 }
 type Suite = (options: { test: Test; factory: Factory }) => void
-/** A row of tape's stream. */
+/** One event from the object stream of the test library tape: a test's start, an assertion, or a test's end. */
 type Row =
   | { readonly type: 'test'; readonly id: number; readonly name: string; readonly skip?: boolean }
   | {

@@ -12,7 +12,10 @@ import { runClosedLoop } from '../../support/closed-loop.js'
 export interface MemoryCase {
   /** Each node's memory limit; undefined for no limit. */
   readonly limitMib: number | undefined
-  /** Whether each node runs in a cgroup with that limit. Otherwise it gets the limit by `--memory`. */
+  /**
+   * Whether the memory limit is enforced by running each node in a cgroup. If false, the limit is passed to the node
+   * with `--memory`.
+   */
   readonly inGroups: boolean
   readonly nodeCount: number
   readonly partitions: number

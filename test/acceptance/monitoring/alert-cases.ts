@@ -16,7 +16,10 @@ const DAY_SECONDS = 86_400
 const steady = (value: number): string => `${value}+0x400`
 const rising = (step: number): string => `0+${step}x400`
 
-/** Builds the case for an alert that fires if `series` stays at `firing`, and not if it stays at `quiet`. */
+/**
+ * Builds the test case for a Prometheus alert that must fire if the time series `series` stays at the value `firing`,
+ * and must not fire if it stays at `quiet`.
+ */
 const on = (series: string, firing: number, quiet: number, others: Series = {}): AlertCase => ({
   firing: { ...others, [series]: steady(firing) },
   quiet: { ...others, [series]: steady(quiet) }
@@ -92,8 +95,8 @@ export const ALERT_CASES: Readonly<Record<string, AlertCase>> = {
     firing: { gokeydb_damaged_buckets: steady(1) },
     quiet: { gokeydb_damaged_buckets: '0+0x25 1+0x5' }
   },
-  // In both series, the damage is found before the node's first scrape: just now (firing), or more than six hours ago
-  // (quiet).
+  // In both test series, the counter is already above 0 when Prometheus first scrapes the node. That scrape was just
+  // now (`firing`), or more than six hours ago (`quiet`).
   GoKeyDBDamageFound: {
     firing: { gokeydb_damage_found_total: '_x360 3+0x20' },
     quiet: { gokeydb_damage_found_total: steady(3) },

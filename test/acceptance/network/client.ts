@@ -13,7 +13,7 @@ export type Observation =
 /** The fields of a node's `/status` that are used. */
 export interface Status {
   readonly ready: boolean
-  /** Null while this node knows no coordinator. */
+  /** The name of the coordinator (the node that manages the cluster map), or null while this node knows none. */
   readonly coordinator: string | null
   readonly failureTolerance: number
   readonly partitions: { readonly masters: number }

@@ -53,7 +53,8 @@ function isolate(lab: NetworkLab, ...machines: readonly number[]): readonly numb
 }
 
 /**
- * Adds firewall rules and reports no machine as isolated. Only for rules that still let each machine reach most others.
+ * Adds firewall rules, and returns the machines that they isolate, which is always an empty list. So use it only for
+ * rules that still let each machine reach most others.
  */
 function filter(lab: NetworkLab, rules: readonly string[]): readonly number[] {
   lab.filter(...rules)

@@ -38,8 +38,8 @@ export class NetworkLab {
   /** The namespace in which each machine's programs run. */
   readonly #inner = new Map<number, NetworkNamespace>()
   /**
-   * By machine, the namespace that is directly connected to both networks: the machine's own, or its router's if it is
-   * behind NAT.
+   * For each machine, the Linux network namespace that is directly connected to both of the lab's networks: the
+   * machine's own, or its router's if it is behind NAT.
    */
   readonly #outer = new Map<number, NetworkNamespace>()
   readonly #repairs: Array<() => void> = []
@@ -65,7 +65,10 @@ export class NetworkLab {
     this.#inner.set(machine, machine === TRANSLATED ? await this.#translate(outer) : outer)
   }
 
-  /** Creates a machine that others reach only at its router's addresses. */
+  /**
+   * Creates a machine (network namespace) behind `router`, which does NAT. Other machines reach it only at the router's
+   * addresses.
+   */
   async #translate(router: NetworkNamespace): Promise<NetworkNamespace> {
     const machine = await NetworkNamespace.make()
     router.ip('link', 'add', 'inside', 'type', 'veth', 'peer', 'name', 'wire', 'netns', machine.id)

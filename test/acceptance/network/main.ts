@@ -29,8 +29,8 @@ const GAP_MS_MAX = 5000
  */
 const FAULT_MS = 7000
 /**
- * A pause shorter than this is normal between two successful sets, so it does not count as an open (still continuing)
- * gap.
+ * If no write has succeeded for at least this many ms, the test treats that as an ongoing ("open") outage. Shorter
+ * pauses between successful writes are normal.
  */
 const OPEN_MS_MIN = 1000
 const HEALED_MS_MAX = 60_000

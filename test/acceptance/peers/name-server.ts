@@ -36,7 +36,7 @@ export class NameServer {
     const turn = this.queriedNames.push(name) % Math.max(1, texts.length)
     const records = [...texts.slice(turn), ...texts.slice(0, turn)].map((text) => {
       const data = type === A ? text.split('.').map(Number) : [text.length, ...Buffer.from(text)]
-      // The record's header: a pointer to the name in the question, the type, class IN, and a TTL of 0.
+      // The header of a DNS answer record: a pointer to the name in the question, the type, class IN, and a TTL of 0.
       return Buffer.from([0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, 0, 0, data.length, ...data])
     })
     const code = this.records.has(name) ? 0 : 3 // no such name

@@ -30,8 +30,8 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
   'frozen-member': VirtualLan.check(
     'a node joins by a name that also has frozen, silent and refusing addresses',
     async (site) => {
-      // The name resolves to three unusable addresses and a good one, which comes last both when sorted and in glibc's
-      // order. No machine has address 4.
+      // The DNS name resolves to three unusable addresses: host 4 does not exist, host 5 will be frozen, and host 6
+      // runs no node. The working address (host 9) comes last, both when sorted and in glibc's order.
       site.names.records.set(NAME, [4, 5, 6, 9].map(addressOf))
       await site.machine(6)
       const first = await startAt(site, 9, 'a')

@@ -8,7 +8,9 @@ import type { Check } from '../checks.js'
 import { NameServer } from './name-server.js'
 
 const SWITCH = 'lan'
-/** The address of this process on the switch, and so of the name server. */
+/**
+ * This process's IP address on the virtual LAN. It is also the address of the name server, which runs in this process.
+ */
 export const GATEWAY = '10.77.0.250'
 /** The DNS search domain, which machines append to a name without a dot. */
 export const DOMAIN = 'site.test'
@@ -41,7 +43,11 @@ export class LanNodeProcess extends NodeProcess {
     this.#machine = machine
   }
 
-  /** The body of an HTTP response. @param words further arguments of curl. Rejects unless the status is 2xx. */
+  /**
+   * Requests `path` from this node with curl, and resolves with the response's body. Rejects if curl reports an HTTP
+   * error.
+   * @param words further arguments of curl
+   */
   async curl(path: string, ...words: string[]): Promise<string> {
     const args = [
       ...this.#machine.prefix.slice(1),

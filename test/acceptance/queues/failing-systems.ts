@@ -12,14 +12,17 @@ export const MASTER_NAME = 'mymaster'
 /** A Redis or GoKeyDB deployment whose master the test can kill. Its servers are identified by index. */
 export interface FailingSystem {
   readonly sentinelPorts: readonly number[]
-  /** Steps that grow the system. Each starts a change without waiting for it to finish. */
+  /**
+   * Functions that each scale up the system under test by one step. Each starts its change without waiting for it to
+   * finish.
+   */
   readonly growth: ReadonlyArray<() => Promise<unknown>>
   /** The server that is the queue's master now. @throws {Error} if there is none */
   master(): Promise<number>
   kill(index: number): Promise<unknown>
-  /** Starts a killed server again, and waits until the system may lose another. */
+  /** Restarts a killed server, and waits until the system can tolerate the next server failure. */
   revive(index: number): Promise<void>
-  /** Waits until all changes have finished, and describes the resulting system. */
+  /** Waits until the system has finished reconfiguring itself, and returns a description of it. */
   settle(): Promise<string>
   stop(): Promise<unknown>
 }

@@ -47,8 +47,8 @@ async function growAndShrink(site: VirtualLan): Promise<string> {
 }
 
 /**
- * Replaces gamma twice: first with a machine at the old address, started after `leave`; then with one at a new address,
- * started before `leave`.
+ * Replaces the node named gamma twice: first with a machine at the old address, started after `gokeydb leave`; then
+ * with one at a new address, started before `gokeydb leave`.
  */
 async function replaceWithSameName(site: VirtualLan): Promise<string> {
   const [alpha, , first] = await startThree(await configuredThree(site))
@@ -95,8 +95,8 @@ async function replaceWithAnotherName(site: VirtualLan, hasGroups: boolean): Pro
 }
 
 /**
- * Reads one row of the table in `docs/how-to/secret-rotation.md`, and returns the `config.yaml` lines for each of its three
- * rounds.
+ * Reads one row of the table in `docs/how-to/secret-rotation.md`, and returns the `config.yaml` lines for each of its
+ * three rounds.
  */
 function roundsOf(row: string): ReadonlyArray<readonly string[]> {
   const cells =
@@ -143,7 +143,7 @@ async function followRow(site: VirtualLan, row: string, hasSecret: boolean): Pro
   })
 }
 
-/** The recipes that need nothing but the build of this checkout. */
+/** The documented operating procedures (recipes) that can be tested with nothing but the build of this checkout. */
 export const CLUSTER_RECIPES: readonly Recipe[] = [
   { name: 'introduce a secret', follow: (site) => followRow(site, 'introduce a secret', false) },
   { name: 'change the secret', follow: (site) => followRow(site, 'change it', true) },

@@ -34,7 +34,7 @@ interface Running {
   isReady: boolean
 }
 
-/** The variables that the image sets. */
+/** The environment variables that the container image sets. */
 const IMAGE_ENVIRONMENT = Object.fromEntries(
   (/^ENV (.*)$/m.exec(readFileSync('docs/deploy/Containerfile', 'utf8'))?.[1] ?? '')
     .split(' ')

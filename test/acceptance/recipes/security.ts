@@ -50,8 +50,8 @@ async function expectRejected(outsider: MachineShell): Promise<void> {
 }
 
 /**
- * Lets a fourth machine join with nothing but an invite. Its node is restarted without the invite, and replaces gamma,
- * which is revoked.
+ * Tests that a fourth machine can join the cluster with nothing but an invite. Its node is then restarted without the
+ * invite, and replaces the node `gamma`, whose membership is revoked.
  */
 async function inviteAndRevoke(
   site: VirtualLan,

@@ -69,7 +69,7 @@ export class Shell {
     return output
   }
 
-  /** Pastes the blocks of a page, and compares their output with what the page shows. */
+  /** Runs the code blocks of a documentation page in this shell, and compares their output with what the page shows. */
   async follow(...steps: readonly Step[]): Promise<void> {
     for (const step of steps) await followStep(step, (commands) => this.paste(commands))
   }

@@ -41,7 +41,10 @@ export function editConfiguration({ directory }: MachineShell, edit: (text: stri
   writeFileSync(file, edit(readFileSync(file, 'utf8')))
 }
 
-/** The machines of the page "Three machines", with their files and with `NODE` set. No node runs yet. */
+/**
+ * Sets up the machines of the documentation page "Three machines": each has the page's files, and its name in the shell
+ * variable `NODE`. No node runs yet.
+ */
 export async function configuredThree(site: VirtualLan, environment: Environment = {}): Promise<Three> {
   const three = [
     await site.machine('alpha', 1, environment),
@@ -55,7 +58,10 @@ export async function configuredThree(site: VirtualLan, environment: Environment
   return three
 }
 
-/** Starts the nodes. Afterwards alpha's shell has a token in `TOKEN`. */
+/**
+ * Starts a node on each of the three machines. Afterwards the shell of the first machine, alpha, has an access token in
+ * the variable `TOKEN`.
+ */
 export async function startThree(three: Three): Promise<Three> {
   for (const machine of three) await machine.follow(start)
   await three[0].follow(checkHealth, ...admit)
@@ -70,7 +76,7 @@ let clientCount = 0
 
 /**
  * Does `work` while a client on another machine sends writes to the three nodes, and returns the client's report.
- * @param issuer the client presents what this machine's shell has in `TOKEN`, if anything
+ * @param issuer a shell whose variable `TOKEN`, if set, is the client's access token
  * @throws {Error} if a write has failed or is lost
  */
 export async function whileWriting(

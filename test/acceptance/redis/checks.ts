@@ -14,7 +14,10 @@ export interface Target {
 /** One check of the Redis suite. Checks run one after another, and each may empty the server. */
 export interface Check {
   readonly claim: string
-  /** Returns a short summary. @throws {Error} if the claim does not hold */
+  /**
+   * Runs the check against `target`, and returns a short summary of the result. @throws {Error} if `claim` does not
+   * hold
+   */
   run: (target: Target) => Promise<string>
 }
 

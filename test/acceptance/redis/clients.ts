@@ -62,7 +62,7 @@ function useIoredis(target: Target, name: 'ioredis' | 'ioredis-5', protocol: num
   })
 }
 
-/** Writes through one node and reads through another. */
+/** Tests the node-redis client library: writes through one node and reads through another. */
 function useNodeRedis(target: Target, name: 'redis' | 'redis-5', protocol: number): Promise<string> {
   return withConnections(async (connections) => {
     const client = await connections.nodeRedis(addressAt(target, 2), name)

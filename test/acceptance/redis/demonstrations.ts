@@ -35,7 +35,7 @@ class ConcurrentLoopRunner {
   }
 
   /**
-   * Waits until the loops have completed `count` more iterations in total.
+   * Waits until the background client loops have completed `count` more iterations (rounds) in total.
    * @throws the error of a loop that has failed
    */
   async rounds(count: number): Promise<void> {
@@ -126,7 +126,8 @@ async function countThroughKills(target: Target, killCount: number): Promise<str
 }
 
 /**
- * One user of a shop, who checks every reply: a session, a counter, a cart with a tag, and an account in database 1.
+ * Simulates one user of a web shop. The returned function runs one round of commands, and checks every reply. It uses a
+ * session key, a counter, cart keys with a hash tag, and an account in database 1.
  */
 function shopper(name: string, client: IoRedis, accounts: IoRedis): () => Promise<void> {
   let round = 0

@@ -45,7 +45,10 @@ async function contend(Redlock: Redlock, clients: readonly IoRedis[]): Promise<v
   expect.is(await clients[0]?.get('guarded'), String(clients.length * TURN_COUNT))
 }
 
-/** A lock on several keys takes all or none; only its holder extends or releases it; it expires by itself. */
+/**
+ * Checks with the Redlock library that a lock on several keys takes all of them or none, that only its holder can
+ * extend or release it, and that it expires by itself.
+ */
 async function holdAndLose(Redlock: Redlock, mine: IoRedis, theirs: IoRedis): Promise<void> {
   const [me, them] = [new Redlock([mine], ONCE), new Redlock([theirs], ONCE)]
   const both = await me.acquire(['{r}a', '{r}b'], LONG_MS)

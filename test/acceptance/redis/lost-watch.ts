@@ -108,7 +108,7 @@ interface Fixture {
   readonly guide: Guide
   readonly proxy: FaultyProxy
   readonly client: Client
-  /** Another writer, which bypasses the proxy. */
+  /** A second Redis client, which writes to the watched key. It connects directly, not through the proxy. */
   readonly other: IoRedis
 }
 
@@ -128,7 +128,10 @@ async function reconnect(proxy: FaultyProxy, client: Client): Promise<void> {
 
 const addTen = (balance: string): string => String(Number(balance) + 10)
 
-/** The scenarios, keyed by their claim. In each, the watched key holds a balance that begins at 100. */
+/**
+ * The test scenarios, keyed by the client behaviour that each one demonstrates. In each, the watched key holds a
+ * balance that begins at 100.
+ */
 const SCENARIOS: Readonly<Record<string, (fixture: Fixture) => Promise<string>>> = {
   async 'loses a WATCH on reconnecting, and still commits'({ proxy, client, other }) {
     await client.watch()

@@ -18,7 +18,10 @@ const REDIS_PY = 'redis-py=7.4.0'
 const STEP_COUNT = 20
 const PAUSE_MS_MAX = 30_000
 
-/** Each client loop prints its node, and then a line for each `INCR`: the time in ms, and the count or `failed`. */
+/**
+ * The source code of a test client. It prints the name of the node that it is connected to, and then a line for each
+ * `INCR`: the time in ms, and the count or `failed`.
+ */
 const JS_LOOP = `
 console.log(/gokeydb_node:(\\w+)/.exec(await redis.info('server'))[1])
 for (;;) {

@@ -36,8 +36,8 @@ interface Timed {
   readonly change: string
   readonly seconds: number
   /**
-   * The part of `seconds` in which at least one snapshot was being installed. The rest was spent on steps of the
-   * change, and on waiting.
+   * The part of `seconds` in which at least one snapshot was being installed. The rest was spent on the other steps of
+   * the cluster change, and on waiting.
    */
   readonly copyingSeconds: number
 }

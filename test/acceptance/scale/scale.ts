@@ -26,7 +26,7 @@ export interface ScalingOptions {
   readonly secondsBefore: number
   /** The highest acceptable latency, as a multiple of the baseline. */
   readonly ratioMax: number
-  /** The time limit for one change in s. */
+  /** The time limit for one scaling operation, in seconds. */
   readonly timeoutSeconds: number
 }
 

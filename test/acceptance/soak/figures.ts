@@ -15,8 +15,8 @@ export interface Figures {
 }
 
 /**
- * From the first half of a run to the second, a value is allowed to rise to `before * (1 + share) + more`. That is
- * noise, not a leak.
+ * For each measured figure, how much it may rise from the first half of a soak run to the second: to `before * (1 +
+ * share) + more`. A rise within that counts as noise, not as a leak.
  */
 const MARGINS: Readonly<Record<keyof Figures, { readonly share: number; readonly more: number }>> = {
   heapMib: { share: 0.1, more: 4 },

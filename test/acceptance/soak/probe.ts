@@ -5,7 +5,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** The memory that a process keeps. */
+/** The memory and timers that a process still holds after a garbage collection. */
 export interface RetainedMemory {
   /** The size of all reachable JavaScript objects and their buffers, in MiB. */
   readonly heapMib: number

@@ -25,13 +25,13 @@ const LOSSES_MIN = 6
 /** After a machine is replaced, the cluster must have all replicas again within this time in ms. */
 const REPLICATED_MS = 120_000
 /**
- * The limit instead of `REPLICATED_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms`
- * before it replaces the replicas.
+ * The time in ms within which the cluster must restore all replicas of a lost machine if no operator declares it gone.
+ * The cluster then first waits `replace_after_ms`.
  */
 const REPLACED_MS = 300_000 + REPLICATED_MS
 /**
- * The minimum length of a soak run, in minutes, that includes the last of `WAYS` (the operator declares a machine gone
- * only much later). That case takes too long for shorter runs.
+ * Only soak runs of at least this many minutes test the case in which the operator declares a lost machine gone much
+ * later (the last of `WAYS`). That case takes too long for shorter runs.
  */
 const REPLACED_MINUTES_MIN = 30
 /**
@@ -90,8 +90,8 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
     while (performance.now() < endMs) {
       const begunMs = performance.now()
       const way = ways[losses % ways.length]!
-      // The first node is never lost: it shows whether lost nodes leave memory or data behind. All others are lost in
-      // turn.
+      // The first node is never killed, so that it shows whether a long-running node accumulates memory or data about
+      // lost nodes. All other nodes are killed and replaced in turn.
       const lost = nodes.names[1]!
       const phase = load.begin(`${lost} is lost, ${way}`)
       await nodes.lose(lost)

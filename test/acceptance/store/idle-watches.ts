@@ -106,8 +106,8 @@ export function measureIdleWatches({ watches, connections, partitions, seconds }
         200
       )
 
-      // New processes still compile and hold garbage, which would mask the cost of the watches. So the baseline is the
-      // lower of two measurements without watches.
+      // Measure without watches a second time, and use the lower result as the baseline. In the first measurement the
+      // new processes may still have been JIT-compiling and holding garbage, which would mask the cost of the watches.
       for (const stop of stops) stop.abort()
       const again = await measureIdleCosts(cluster.pids, seconds)
       const pairs = before.map((cost, index) => [lower(cost, again[index]!), after[index]!] as const)

@@ -13,7 +13,10 @@ const KEY_COUNT = 50
 const CHANGES_BETWEEN = 40
 const WRITER_PAUSE_MS = 10
 
-/** A TCP relay in front of each node. It shows which node the watcher uses, and can cut its connection. */
+/**
+ * Starts a TCP proxy in front of each node. The proxies show which node the watcher is connected to, and let the test
+ * cut that connection.
+ */
 async function startRelays(
   urls: readonly string[]
 ): Promise<{ urls: string[]; open: Map<Socket, number>; close: () => void }> {

@@ -86,7 +86,9 @@ export const expectText = ({ page }: BrowserTab, text: string | RegExp): Promise
 export const row = ({ page }: BrowserTab, name: string): Locator =>
   page.getByRole('treeitem').filter({ has: page.getByText(name, { exact: true }) })
 
-/** Waits until the tree has exactly these rows, with a space for each level. */
+/**
+ * Waits until the UI's key tree shows exactly these rows. Each expected row is indented by one space per nesting level.
+ */
 export async function expectRows({ page }: BrowserTab, expected: readonly string[]): Promise<void> {
   await eventually(`the tree has ${JSON.stringify(expected)}`, async () => {
     const rows = await page

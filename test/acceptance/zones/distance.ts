@@ -6,8 +6,8 @@ const ROUNDS = 5
 const KINDS = ['set', 'get', 'local'] as const
 
 /**
- * Measures the median latency in ms of each kind of request through the master and through another zone. One request
- * runs at a time.
+ * Measures the median latency in ms of each kind of request, both when it is sent to the master's node and when it is
+ * sent to a node in another zone. One request runs at a time.
  */
 async function measure(roundTripMs: number, hasLeases: boolean): Promise<string> {
   const requests = ['node1', 'node2'].flatMap((through) =>

@@ -18,7 +18,10 @@ async function printed(...args: readonly string[]): Promise<string> {
   return command.out
 }
 
-/** Kills zone a, which has all masters and the coordinator. Its replicas are rebuilt elsewhere, and then it returns. */
+/**
+ * Kills all nodes in zone `a`, which has all masters and the coordinator. Waits until their replicas are rebuilt in
+ * other zones, and then brings the zone back.
+ */
 export async function loseZone(screenshot: string | undefined): Promise<string> {
   const port = await freePorts(2 * NAMES.length)
   const cluster = new Cluster({

@@ -1,4 +1,7 @@
-/** `npm run suite -- zones`: the loss of a zone with real processes, and the figures of docs/how-to/zones.md. */
+/**
+ * `npm run suite -- zones`: tests the loss of a zone with real processes, and measures the numbers quoted in
+ * docs/how-to/zones.md.
+ */
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks, type Check } from '../checks.js'
 import { measureZoneLatency } from './distance.js'

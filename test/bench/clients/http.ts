@@ -10,7 +10,10 @@ import type { LoadShape } from './common.js'
 /** Enough keys that each of twelve nodes is all but certain to be the master of one. */
 const FAILOVER_KEY_COUNT = 64
 
-/** The size of the values that each system was preloaded with, keyed by its set request. */
+/**
+ * The size of the values that each benchmarked system was preloaded with. A system is identified by the template of its
+ * set requests.
+ */
 const preloadedBytes = new WeakMap<RequestTemplate, number>()
 
 async function preloadKeys(set: RequestTemplate, valueBytes: number): Promise<void> {

@@ -95,7 +95,10 @@ class PubSubLoad {
     })
   }
 
-  /** Counts the messages that all subscribers together receive. @throws {Error} if one is missing */
+  /**
+   * Publishes for `seconds`, and returns the number and rate of messages that all subscribers together received.
+   * @throws {Error} if a message does not arrive
+   */
   async run(seconds: number): Promise<Run> {
     await this.#allArrived()
     const [startMs, countBefore] = [performance.now(), this.#publishedCount]

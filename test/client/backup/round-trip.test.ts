@@ -82,7 +82,8 @@ const around = (thresholds: readonly number[], min: number, max: number): fc.Arb
 
 const shapes: fc.Arbitrary<Shape> = fc.record({
   type: fc.constantFrom(...TYPES),
-  // Sizes begin 24 bytes below each threshold, because a stored element has up to 24 bytes more than its text.
+  // Element sizes range from 24 bytes below each size threshold in `SIZES`, because a stored element takes up to 24
+  // bytes more than its text.
   groups: fc.array(fc.tuple(around(COUNTS, -1, 1), around(SIZES, -24, 1)), { minLength: 1, maxLength: 3 }),
   padding: fc.constantFrom('p', '\0', '\xff'),
   keyBytes: fc.constantFrom(1, KEY_SIZE_BYTES_MAX),

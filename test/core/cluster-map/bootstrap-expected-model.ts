@@ -166,7 +166,8 @@ export function expectModel({
           'restart',
           true
         )
-        // To keep the state space small, only a status with a proposal or a promise is delayed.
+        // To keep the model checker's state space small, a node's status message is delayed only if it proposes a
+        // cluster or promises to join one.
         const { proposal, promised } = own.bootstrapPeer.status
         if (arrival === 'late' && (proposal ?? promised) !== undefined && !world.held.includes(own))
           visit({ ...world, held: [...world.held, own], faults: world.faults + 1 }, `node${number}: held back`, true)

@@ -39,7 +39,10 @@ function exchangeStatuses(nodes: readonly BootstrapExpectNode[], isOver = (): bo
     for (const node of nodes) for (const other of nodes) if (other !== node && !isOver()) node.hear(other)
 }
 
-/** Returns the second of two bootstrapping nodes, restarted after it has given its promise to the first. */
+/**
+ * Returns the second of two bootstrapping nodes, restarted after it has promised to join the cluster that the first one
+ * proposes.
+ */
 function promised(): BootstrapExpectNode {
   const [first, second] = [new BootstrapExpectNode(expectingSetup(1, 2)), new BootstrapExpectNode(expectingSetup(2, 2))]
   exchangeStatuses([first, second], () => second.state.record.promised !== undefined)

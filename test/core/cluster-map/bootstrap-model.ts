@@ -18,7 +18,7 @@ import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
  */
 export interface Faults {
   readonly nodeCount: number
-  /** How many times the bootstrap member, which is the first node in that file, may lose its disk. */
+  /** How many times the bootstrap member, which is the first node in the configuration file, may lose its disk. */
   readonly bootstrapMemberWipesMax: number
   /** How many disks the other nodes may lose in total. */
   readonly otherWipesMax: number
@@ -75,8 +75,8 @@ export interface Rules {
 }
 
 /**
- * Creates the rules of the exploration. `begin` returns the initial world, and `successors` visits every world that is
- * one event away.
+ * Creates the rules for model checking the bootstrap. `begin` returns the initial state of all nodes and messages (a
+ * world), and `successors` visits every state that is one event away.
  */
 export function createRules(faults: Faults): Rules {
   const nodes = new InternTable<NodeWorld>()

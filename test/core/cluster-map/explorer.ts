@@ -7,11 +7,13 @@ import { describeEvent, createRules, type Faults, type World } from './bootstrap
  */
 export interface Exploration {
   readonly worldCount: number
-  /** The combinations of bootstrapped clusters that occur in any world, each as cluster ids joined by spaces. */
+  /**
+   * The combinations of bootstrapped clusters that occur in any explored state, each as cluster ids joined by spaces.
+   */
   readonly bootstrappedSets: ReadonlySet<string>
   /**
-   * The events that lead to a world in which two nodes belong to different clusters; undefined if there is no such
-   * world.
+   * A sequence of events that leads to a split brain, in which two nodes belong to different clusters. Undefined if no
+   * explored state has one.
    */
   readonly split: readonly string[] | undefined
   /**
@@ -19,12 +21,12 @@ export interface Exploration {
    * more disks are lost.
    */
   readonly deadEndCount: number
-  /** The events that lead to one of the dead ends; undefined if there are none. */
-  readonly deadEnd: readonly string[] | undefined
   /**
-   * For each first cluster map in the explored runs, how many of its members are bound to a peer id. Each count is
-   * listed once.
+   * The events that lead to a dead end: a state from which the nodes can no longer all join one cluster. Undefined if
+   * there is no such state.
    */
+  readonly deadEnd: readonly string[] | undefined
+  /** The distinct numbers of members that already have a peer id in a cluster's first map, over all explored runs. */
   readonly boundCounts: ReadonlySet<number>
 }
 
@@ -122,8 +124,8 @@ export function explore(faults: Faults): Exploration {
 }
 
 /**
- * Identifies a world by one character for each node and message. Bootstrapped clusters are left out, since the messages
- * contain their maps.
+ * A compact key for a state of the explored model, with one character for each node's state and each message. The
+ * clusters bootstrapped so far are left out, because the messages contain their maps.
  */
 const keyOf = ({ nodes, messages }: World): string =>
   nodes.reduce((key, { id }) => key + String.fromCharCode(id), messages)
@@ -160,9 +162,9 @@ function findDeadEnds(complete: readonly boolean[], predecessors: ReadonlyArray<
 }
 
 /**
- * Follows random events, for cases with too many worlds to visit all. Returns the number of runs after which all nodes
- * belonged to one cluster. If two nodes belong to different clusters, it stops, and also returns the events that led to
- * this.
+ * Runs random sequences of events, for cases with too many states to explore exhaustively. Returns the number of runs
+ * after which all nodes belonged to one cluster. If two nodes belong to different clusters, it stops, and also returns
+ * the events that led to this.
  */
 export function randomWalk<State>(
   model: Model<State>,

@@ -192,7 +192,8 @@ suite('records with a checksum', ({ test }) => {
       )
     )
     for (let bit = 1; bit < KEY.length * 8; bit++) {
-      // the checksum ignores bit 0, which selects one of the bucket's two storage areas
+      // Flip one bit of the key. Bit 0 is skipped because the checksum ignores it: it only selects one of the bucket's
+      // two storage areas.
       const other = Buffer.from(KEY)
       other[bit >>> 3]! ^= 1 << (bit & 7)
       expect.throws(

@@ -13,7 +13,7 @@ import { TestPartition, bucketOf, del, from, peerId, set, stateOf } from './harn
 
 /**
  * A group of commands from one gateway, which is a node that receives requests from clients. `generation` counts the
- * starts of its process. Commands with a sequence number below `floor` have expired.
+ * starts of its process. Commands with a sequence number below `floor` are over, and must no longer be applied.
  */
 interface Sent {
   readonly peer: number

@@ -97,7 +97,7 @@ class BlockTestReplica {
     }
   }
 
-  /** All records except those of idempotency slots. */
+  /** All records on the disk as sorted text, except those that deduplicate retried bulk writes (idempotency slots). */
   get contents(): string[] {
     this.store()
     this.flush()

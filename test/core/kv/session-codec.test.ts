@@ -39,8 +39,8 @@ suite('session records', ({ test }) => {
   test('have golden bytes', () => {
     const partition = new TestPartition()
     partition.apply(from([set(101, 'a'), set(105, 'b'), del(103, 'a'), del(104, 'a')], { generation: 7, floor: 100 }))
-    // Results by sequence number, with revisions in brackets: 101 set (1), 103 deleted (3), 104 found nothing to delete
-    // (3), 105 set (back to 2).
+    // The session's results in the order of their sequence numbers, with revisions in brackets: 101 set (1), 103
+    // deleted (3), 104 found nothing to delete (3), 105 set (2, because it was applied before 103).
     const runs = [6 + 0, 6 + 1, 6 + 2, 6 + 3]
     const expected = payload({ runs, sequences: [1, 1, 0, 0], revisions: [1, 2, 0, 1] })
     expect.is(encodeSession(partition.state.session(PEER)!).toString('hex'), expected.toString('hex'))

@@ -109,7 +109,8 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
     // Expect about 2 s ([W5] in src/core/membership/SCALE.md): on average, one interval of 1 s passes until a probe of
     // the crashed host begins, and another one until that probe has failed.
     expect.ok(mean > 1300 && mean < 2700, `suspected after ${mean} ms on average: ${suspectedMs.join(' ')}`)
-    // a suspicion lasts at least 9.9 s; confirmations and gossip spread during this time
+    // A member stays suspect for at least 9.9 s before it is declared dead. Confirmations and gossip spread during this
+    // time.
     for (const { victim } of crashes) runUntilAllSee(world, victim, 'dead', 20_000)
     const deadMs = world.nowMs - crashes.at(-1)!.crashedMs
     expect.ok(deadMs < 16_000, `the last one is dead for all members only after ${deadMs} ms`)

@@ -125,7 +125,10 @@ export class MembershipSimulation {
     return nodes
   }
 
-  /** Starts a process with the next generation and the data on its disk. */
+  /**
+   * Starts a new process of the member, with the data on its disk. The member's generation (its count of starts) is
+   * incremented.
+   */
   start(node: SimulatedMember): void {
     node.generation++
     node.isHostUp = true

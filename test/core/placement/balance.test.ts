@@ -12,7 +12,10 @@ const mastersPer = (sets: ReadonlyArray<readonly number[]>, members: readonly nu
 const newReplicas = (from: ReadonlyArray<readonly number[]>, to: ReadonlyArray<readonly number[]>): number =>
   to.reduce((sum, set, partition) => sum + set.filter((member) => from[partition]?.includes(member) !== true).length, 0)
 
-/** Checks the conditions that every result must meet. */
+/**
+ * Checks the invariants that every computed replica placement must meet, such as the right number of distinct members
+ * for each partition.
+ */
 function checkPlacement(
   sets: ReadonlyArray<readonly number[]>,
   members: readonly number[],

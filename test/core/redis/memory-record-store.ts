@@ -36,7 +36,7 @@ export class MemoryRecordStore implements Source {
     return all.get(name)
   }
 
-  /** Runs a command as a program of its own. @returns its reply in RESP */
+  /** Runs a single Redis command against this store. @returns its reply in RESP */
   runCommand([name = '', ...args]: Words, protocol: Protocol = 2): string {
     const commands = [[name.toLowerCase(), ...args]]
     const steps = [{ commands, isTransaction: false, checks: [], tag: undefined, originReplies: [] }]

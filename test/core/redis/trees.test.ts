@@ -125,8 +125,8 @@ suite('the trees of collections', ({ test }) => {
       records.run((keys) => keys.openOrCreate('k', 'list').elements.splice(0, 0, items))
       records.run((keys) => keys.delete('k'))
     }
-    // Simulate a replica that lacks the newest garbage record: delete it after the program runs, before its effects
-    // apply.
+    // Simulate a replica that lacks the newest garbage record (the note that a deleted collection awaits cleanup).
+    // Delete that record after the garbage collection has run, but before its changes are applied.
     const top = keyText(garbageId(1))
     records.run((keys) => {
       keys.collectGarbage(2)

@@ -145,8 +145,8 @@ class ChaosRunner {
   }
 
   /**
-   * Tells some nodes at once that their connections were cut, so that a new leader can be elected while the old one
-   * still leads.
+   * Notifies some nodes at once that their connections were cut. They then campaign early, so that a new leader can be
+   * elected while the old one still leads.
    */
   #noticeCuts(): void {
     if (this.#random.chance(1, 2)) return
@@ -326,8 +326,8 @@ class ChaosRunner {
     }
     for (const node of cluster.nodes) {
       node.slowFlushMs = 0.2
-      // Restart every node. `transferLeadership` without a target (see `#fault`) marks a node as stopping, and such a
-      // node does not become leader until it restarts.
+      // Restart every node, so that each can become leader again. One of the injected faults (`transferLeadership`
+      // without a target, see `#fault`) marks a node as stopping, which keeps it from leading until it restarts.
       cluster.crash(node)
       cluster.start(node)
     }

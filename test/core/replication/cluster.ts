@@ -225,7 +225,7 @@ export class SimulatedRaftCluster implements SnapshotCluster {
     )
   }
 
-  /** Proposes a write and returns its number, or undefined if the node rejects. */
+  /** Proposes a write at `node`. Returns the write's id, or undefined if the node rejects the proposal. */
   write(node: VirtualRaftNode): number | undefined {
     const id = this.#nextId++
     const proposal = node.group?.propose('commands', payloadOf(id), id % 8 !== 0)

@@ -155,8 +155,8 @@ suite('changes of the configuration', ({ test }) => {
     change(harness, 'remove', 1)
     const { term, lastIndex } = harness.flush().group
     harness.step(2, accepted(term, lastIndex))
-    // This acknowledgement commits the removal. It bypasses the harness, so that the group's effects are not collected
-    // yet.
+    // This acknowledgement commits the removal. It is passed directly to the Raft group, because `harness.step` would
+    // also collect the group's output (`takeEffects`), which must not happen yet.
     harness.group.step(member(3), accepted(term, lastIndex), harness.nowMs)
     expect.is(
       harness.group.changeConfiguration({ kind: 'add-learner', member: member(1) }, harness.nowMs).kind,

@@ -151,8 +151,8 @@ suite('free space on the disks of a group', ({ test }) => {
       say(harness, 3, freeSpace)
       harness.sent = []
       for (let times = 0; times < 2; times++) {
-        // Report the shortage twice. The first call records the last log index; the second transfers leadership if the
-        // followers have reached it.
+        // Report the low disk space twice. At the first call, the leader records its last log index. At the second, it
+        // transfers leadership if a follower has stored the log up to that index.
         harness.group.setFreeSpace('short', harness.nowMs)
         harness.take()
         harness.pass(100)

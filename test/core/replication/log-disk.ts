@@ -31,8 +31,9 @@ export class DiskContent {
   }
 
   /**
-   * Wipes a replica that was removed from its group. Only the term and the vote are kept. `index`, the last entry that
-   * may have been acknowledged, becomes `voteFloor`.
+   * Wipes a replica that was removed from its Raft group. Only the term and the vote are kept.
+   * @param index the last entry that the replica may have acknowledged. It is stored as `voteFloor`, so that the
+   * replica does not vote as if it had never had those entries
    */
   retire(index: LogIndex, initialConfiguration: LoggedConfiguration): void {
     this.start = { index: toLogIndex(0), term: toTerm(0), configuration: initialConfiguration }

@@ -24,7 +24,7 @@ export interface LinkBehaviour {
    */
   readonly tailPerMille: number
   readonly tailMsMax: number
-  /** Messages between two members never overtake each other. */
+  /** If true, the messages between two members are delivered in the order in which they were sent. */
   readonly isOrdered: boolean
 }
 

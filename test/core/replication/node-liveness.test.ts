@@ -10,8 +10,8 @@ const [p, q] = [toPartitionId(5), toPartitionId(6)]
 const term = toTerm(3)
 
 /**
- * Seeds for the leader and the follower, chosen so that the leader draws the greater random session number and
- * therefore sends heartbeats first.
+ * Random seeds for the leader (`BEGINS`) and the follower (`REPLIES`). Each node draws a random session number, and the
+ * node with the greater one sends heartbeats first. With these seeds, that is the leader.
  */
 const [BEGINS, REPLIES] = ['begins', 'replies']
 

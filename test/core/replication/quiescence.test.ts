@@ -398,8 +398,9 @@ suite('a quiescent group', ({ test }) => {
     )
   })
 
-  // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knew no member to
-  // contact and learners never campaign.
+  // Regression test for simulator seeds 156, 209, 219, 254 and 267 with --moving: a new learner never received the log.
+  // The other members were quiescent (sent no heartbeats), the learner knew no member to contact, and learners never
+  // campaign.
   test('includes a learner that is created while the others are quiescent', () => {
     const cluster = new SimulatedRaftCluster({ voters: 3, spares: 1, seed: 'late learner' })
     for (const number of [1, 2, 3]) cluster.start(cluster.node(number))

@@ -78,7 +78,10 @@ export function bootOf({
 export interface AppendSpec {
   readonly term: number
   readonly prev?: readonly [index: number, term: number]
-  /** The term of each entry that the append carries. `prev` is the entry before the first one. */
+  /**
+   * The term of each entry that the append carries. The field `prev` gives the index and term of the entry that
+   * precedes them.
+   */
   readonly log?: readonly number[]
   readonly commit?: number
   readonly round?: number

@@ -51,12 +51,15 @@ export interface ClusterHooks {
   appended?(node: VirtualRaftNode): void
   led?(node: VirtualRaftNode): void
   installing?(node: VirtualRaftNode): void
-  /** Called before the effects are executed. */
+  /**
+   * Called with the output of the node's Raft group (records to persist, messages to send, entries to apply), before
+   * the node acts on it.
+   */
   effects?(node: VirtualRaftNode, effects: GroupEffects): void
   /** Called when the write is durable. */
   persisted?(node: VirtualRaftNode, persist: PersistEffect): void
   sentNodeHeartbeat?(from: VirtualRaftNode, to: MemberId): void
-  /** Returns true to keep a due timer from firing. The node's next turn schedules the timer again. */
+  /** Returns true to keep a due timer from firing. The timer is scheduled again the next time the node runs. */
   pausesTimer?(node: VirtualRaftNode): boolean
 }
 

@@ -23,7 +23,7 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
     rmSync(home, { recursive: true })
   })
 
-  /** A directory as the killed process left it, with its log changed by `harm`. */
+  /** Creates a database directory as a killed process left it, with its LevelDB write-ahead log corrupted by `harm`. */
   function withDamagedLog(name: string, harm: (log: Buffer) => Buffer): string {
     const directory = join(home, name)
     cpSync(killed, directory, { recursive: true })

@@ -108,8 +108,8 @@ suite('WriteQueue', ({ test }) => {
 
   class SlowTarget extends FlakyTarget {
     override async write(operations: readonly DiskOperation[]): Promise<void> {
-      // After each step, a clear (the deletion of a key range) pauses for eight times this delay, so three writes fit
-      // into one pause.
+      // The deletion of a key range pauses after each batch, for eight times as long as the batch took. With 20 ms per
+      // write, that pause is long enough for the test's other writes.
       await pause(20)
       await super.write(operations)
     }

@@ -40,7 +40,7 @@ suite('transport channels', ({ test, afterEach }) => {
     a.transport.setAddresses(b.peer, b.transport.multiaddrs())
     b.transport.setAddresses(a.peer, a.transport.multiaddrs())
     for (let i = 0; i < 10; i++) {
-      // both dial at the same time
+      // Sending makes both nodes dial each other at the same time.
       a.transport.send(b.peer, 'membership', bytes(`a${i}`))
       b.transport.send(a.peer, 'membership', bytes(`b${i}`))
     }

@@ -6,7 +6,10 @@ import type { Identity } from '../../../src/net/transport/index.js'
 import { silentLogger } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 
-/** Loads or creates an identity and moves it to its final file, as a node does once it has stored its first record. */
+/**
+ * Loads or creates a node's identity (private key), and moves it to its final file, as a node does after its first
+ * write to its database.
+ */
 async function permanentIdentity(file: string): Promise<Identity> {
   const identity = await loadOrCreateIdentity(file)
   await identity.makePermanent()

@@ -2,7 +2,7 @@ import { EventLoopIdleWaiter } from '../../../src/net/transport/idle-waiter.js'
 import { expect, suite } from '../../harness.js'
 import { nextTurn } from '../../waiting.js'
 
-/** An event loop with turns whose duration the test determines. */
+/** A fake event loop, in which the test sets how long each iteration takes. */
 class FakeEventLoop {
   #nowMs = 0
   #calls: Array<() => void> = []
@@ -15,7 +15,7 @@ class FakeEventLoop {
     this.#calls.push(call)
   }
 
-  /** Whether a callback is waiting for the next turn. */
+  /** Whether a callback is waiting for the next iteration of this fake event loop. */
   get isAwaited(): boolean {
     return this.#calls.length > 0
   }

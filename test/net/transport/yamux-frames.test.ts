@@ -66,7 +66,7 @@ async function openStreams(): Promise<{ connection: RecordingConnection; one: St
   return { connection, one: streams[0]!, three: streams[1]!, read }
 }
 
-/** Like `openStreams`, but the connection takes no more bytes. */
+/** Opens streams as `openStreams` does, on a connection whose write buffer is full. */
 async function openStreamsOnFullConnection(): ReturnType<typeof openStreams> {
   const all = await openStreams()
   all.connection.isFull = true

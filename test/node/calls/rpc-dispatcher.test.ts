@@ -8,7 +8,10 @@ import { peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { fakeCalls } from '../fake-context.js'
 
-/** The events of a call that gets no response. It is opened at 0 ms, with a deadline at 250 ms. */
+/**
+ * Opens an RPC that gets no response, at 0 ms and with a deadline at 250 ms. Returns a text that lists when it was
+ * attempted and when it was aborted.
+ */
 function historyOf(startMode: Schedule['startMode'], everyMs: number): string {
   const history: string[] = []
   const calls = new PendingCallTable({ nextId: createIdGenerator(7), everyMs, startMode })

@@ -14,8 +14,8 @@ const HOUR_MS = 3_600_000
 const timeAt = (world: World, name: string): TimeReport | undefined => world.node(name).driver?.status().time
 
 /**
- * How far a node's estimate was ahead of the true time in its last turn, in ms. Undefined while the node does not know
- * the time.
+ * How far a node's estimate of the current time was ahead of the simulator's true time, in ms, as of the node's last
+ * event loop turn. Undefined while the node has no reliable estimate.
  */
 function errorAt(world: World, name: string): number | undefined {
   const { clock, driver } = world.node(name)

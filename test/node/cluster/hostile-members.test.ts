@@ -52,8 +52,8 @@ const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]>
 const POWERFUL: ReadonlyArray<ClusterMessage['kind']> = ['hello', 'reject', 'mark', 'map', 'map-changes']
 
 /**
- * The hostile member never revokes nodes or closes the cluster, which would stop the nodes that a forged map omits. By
- * design, every member may do both.
+ * Whether a forged message neither revokes a node nor makes the cluster invite-only. The hostile member sends only such
+ * messages. By design, every member may do both, and it would stop the nodes that a forged cluster map omits.
  */
 const isHarmless = (sample: unknown): boolean =>
   !/"revoke-node"|"add-invite"/.test(
@@ -61,8 +61,8 @@ const isHarmless = (sample: unknown): boolean =>
   )
 
 /**
- * One member of a cluster sends well-formed messages that no correct member would send. Many of their values are those
- * of real messages.
+ * One member of a cluster sends well-formed messages that no correct member would send. To make them plausible, it
+ * copies many field values from real messages.
  */
 class ByzantineMember {
   readonly #world: World
@@ -114,12 +114,14 @@ class ByzantineMember {
       )
       return (Array.isArray(value) ? copies.map(([, each]) => each) : Object.fromEntries(copies)) as Value
     }
-    // Always report batch 0. With a higher number, this member's own disk would later seem to be rolled back.
+    // Always report 0 as the number of the newest durable disk write. After a higher number, this member's real reports
+    // would make its disk seem rolled back.
     if (name === 'durableBatch') return 0 as Value
     const seen = this.#seen.get(name)
     if (seen === undefined || this.#random.chance(1, 8) || !['number', 'string'].includes(typeof value)) return value
     const real = this.#pick(seen)
-    // Skip a seen value of another type: `version` is a number in a handshake, but a string in a survey response.
+    // `real` was seen in another message's field of the same name. Skip it if its type differs: `version` is a number
+    // in a handshake, but a string in a survey response.
     if (typeof real !== typeof value) return value
     return (typeof real === 'number' && this.#random.chance(1, 3) ? real + 1 : real) as Value
   }

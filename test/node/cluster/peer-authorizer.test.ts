@@ -1,6 +1,6 @@
 /**
- * Tests the rules for invites that depend on which of two maps is newer, and the limits of the map's commands. All
- * signatures count as valid here.
+ * Tests the rules for invites that depend on whether a node or its peer has the newer cluster map, and the limits on
+ * commands that change the map. All signatures count as valid here.
  */
 import { SYSTEM_PARTITION, toClusterId, toEpoch, toNodeName } from '../../../src/base/index.js'
 import { applyMapCommand, memberByPeer } from '../../../src/core/cluster-map/index.js'

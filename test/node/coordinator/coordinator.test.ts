@@ -279,7 +279,8 @@ suite('the coordinator', ({ test }) => {
     fixture.map = applyMapCommand(fixture.map, { kind: 'place', partition, from: replicas, to: there }).map
     leave(fixture, leaver)
     for (let i = 0; i < 20; i++, nowMs += 500) {
-      // Withhold this partition's report, so that the coordinator cannot rule out a new replica on the leaving member.
+      // Withhold the status report of this partition's master. Without it, the coordinator cannot rule out that the
+      // master is adding a replica on the leaving member.
       fixture.report([partition])
       expect.not(fixture.commands(nowMs).some(({ kind }) => kind === 'remove'))
     }

@@ -72,7 +72,8 @@ suite('the number of nodes that may be lost', ({ test }) => {
     expect.ok(await world.until(() => tolerances() === '1,1', 30_000))
     const { disk } = world.node('c')
     for (let i = 0; i < 3; i++) {
-      // after each failure, c waits longer before it accepts a snapshot
+      // Make a read fail on c three times. After each failure, c waits longer before it accepts a snapshot, so after
+      // the third its state stays unreadable long enough to be observed.
       expect.is((await world.set('a', 'key', 'value')).kind, 'set')
       await world.run(6000)
       disk.failReads(new DiskError('read_failed', 'a simulated read error'))

@@ -11,7 +11,10 @@ import { expect, suite } from '../../harness.js'
 import { leave } from '../recovery-scenario.js'
 import { expectAllKeys, writeKeys, startGrownCluster, mapOn } from '../scaling-world.js'
 
-/** Sends the leave request of a node that is being stopped. */
+/**
+ * Requests that a node leave the cluster, as the node itself does when it is being stopped.
+ * @returns an array to which the response is added when it arrives: the error, or undefined on success
+ */
 function requestLeave(world: World, name: string): Array<KvErrorDetail | undefined> {
   const responses: Array<KvErrorDetail | undefined> = []
   world.node(name).driver?.changeMember(undefined, 'leave', { timeoutMs: 10_000, whileRunning: true }, (failure) => {

@@ -18,7 +18,7 @@ const mapWith = (replicas: readonly number[]): ClusterMap =>
   createTestMap({ nodeCount: 3, partitionCount: 1, replicaSets: [replicas], replicaCount: 1 })
 const map = mapWith([0])
 
-/** A replica on member 2, although the cluster map assigns no replica to that member. */
+/** Creates a replica on member 2, although the cluster map assigns no replica to that member. */
 function undesired(
   group: {
     readonly retiredIndex?: number

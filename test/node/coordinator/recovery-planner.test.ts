@@ -21,7 +21,10 @@ const MAP = mapOf(4)
 const ALL: BucketRange = { first: toBucket(0), last: toBucket(1023) }
 const LOST = [toMemberId(3), toMemberId(4)]
 
-/** A reported replica of a partition whose voters are member 1 and the lost members. */
+/**
+ * Builds a member's report on its replica of a partition. The partition's voters are member 1 and the members in
+ * `LOST`.
+ */
 const replica = (partition: number, range: BucketRange, lastIndex = 10): GroupReplica => ({
   partition: toPartitionId(partition),
   term: toTerm(1),

@@ -53,8 +53,8 @@ class MoveSimulator extends CoordinatorFixture {
             : rolesOf(replicas)
         for (const member of [...roles.voters, ...roles.learners])
           if (this.full.has(member)) this.#reportedFull.add(member)
-        // Keep reporting a member with a full disk after the move to it is undone: with too few members, its replica
-        // stays as a spare.
+        // Keep reporting a member's full disk after the move of a replica to that member is undone: if the cluster has
+        // too few members, that replica is not removed.
         const full = [...this.#reportedFull]
         const right = this.map.partitions[position + 1]
         const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last

@@ -7,7 +7,7 @@ import { expect, suite } from '../../harness.js'
 const ids = (...members: readonly number[]): MemberId[] => members.map(toMemberId)
 /** One partition with four desired replicas: three voters and a learner. */
 const MAP = createTestMap({ nodeCount: 5, partitionCount: 1, replicaSets: [[0, 1, 2, 3]], replicaCount: 0 })
-/** Like `MAP`, but the node of the learner has never joined. */
+/** Like the cluster map `MAP`, except that the member that is meant to be a learner has never joined. */
 const MAP_WITHOUT_LEARNER = {
   ...MAP,
   members: MAP.members.map((member) => (member.id === toMemberId(4) ? { ...member, peer: undefined } : member))

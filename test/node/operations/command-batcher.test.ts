@@ -11,8 +11,8 @@ import { startGrownCluster } from '../scaling-world.js'
 type Call = string | { readonly step: ProgramStep; readonly requester?: Requester }
 
 /**
- * Sends calls so that they are batched: seven others go first, because the first seven concurrent calls are sent alone.
- * The returned array fills as replies arrive.
+ * Sends Redis commands to node `at` so that the node batches them. It does not batch the first seven concurrent
+ * commands, so seven dummy commands are sent first. The returned array fills as replies arrive.
  */
 function sendBatched(world: World, at: string, calls: readonly Call[]): Array<Reply | undefined> {
   const { store } = world.node(at).driver!

@@ -518,8 +518,8 @@ suite('a scan', ({ test }) => {
       turnCount++
       turn(nowMs)
     }
-    // `countMax` is the most scan pages that one turn of the node may return. The first iteration allows 8 more: the
-    // page is not in memory yet, and up to 8 disk reads may end in one turn.
+    // `countMax` is the most scan pages that the node may return in one iteration of its main loop. The first pass of
+    // this test loop allows 8 more: the page is not cached yet, and up to 8 disk reads may end together.
     for (const countMax of [3 + 8, 3]) {
       const turns: number[] = []
       for (let at = 0; at < 60; at++) {

@@ -13,8 +13,8 @@ import { recover } from '../recovery-scenario.js'
 const NAMED = ['a', 'b', 'c']
 const COUNT = 60
 /**
- * The most connections that a node may have: to the members that it watches, the 2 other replicas, and up to 6 members
- * recently contacted to compare membership records or to send requests.
+ * The most connections that a node may have: to the neighbours that its failure detector probes, to the 2 other
+ * replicas, and to up to 6 members recently contacted to compare membership records or to send requests.
  */
 const CONNECTIONS_MAX = NEIGHBOURS_MAX + 2 + 6
 

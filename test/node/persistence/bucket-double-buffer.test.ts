@@ -123,8 +123,9 @@ class DoubleBufferedStore {
   }
 
   /**
-   * Waits until each bucket has data only on its active side.
-   * @returns the number of values on the front and on the back sides
+   * Waits until all obsolete data is deleted. A bucket has two key ranges on disk, front and back, of which only one is
+   * in use.
+   * @returns the number of values in the front ranges and in the back ranges
    */
   async settled(): Promise<readonly number[]> {
     if (!this.sides.isFree(RANGE))

@@ -202,8 +202,8 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     const [a, b] = nodesOf(world)
     let invalidation: KvErrorDetail | undefined
     const client = await subscribe(world, b, undefined, { client: ownHolder(), invalidation: () => invalidation })
-    // Forge a frame whose `revokedEpoch` is newer than the cluster map. It must be ignored; if it were accepted, its
-    // session number would replace the pub/sub session between a and b.
+    // Forge a frame whose `revokedEpoch` names a cluster map version that the receiver does not have yet. The frame
+    // must be ignored. If it were accepted, its session number would replace the pub/sub session between nodes a and b.
     const frame = { session: 2 ** 52, peerSession: 0, receivedCount: 0, sentCount: 0, round: 1, lostRound: 0 }
     const rest = {
       revokedEpoch: 1000,

@@ -19,8 +19,8 @@ const SEGMENTS = { segmentBytes: 1 << 20, checkpointBytes: 1, youngCount: 8, tic
 const large = (key: string): string => key.repeat(5000)
 
 /**
- * Starts a cluster whose stored state has the key `old`. Write-back is delayed, so later writes stay only in the logs
- * for seconds.
+ * Starts a cluster whose stored state has the key `old`. Applied changes are stored with a delay, so later writes exist
+ * only in the Raft logs for some seconds.
  */
 async function cluster(names: string, options: Partial<WorldOptions> = {}): Promise<World> {
   const tuning = { lazyFlushMs: 4000, valueCacheBytes: 0 }

@@ -14,7 +14,10 @@ import { callStore, valueAt } from '../store-world.js'
 const DATABASE = 1
 const BUCKET = bucketOf(Buffer.from('any'), DATABASE)
 
-/** Builds a block with the keys `slot:1000` and so on. Without a value they are deletions. */
+/**
+ * Builds a bulk write (block) of `count` keys, named `${slot}:1000`, `${slot}:1001` and so on. If `value` is undefined,
+ * it deletes these keys.
+ */
 function blockOf(slot: number, deadlineMs: number, count: number, value?: string, bucket: number = BUCKET): Block {
   const keys = Array.from({ length: count }, (_, at) => ({
     bucket,

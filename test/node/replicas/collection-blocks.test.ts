@@ -1,6 +1,6 @@
 /**
- * Tests collections that are written in several blocks, with failures between the blocks (`src/core/kv/BLOCKS.md`,
- * "Collections").
+ * Tests Redis collections that are written in several blocks (bulk writes), with failures between the blocks
+ * (`src/core/kv/BLOCKS.md`, "Collections").
  */
 import { isDataKey, parseDataKey } from '../../../src/core/disk-format/index.js'
 import { parseRecordKey } from '../../../src/core/kv/index.js'

@@ -15,7 +15,8 @@ const FOLLOWERS = 2
 const SLOWER_VALUES = 50
 
 /**
- * Only one partition is written to. Its log can also use the shares of log space that belong to the idle partitions.
+ * The number of partitions. The test writes to only one, whose Raft log can then also use the log space allotted to the
+ * idle ones.
  */
 const PARTITIONS = 16
 

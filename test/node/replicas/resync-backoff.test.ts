@@ -10,9 +10,9 @@ const NAMES = ['a', 'b', 'c']
 const VALUE = 'v'.repeat(1000)
 const LOG_BYTES = 20_000
 /**
- * Each of the two partitions (data and system) has a share of half of `LOG_BYTES`. A log is full at eight times its
- * share, which is 4 * `LOG_BYTES`. The rest of this bound allows for entries that are in flight when the log becomes
- * full.
+ * Each of the two partitions (one for data, one for the cluster map) gets half of the log space `LOG_BYTES`. A Raft log
+ * counts as full at eight times that, which is 4 * `LOG_BYTES`. The rest of this bound allows for entries that are in
+ * flight when the log becomes full.
  */
 const BOUND_BYTES = 5 * LOG_BYTES
 

@@ -24,7 +24,10 @@ class SimulatedClientPool {
     this.send(20)
   }
 
-  /** Runs a turn with new requests. @returns how many requests it routes */
+  /**
+   * Adds `count` requests to the batcher, `afterMs` from now, and runs it once.
+   * @returns how many requests the batcher releases for routing
+   */
   send(count: number, afterMs = 0): number {
     const before = this.inFlight.length
     this.nowMs += afterMs

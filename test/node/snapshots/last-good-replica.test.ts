@@ -122,7 +122,7 @@ class DamageTestCluster {
     await this.until(() => this.record(name, 0) === undefined && this.record('n4', 0) !== undefined)
   }
 
-  /** Each key of an export with its value. */
+  /** Exports the partition, as a backup does, and returns the keys of the first page as sorted `key: value` lines. */
   async exported(): Promise<string[]> {
     const requestExport = (request: ExportRequest): Promise<ExportResponse> =>
       callStore(this.world, 'n1', (store, callback) => store.export(request, { timeoutMs: 20_000 }, callback))
@@ -139,8 +139,8 @@ class DamageTestCluster {
 const OLD_TEXT = 'old'.repeat(70)
 
 /**
- * Runs the commands as one program, so that they share a log entry. This matters because a slave stops applying its log
- * at the first program that needs a damaged record.
+ * Runs the commands as one batch, so that they share a log entry. This matters because a slave stops applying its log
+ * at the first batch that needs a damaged record.
  */
 const logAtOnce = (world: World, at: string, ...commands: string[][]): Promise<unknown> =>
   callStore(world, at, (store, callback) =>
@@ -156,7 +156,8 @@ async function recovered(
   write: (world: World, master: string) => Promise<void>,
   meanwhile?: (nodes: DamageTestCluster, survivor: string) => Promise<void>
 ): Promise<{ world: World; survivor: string }> {
-  // Allow a large log, so that the damaged slave's log does not fill up while it cannot apply entries.
+  // `logBytesMax: 1` lets masters compact their logs at once. The node's total, `logRetainBytes`, is large, so that the
+  // damaged slave's log does not fill up while it cannot apply entries.
   const nodes = await new DamageTestCluster(seed, { logRetainBytes: 2 ** 24, logBytesMax: 1 }).bootstrap()
   const { world } = nodes
   const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]

@@ -29,7 +29,10 @@ const roleOf = (world: World, name: string, partition = 0): string | undefined =
 
 const isInstalling = (world: World, name: string): boolean => roleOf(world, name) === 'installing'
 
-/** Writes `MISSED` values, and then makes the master's links to `names` so slow that a snapshot takes long. */
+/**
+ * Writes values (as many as `MISSED`) that the nodes in `names` are meant to miss. Then makes the master's links to
+ * those nodes so slow that a snapshot takes long.
+ */
 async function outdate(world: World, master: string, names: string): Promise<void> {
   for (let i = 0; i < MISSED; i++) expect.is((await world.set(master, `later ${i}`, VALUE)).kind, 'set')
   for (const name of names)

@@ -10,7 +10,10 @@ suite('the named clients of a cluster', ({ test }) => {
     const world = await startGrownCluster('named clients', 'abc', 1)
     const reports: NamedClientsReport[] = []
     const requestClients = (): void => world.node('a').driver?.namedClients((report) => reports.push(report))
-    /** Waits for `count` reports, and returns each member's number of clients in the last one. */
+    /**
+     * Waits until `count` client surveys have completed. Returns the number of clients of each member in the last
+     * survey.
+     */
     const counts = async (count: number, withinMs: number): Promise<unknown> => {
       expect.ok(await world.until(() => reports.length === count, withinMs))
       return reports

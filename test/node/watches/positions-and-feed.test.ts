@@ -155,7 +155,8 @@ suite('a reader that wants only the latest changes', ({ test }) => {
   })
 
   /**
-   * The events that remain after queued events are coalesced: the revisions of changes, and the kinds of other events.
+   * Queues the events for a paused watch reader and coalesces them. Returns what remains as text: the revision of each
+   * change, and the kind of each other event.
    */
   function latestOf(...events: WatchEvent[]): string {
     const got: Array<number | string> = []

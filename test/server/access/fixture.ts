@@ -41,7 +41,7 @@ interface Options {
   readonly node?: InterceptingNode
   readonly gate?: Pick<AuthenticatorOptions, 'timeMs' | 'verify'>
   readonly middleware?: readonly Middleware[]
-  /** The logger of both servers. */
+  /** The logger of the Redis server and the HTTP server. */
   readonly log?: Logger
 }
 

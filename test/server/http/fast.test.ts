@@ -53,7 +53,10 @@ const setHeaders = fc.constantFrom<Array<Record<string, string>>>(
   { 'Content-Type': 'application/x-www-form-urlencoded; charset=ISO-8859-1' },
   { 'Content-Type': 'text/plain' }
 )
-/** Sets use other keys than gets, so that the value that a get returns does not depend on earlier sets. */
+/**
+ * Generates `/set` requests. Their keys differ from those of the generated gets, so that a get's response does not
+ * depend on earlier sets.
+ */
 const sets = fc
   .tuple(keys, values, setHeaders)
   .map(([key, value, headers]) => post('/set', `key=${key === '' ? '' : `set-${key}`}&value=${value}`, headers))
@@ -125,7 +128,7 @@ const others = fc.constantFrom(
   ),
   post('/delete', 'key=none')
 )
-/** Requests that may be corrupted at any position. */
+/** Generates HTTP requests in which up to two bytes at a random offset are overwritten with random bytes. */
 const corrupted = fc
   .tuple(fc.oneof(plain, others), fc.nat(), fc.uint8Array({ maxLength: 2 }))
   .map(([bytes, at, chunk]) =>
@@ -159,8 +162,8 @@ interface Talk {
   readonly requests: readonly Buffer[]
   readonly boundaries: readonly number[]
   /**
-   * Sent only when all `requests` have their responses, because it may be malformed, and node:http closes the
-   * connection after a malformed request.
+   * The final request. It is sent only when all `requests` have their responses, because it may be malformed, and
+   * node:http closes the connection after a malformed request.
    */
   readonly last: Buffer
 }

@@ -37,9 +37,9 @@ const objectOf = ({ key, revision, value, expiresAtMs }: ScannedKey): object => 
 })
 
 /**
- * Serializes a scan page twice, which makes `writer` cache it.
- * @returns a function that says whether the page is still cached. It finds out by overwriting a value in place, which a
- * real node never does
+ * Serializes the keys of a scan page twice, which makes `writer` cache the result.
+ * @returns a function that says whether the result is still cached. It overwrites a value's bytes in place, which a
+ * real node never does, and checks that the output does not show the change
  */
 function keep(writer: ScanPageWriter, keys: readonly ScannedKey[]): () => boolean {
   writer.write(keys, undefined)

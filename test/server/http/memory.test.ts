@@ -137,7 +137,8 @@ suite('the memory of large responses', ({ test }) => {
       }
       const endMs = performance.now() + 60_000
       while ((await read()) !== 429) {
-        // The kernel buffers some megabytes, the rest waits in the process.
+        // The stalled clients request more responses without reading them. The kernel buffers only a few megabytes, so
+        // the rest fills the server's memory budget.
         for (const client of stalled) client.send(get)
         if (performance.now() > endMs) throw new Error('no reader is rejected')
       }

@@ -141,7 +141,7 @@ function documentedCalls({ operationId, parameters, requestBody, responses }: Op
       (given) => ({ given })
     )
   return [
-    // A subscription needs a channel or a pattern.
+    // Include a call without optional parameters, except for `subscribe`, which needs a channel or a pattern.
     ...(operationId === 'subscribe' ? [] : [{}]),
     ...optional.map(withParameter),
     ...Object.entries(requestBody?.content ?? {}).map(([type, { example }]): Call => ({ body: [type, example] })),

@@ -28,7 +28,7 @@ export interface StoreCall {
   execute(): Promise<() => void>
   /** Fails the call without executing it. After `execute`, the failure replaces the store's result. */
   fail(detail: KvErrorDetail): void
-  /** Like `fail`, but with an arbitrary result. */
+  /** Completes the intercepted store call with `reply` as its result, in place of the real store's result. */
   reply(reply: unknown): void
 }
 
@@ -37,7 +37,7 @@ export interface StoreCall {
  */
 export interface HeldBurst {
   readonly request: NearbyRequest
-  /** Lets the node read the keys, and delivers the result. */
+  /** Passes this intercepted read on to the real node, and delivers the node's result. */
   pass(): void
   reply(values: readonly NearbyValue[]): void
 }
@@ -61,7 +61,7 @@ export class InterceptingNode implements RedisNode {
   onCall: (call: StoreCall) => void = pass
   /** The calls that `hold` has intercepted, oldest first. */
   readonly held: StoreCall[] = []
-  /** How many calls there were. */
+  /** How many store calls this node has received. */
   callCount = 0
   #onBurst: ((burst: HeldBurst) => void) | undefined
   #openCount = 0
@@ -73,7 +73,10 @@ export class InterceptingNode implements RedisNode {
     this.world = world
   }
 
-  /** Holds all calls from now on, or those that `which` selects. */
+  /**
+   * From now on, intercepts store calls and queues them in `held` instead of executing them. `which` selects the calls
+   * to intercept; default: all.
+   */
   hold(which: (call: StoreCall) => boolean = () => true): void {
     this.onCall = (call) => {
       if (which(call)) this.held.push(call)
@@ -294,8 +297,8 @@ export class InterceptingNode implements RedisNode {
   }
 
   /**
-   * Schedules a run of the simulation for the pending calls. Results are delivered outside the simulation, which would
-   * catch what their callbacks throw.
+   * Schedules a run of the simulation until a pending store call has a result. The result callbacks are called only
+   * after that run, because the simulator would catch their exceptions, such as failed assertions.
    */
   #schedule(): void {
     if (this.#isScheduled) return

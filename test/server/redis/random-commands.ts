@@ -136,8 +136,8 @@ export class RandomCommandGenerator {
   }
 
   #transaction(): Command[] {
-    // Picks a command to run after `WATCH`. In a comparison with Redis, writes that could later be undone are avoided:
-    // Redis also aborts the transaction after changes that leave the key as it was.
+    // Picks a command to run after `WATCH`. When replies are compared with real Redis, it avoids writes that a later
+    // one could undo. Redis aborts the transaction even if the watched key ends up unchanged, and GoKeyDB might not.
     const change = (): Command =>
       this.#mix.isForRedis
         ? this.#pick<Command>([

@@ -3,7 +3,10 @@ import { until } from '../../waiting.js'
 import { withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 
-/** Sends 100 reads, and waits until the node has taken them all. The store completes none. */
+/**
+ * Pipelines 100 `GET`s, and waits until the server has parsed them all. The fake store holds back its responses, so
+ * exactly 16 of them stay in flight.
+ */
 async function heldReads({ connect, node, redis }: RedisFixture): Promise<void> {
   node.hold() // disables the fast path for runs of GETs
   connect().send(...Array.from({ length: 100 }, (_each, at) => `GET k${at}`))

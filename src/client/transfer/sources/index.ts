@@ -1,4 +1,7 @@
-/** All sources. A new one is a file in this folder and a row here. Its module is loaded only when it is read. */
+/**
+ * The table of all sources from which keys can be imported. To add one, add a file in this folder and a row here. A
+ * source's module is loaded only when that source is read.
+ */
 import { stat } from 'node:fs/promises'
 import { hostText } from './source.js'
 import type { Batches, Server, SourceOptions } from './source.js'
@@ -27,7 +30,7 @@ const SOURCES: ReadonlyArray<ServerKind | PathKind> = [
 export interface Source {
   /** The source's name for messages, without any password. */
   readonly name: string
-  /** Whether all of a server's databases are read. */
+  /** Whether the source is a server from which all databases are imported, not just one. */
   readonly hasManyDatabases: boolean
   readonly isTls: boolean
   read(options: SourceOptions): Batches
@@ -86,7 +89,7 @@ function tryDecode(text: string): string | undefined {
 
 function pathSource(path: string): Source {
   return {
-    // Masks any password, because an address without a scheme is taken for a path.
+    // Mask any password: a server address given without a URL scheme is treated as a path, and so ends up here.
     name: path === '-' ? 'stdin' : path.replace(/:.*@/s, ':…@'),
     hasManyDatabases: false,
     isTls: false,

@@ -86,7 +86,10 @@ class NdjsonParser {
     this.#keep(chunk.subarray(last + 1))
   }
 
-  /** Ends the input. A last line without a line break counts if it is complete. */
+  /**
+   * Called at the end of the input. A last line without a line break is imported if it is complete JSON, and otherwise
+   * reported as truncated.
+   */
   end(batch: ImportBatch): void {
     this.#finish(batch, 'it is truncated, so the rest of the input is probably missing')
     this.#close(batch)

@@ -40,8 +40,8 @@ const pairs = (items: Replies): Element[] =>
   Array.from({ length: items.length / 2 }, (_, at) => wordsOf(items.slice(2 * at, 2 * at + 2)))
 
 /**
- * Pages through a collection with a command such as `HSCAN`, which returns each element that exists throughout.
- * Duplicates are added only once.
+ * Pages through a collection with a cursor command such as `HSCAN`. Such a command returns every element that exists
+ * during the whole scan, but may repeat some. Repeated elements are added only once.
  */
 const scanReader = (name: string): Pick<CollectionReader, 'page' | 'parsePage'> => ({
   page: (key, count, cursor = '0') => [name, key, cursor, 'COUNT', String(count)],
@@ -215,7 +215,10 @@ const hasChanged = async ({ connection }: ReadContext): Promise<boolean> =>
   expectSuccess((await connection.send([['MULTI'], ['EXEC']]))[1], 'EXEC') === null
 
 interface Page {
-  /** How many elements the previous pages contained. `lastTaken` is the last of those elements. */
+  /**
+   * How many elements of the collection were read in the pages before this one. `lastTaken` is the last of those
+   * elements.
+   */
   readonly takenCount: number
   readonly lastTaken?: Element | undefined
   /**

@@ -36,7 +36,9 @@ export class ReplyReader {
   readonly replies: Reply[] = []
   readonly #arrays: Array<{ readonly items: Reply[]; readonly length: number }> = []
   #rest: Buffer | undefined
-  /** A bulk string that began in an earlier chunk. `sizeBytes` includes its line break. */
+  /**
+   * A RESP bulk string that has arrived only in part. `sizeBytes` is its full size, including the closing line break.
+   */
   #bulk: { readonly kept: Buffer; readonly sizeBytes: number; doneBytes: number } | undefined
 
   /**

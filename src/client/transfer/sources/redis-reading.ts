@@ -4,7 +4,7 @@ import type { RedisConnection, Reply } from './redis-connection.js'
 import { expectSuccess } from './redis-servers.js'
 import type { SourceOptions } from './source.js'
 
-/** One pipeline requests values until they have this many bytes. */
+/** Reads of values are added to one Redis pipeline until the values total this many bytes. */
 export const PIPELINE_BYTES_TARGET = 4 * 1024 * 1024
 /**
  * The replies of `PTTL` and `PEXPIRETIME` for a key without an expiry (`NO_EXPIRY`), and for a key that does not exist

@@ -26,7 +26,10 @@ const remedyByName: ReadonlyMap<string, string> = new Map(
   Object.entries(NAMES).flatMap(([remedy, names]) => names.split(' ').map((name) => [name, remedy]))
 )
 
-/** Adds a suggested alternative to the error, if the step has a single command. */
+/**
+ * Adds to the error a hint on how to stay within the limit, if one is known for the command. Does nothing for a step
+ * with several commands (a `MULTI` transaction).
+ */
 export function withAlternative(error: LimitError, { commands }: ProgramStep): LimitError {
   const remedy = commands.length === 1 ? remedyByName.get(commands[0]?.[0] ?? '') : undefined
   return remedy === undefined ? error : new LimitError(error.what, remedy, error.limit)

@@ -96,8 +96,8 @@ function multiSetCommand(name: string, summary: string, run: (args: Args, contex
   )
   return {
     ...command,
-    // Check already here that each key has a value. The command may be split by key before it runs, and a missing value
-    // must be detected before that.
+    // Check that each key has a value when the keys are extracted, not only when the command runs: the command may be
+    // split by key in between.
     keys(args) {
       if (args.length % 2 !== 0) throw new CommandError(wrongArity(command.name))
       return command.keys(args)

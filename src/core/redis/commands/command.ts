@@ -19,11 +19,14 @@ import type { Keyspace } from '../storage/keyspace.js'
  */
 export type Args = Words
 
-/** Records which keys of a database are written. `generation` is that of the database, which a clear raises. */
+/**
+ * Records which keys of a database are written. The methods' `generation` parameter is the database's generation, a
+ * number that increases each time the database is cleared.
+ */
 export interface Journal {
   /**
-   * Returns the journal's current position, to be passed to `keysSince` later. Starts recording the database's written
-   * keys if that has not begun yet.
+   * Returns the current position in this journal of written keys, to be passed to `keysSince` later. Starts recording
+   * the database's written keys if that has not begun yet.
    */
   mark(database: number, generation: number): string
   /**
@@ -67,8 +70,8 @@ export interface Context {
   readonly program: Program
   readonly step: ProgramStep
   /**
-   * The index of the current step (one command or `MULTI`) in its program, and (next field) the index of the current
-   * command in that step.
+   * The index of the current step (one command or `MULTI`) in `program`, the list of steps being run. The next field is
+   * the index of the current command in that step.
    */
   readonly stepIndex: number
   commandIndex: number
@@ -76,11 +79,13 @@ export interface Context {
   readonly protocol: Protocol
   /** Whether a blocking command may wait. In a transaction or script, it replies as if it had timed out. */
   readonly mayBlock: boolean
-  /** The Pub/Sub messages that the scripts of the current step have published so far. */
+  /** The Pub/Sub messages that scripts have published so far in the current command or `MULTI` transaction. */
   readonly messages: ProgramMessage[]
   /** All commands, by name. */
   readonly commands: ReadonlyMap<string, Command>
-  /** Runs another command. An error is returned as an error reply. */
+  /**
+   * Runs a nested Redis command, such as one that a script calls. An error is returned as an error reply, not thrown.
+   */
   run(words: Words, context: Context): Reply
 }
 

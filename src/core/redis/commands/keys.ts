@@ -1,4 +1,4 @@
-/** The commands on keys of any type. */
+/** The Redis commands that work on keys of any type. */
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'

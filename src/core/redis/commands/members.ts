@@ -14,7 +14,10 @@ import { bigint, integer, buildList, required, untilNul, word } from './argument
 import type { Args, Context } from './command.js'
 
 const PATTERN_BYTES_MAX = 4 * KEY_SIZE_BYTES_MAX
-/** The cap on a scan's `COUNT`, which is only a hint. It keeps one step of the scan within the limit of work. */
+/**
+ * The cap on the `COUNT` of `HSCAN` and similar commands. Redis defines `COUNT` as only a hint. The cap keeps a single
+ * call within the limit on a command's processor time.
+ */
 const SCAN_COUNT_MAX = 10_000
 
 /** Parses the `MATCH` and `COUNT` options of a scan. @param options the arguments after the cursor */
@@ -33,7 +36,10 @@ function scanArguments(
   return { count, matches: createMatcher(pattern, work) }
 }
 
-/** Compiles a glob pattern. Each comparison counts as work. @throws {CommandError} if the pattern is too long */
+/**
+ * Compiles a glob pattern. The cost of compiling and of each match is charged to `work`.
+ * @throws {CommandError} if the pattern is too long
+ */
 export function createMatcher(pattern: ByteString, work: WorkMeter): (name: ByteString) => boolean {
   if (pattern === '*') return () => true
   if (pattern.length > PATTERN_BYTES_MAX)
@@ -47,7 +53,8 @@ export function createMatcher(pattern: ByteString, work: WorkMeter): (name: Byte
 }
 
 // `isInteger` and `isShort` decide whether a scan ignores `COUNT` and returns a small collection at once. As in Redis
-// 7.0, a scan does so only if all entries are integers or short. In other cases, the BullMQ library expects paging.
+// 7.0, a scan does so only if all entries are integers or short. Other collections must be paged, because the BullMQ
+// library relies on that.
 const isInteger = ([member]: Pair): boolean => /^-?\d{1,19}$/.test(member)
 const isShort = (pair: Pair): boolean => pair.every(({ length }) => length <= 64)
 

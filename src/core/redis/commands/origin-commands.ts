@@ -12,25 +12,25 @@ import type { Context } from './command.js'
 import { createMatcher } from './members.js'
 
 /**
- * The size limit of a command that is delegated to the origin (the node that sent the program). The limit is needed
- * because such a command is stored in the Raft log.
+ * The size limit of a command, such as `KEYS` in a script, that the master cannot run and delegates to the client's
+ * node (the origin). The limit is needed because such a command is stored in the Raft log.
  */
 const COMMAND_BYTES_MAX = 16_384
 
 type Page = readonly [cursor: ByteString, keys: Words]
 
 /**
- * Whether a command lists keys. Although the sending node has to execute such a command, it is allowed inside a
- * transaction if the database is not 0.
+ * Whether a command lists keys. Such a command is executed by the node that the client is connected to, not by the
+ * master. It is still allowed inside a transaction if the database is not 0.
  */
 export const isListing = (name: string | undefined): boolean => name === 'keys' || name === 'scan'
 
 /**
- * Returns the reply to a command such as `KEYS`, which is delegated to the origin (the node that sent the program). The
- * origin attaches its reply to the step. In a database other than 0, a reply that lists or counts keys is corrected for
- * the writes made since the origin computed it.
- * @throws {StepInterruption} if the step has no usable reply. The origin then executes the command, and sends the step
- * again
+ * Returns the reply to a command such as `KEYS` inside a script or transaction. The master cannot compute that reply,
+ * so the node that received the command from the client (the origin) does, and attaches it to `context.step`. In a
+ * database other than 0, a reply that lists or counts keys is corrected for the writes made since then.
+ * @throws {StepInterruption} if no usable reply is attached. The origin then executes the command, and sends the script
+ * or transaction again
  */
 export function runAtOrigin(words: Words, context: Context): Reply {
   const { keys, step, program } = context
@@ -82,7 +82,10 @@ function correctListing(words: Words, listed: Words, scope: ListingScope, contex
   return changed.size === 0 ? found : found.sort()
 }
 
-/** Picks a key for `RANDOMKEY` by scanning, if the client's node found none, or one that no longer exists. */
+/**
+ * Picks a random key for `RANDOMKEY` by running `SCAN`. This is the fallback if the node that the client is connected
+ * to has suggested no key, or a key that no longer exists.
+ */
 function pickKey(context: Context): Reply {
   for (let cursor = '0'; ;) {
     const page = runAtOrigin(['scan', cursor, 'count', '1000'], context)

@@ -13,8 +13,8 @@ import { runAtOrigin } from './origin-commands.js'
 
 const WRONG_ARITY = errorReply('ERR Wrong number of args calling Redis command from script')
 /**
- * The most messages that a step's scripts may publish. The client's node keeps them in memory until it has published
- * them.
+ * The most pub/sub messages that the scripts of one command or transaction may publish. The client's node keeps them in
+ * memory until it has published them.
  */
 const MESSAGE_COUNT_MAX = 10_000
 

@@ -70,7 +70,8 @@ function readArguments(args: Args): { keys: Args; count: number; blocking: Block
 function read(_key: ByteString, args: Args, context: Context): Reply {
   const { keys, count, blocking } = readArguments(args)
   const flat: Reply[] = []
-  // A blocked command is retried with each `$` resolved to the current last id.
+  // If the command blocks, it is retried later in this form, in which each `$` is replaced by the stream's current last
+  // id.
   const words = ['xread', ...args.slice(0, -keys.length)]
   for (const key of keys) {
     const [stream, given] = [streamAt(key, context), args[words.length - 1]]

@@ -8,7 +8,8 @@ import { readCommand } from './command.js'
 import type { Args, Context } from './command.js'
 
 /**
- * The work units charged for each cell of the `LCS` table. A step's limit of work thus limits the table to about 20 MB.
+ * The work units (a measure of CPU time) charged for each cell of the `LCS` dynamic programming table. A command's work
+ * is limited, so this limits the table to about 20 MB.
  */
 const CELL_COST = 0.03
 

@@ -1,4 +1,7 @@
-/** Turns the old and new versions of records into the effects that are logged. */
+/**
+ * Compares the old and new versions of the records that Redis commands have changed, and builds the changes (effects)
+ * that go into the Raft log.
+ */
 import {
   GARBAGE_ID_BYTES,
   PROGRAM_PART_OVERHEAD_BYTES,
@@ -15,7 +18,7 @@ export interface Entry {
   readonly revision: number
   /** When the key expires, on the Raft log's clock, which may be ahead of real time (`ProgramClock.aheadMs`). */
   readonly expiresAtMs: number | undefined
-  /** A string's value, or a collection's root. */
+  /** The key's stored record: a string's value, or the root of a collection's B+trees. */
   readonly content: RecordContent
 }
 
@@ -26,7 +29,10 @@ interface Change<Value> {
 
 interface KeyChange extends Change<Entry> {
   readonly key: ByteString
-  /** The revision of each call that is merged into this change. */
+  /**
+   * Several batched commands that change the same key are merged into one change. This lists the revision that each of
+   * them gave the key.
+   */
   readonly revisions: number[]
 }
 
@@ -48,9 +54,9 @@ export const keyEffect = (
 })
 
 /**
- * Builds the log entry's change (effect) for one B+tree record. A record of the garbage stack is logged in full, never
- * as a difference from its old content. That content may differ between replicas, because a replica that has lost a
- * collection's root cannot push that root onto its stack.
+ * Builds the log entry's change (effect) for one B+tree record, usually as a diff against `before`. The exception is a
+ * record of the garbage stack, which lists the roots of trees awaiting deletion: it is logged in full. Its old content
+ * may differ between replicas, because a replica that has lost a collection's root cannot add that root.
  */
 export const treeEffect = (
   id: ByteString,
@@ -70,9 +76,12 @@ const hasSameEvent = ({ before, after }: KeyChange, next: Entry | undefined): bo
   !keepsRevision(before, after) &&
   !keepsRevision(after, next)
 
-/** Merges the changes of a batch's calls, so that a record is patched once (`../DESIGN.md`, "Batches"). */
+/**
+ * Merges the changes of several Redis calls that run as one batch, so that a record which they change repeatedly is
+ * updated only once (`../DESIGN.md`, "Batches").
+ */
 export class ChangeMerger {
-  /** An upper bound on the encoded size of the effects. */
+  /** An upper bound on the bytes that the merged changes will take in the Raft log entry. */
   bytes = 0
   readonly #keys: KeyChange[] = []
   readonly #lastByKey = new Map<ByteString, KeyChange>()

@@ -20,7 +20,7 @@ const FILLED_BYTES = NODE_BYTES_MAX - 256
 /** Maximum bytes of a value that is stored inside its leaf. A longer value gets a record of its own. */
 const INLINE_BYTES_MAX = 512
 
-/** One element. Its key has at most 128 bytes. */
+/** One key-value pair in the B+tree. Its key has at most 128 bytes. */
 export interface Item {
   readonly key: ByteString
   readonly value: ByteString
@@ -36,7 +36,7 @@ export interface TreeOwner {
   onRecordAllocated(): void
 }
 
-/** The properties of one `splice` call that affect how nodes are merged and split. */
+/** The properties of one insertion or removal (a `splice` call) that affect how B-tree nodes are merged and split. */
 interface Edit {
   readonly isShrinking: boolean
   /** The end of the tree at which the edit inserts, or undefined if it inserts elsewhere. */
@@ -87,8 +87,9 @@ export class CountedBTree {
   }
 
   /**
-   * The value of the item at a rank.
-   * @param usedBytes the most bytes that the caller will compare, for metering work (`RecordContent.text`)
+   * The value of the item at position `rank` in key order.
+   * @param usedBytes the most bytes of the value that the caller will compare. Used only to charge the command's work
+   * limit (`RecordContent.text`)
    */
   valueAt(rank: number, usedBytes?: number): ByteString {
     const leaf = this.#leafOf(rank)

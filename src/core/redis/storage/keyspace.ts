@@ -22,24 +22,31 @@ import { TreeRecordStore } from './tree-record-store.js'
 import type { TreeTotals } from './tree-record-store.js'
 import { UndoableRecordMap } from './undoable-record-map.js'
 
-/** Passed in place of a step's hash tag to allow any key, when the keys are known to lie in this bucket. */
+/**
+ * A command or `MULTI` may normally access only keys with one hash tag. Passing this symbol as the tag allows any key.
+ * For callers that know that the keys lie in this bucket.
+ */
 export const ANY_TAG = Symbol('any tag')
 
 /** How much a step (one command or `MULTI`) has written, and whether it has added or removed data. */
 export interface StepCost {
   /**
-   * The total size in bytes of the records that the step has written. Each counts in full, even if only a part changed.
+   * The total size in bytes of the records that the Redis command or transaction has written. Each record counts in
+   * full, even if only a part of it changed.
    */
   readonly writtenBytes: number
-  /** An upper bound on the step's net growth of the stored data in bytes, after garbage collection. */
+  /**
+   * An upper bound on how many bytes this Redis command or transaction adds to the stored data, net of what garbage
+   * collection will free.
+   */
   readonly grownBytes: number
-  /** Whether the step has deleted a key, or an element of anything but a stream. */
+  /** Whether the executed commands have deleted a key, or an element of a collection other than a stream. */
   readonly hasRemoved: boolean
-  /** Whether the step has written a value or an element. */
+  /** Whether the executed command or `MULTI` has written a value, or an element of a collection. */
   readonly hasAdded: boolean
 }
 
-/** The changes that a program has made, and the partition's newest revision after it. */
+/** The changes that a program (a sequence of Redis commands) has made, and the partition's newest revision after it. */
 export type Changes = Pick<Effects, 'keys' | 'trees' | 'treeBytes' | 'garbageCount'> & { readonly revision: number }
 
 /**
@@ -60,12 +67,15 @@ export class Keyspace {
   /** The values that are lost: their key exists, but no replica has their bytes. */
   readonly #lost = new Set<RecordContent>()
   /**
-   * The keys that earlier programs have written through this keyspace. The applied state (`Source`) does not have those
-   * changes yet.
+   * The keys that earlier Redis commands have written through this keyspace. The applied state (`Source`) does not have
+   * those changes yet.
    */
   readonly #written = new Set<ByteString>()
   #tag: ByteString | typeof ANY_TAG | undefined
-  /** Whether the current step has removed data, and (next field) whether it has added data (see `StepCost`). */
+  /**
+   * Whether the current step (one command or `MULTI` transaction) has removed data. `#hasAdded` is whether it has added
+   * data. See `StepCost`.
+   */
   #hasRemoved = false
   #hasAdded = false
   /** Whether the program has removed data, and (next field) whether it has added data. Undone steps do not count. */
@@ -119,7 +129,8 @@ export class Keyspace {
   }
 
   /**
-   * Looks up a key like `inspect`, and checks that its value has this type.
+   * Looks up a key, and checks that its value has this type. Like `inspect`, it throws if the value is damaged beyond
+   * repair.
    * @throws {CommandError} if it has another type
    */
   findAs(key: ByteString, type: ValueType): Entry | undefined {
@@ -128,7 +139,10 @@ export class Keyspace {
     throw new CommandError(WRONG_TYPE)
   }
 
-  /** Like `find`, without checking that the key belongs to this bucket. May be called outside a step. */
+  /**
+   * Looks up a key's unexpired entry. Unlike `find`, it does not check that the key belongs to this bucket, and may be
+   * called while no command is running.
+   */
   peek(key: ByteString): Entry | undefined {
     return this.#unlessExpired(this.#keys.get(key))
   }
@@ -154,16 +168,16 @@ export class Keyspace {
   }
 
   /**
-   * The keys that programs have written through this keyspace, and that may therefore differ from the applied state
-   * (`Source`). May contain duplicates.
+   * The keys that Redis commands have written through this keyspace. These writes are buffered, so the keys may differ
+   * from the replica's applied state (`Source`). May contain duplicates.
    */
   get writtenKeys(): ByteString[] {
     return [...this.#written, ...this.#keys.beforeProgram.keys(), ...this.#keys.beforeStep.keys()]
   }
 
   /**
-   * Counts the keys, including the changes of programs that are not applied yet. Keys that have just expired may still
-   * count.
+   * Counts the keys, including the effect of Redis commands that have run but whose writes are not applied yet. Keys
+   * that have just expired may still count.
    */
   countKeys(): number {
     let count = this.#source.keyCount
@@ -277,7 +291,7 @@ export class Keyspace {
     return expiresAtMs !== undefined && expiresAtMs <= this.clock.timeMs()
   }
 
-  /** Gives a key another value, and removes the trees of its old one, even if that had expired. */
+  /** Gives a key another value. If the old value was a collection, even an expired one, its B+trees are removed. */
   #replace(key: ByteString, after: Entry | undefined): void {
     this.endCommand()
     this.#open.delete(key)
@@ -293,7 +307,10 @@ export class Keyspace {
     if ((flags & HAS_TREE_RECORDS) !== 0) for (const node of nodes) this.#trees.release(node)
   }
 
-  /** Writes the changed collections to their keys. One without elements is deleted, unless it is a stream. */
+  /**
+   * To be called after each Redis command. Stores each collection that the command has changed under its key. An empty
+   * collection is deleted instead, unless it is a stream.
+   */
   endCommand(): void {
     if (this.#changed.size === 0) return
     for (const collection of this.#changed) {
@@ -309,7 +326,7 @@ export class Keyspace {
     this.#changed.clear()
   }
 
-  /** Removes records of deleted trees, until about `count` records have been read. */
+  /** Deletes the B-tree records of deleted collections, until about `count` records have been read. */
   collectGarbage(count: number): void {
     this.#trees.collect(count)
   }
@@ -351,8 +368,9 @@ export class Keyspace {
   }
 
   /**
-   * The bytes that the program's earlier steps wrote to records which the current step has overwritten. The caller
-   * subtracts them from its total, so that a record that several steps write counts only once.
+   * The bytes that earlier commands of this batch (program) wrote to records which the current command or `MULTI` has
+   * overwritten. The caller subtracts them from its total, so that a record that is written several times counts only
+   * once.
    */
   get rewrittenBytes(): number {
     const { versions } = this.#trees
@@ -367,9 +385,10 @@ export class Keyspace {
   }
 
   /**
-   * Whether the current step (one command or `MULTI`) has removed elements from a collection that an earlier step has
-   * written through this keyspace.
+   * Whether the current step (one command or `MULTI` transaction) has removed elements from a collection that still has
+   * a buffered write from an earlier step.
    * @param isChosen selects the keys to check. `isOwn` says whether the earlier step belongs to the current program
+   * (sequence of steps)
    */
   removesFromWritten(isChosen: (key: ByteString, isOwn: boolean) => boolean): boolean {
     for (const [key, old] of this.#keys.beforeStep) {
@@ -383,8 +402,8 @@ export class Keyspace {
   }
 
   /**
-   * The bytes that the current step's changes would take in the Raft log, without those of the program's other steps.
-   * Never more than `StepCost.writtenBytes`.
+   * The bytes that the changes of the current step (one command or `MULTI`) would take in the Raft log by themselves,
+   * without the other steps of its batch. Never more than `StepCost.writtenBytes`.
    */
   get loggedStepBytes(): number {
     return changesBytes({
@@ -394,9 +413,9 @@ export class Keyspace {
   }
 
   /**
-   * Whether the program has removed a key or an element, and added none. Such a program may run even while the
-   * partition's data must shrink (`mustShrink`). It cannot be repeated forever, because there is only so much data to
-   * remove.
+   * Whether the running sequence of Redis commands has removed a key or an element, and added none. Such commands may
+   * run even while the partition's data must shrink (`mustShrink`). They cannot be repeated forever, because there is
+   * only so much data to remove.
    */
   get hasOnlyRemoved(): boolean {
     return this.#programHasRemoved && !this.#programHasAdded
@@ -427,7 +446,7 @@ export class Keyspace {
     this.#changed.clear()
   }
 
-  /** Ends the program, and returns its changes for the Raft log. */
+  /** Ends the current program (a sequence of Redis commands), and returns its buffered writes for the Raft log. */
   takeChanges(): Changes {
     const { treeBytes, garbageCount } = this.#trees.totals
     const revision = this.#endProgram()
@@ -436,7 +455,8 @@ export class Keyspace {
   }
 
   /**
-   * Ends a program that is one client's call within a batch, and adds its changes to `merger`.
+   * Ends one client's program (sequence of Redis commands) within a batch of several clients' programs, and adds its
+   * changes to `merger`.
    * @returns the partition's newest revision
    */
   mergeChanges(merger: ChangeMerger): number {
@@ -447,7 +467,8 @@ export class Keyspace {
   }
 
   /**
-   * Ends a batch (several clients' Redis calls that run as one program), and returns the merged changes of its calls.
+   * Ends a batch (Redis calls of several clients that are executed together), and returns the merged changes of all its
+   * calls.
    * @param revision the partition's newest revision
    */
   takeMergedChanges(merger: ChangeMerger, revision: number): Changes {
@@ -457,8 +478,8 @@ export class Keyspace {
   }
 
   /**
-   * Records which keys the program has written, and returns the partition's newest revision once the program's changes
-   * are included.
+   * Ends a program (a sequence of Redis commands that run together), and records which keys it has written. Returns the
+   * partition's newest revision once the program's changes are included.
    */
   #endProgram(): number {
     let isRevised = this.#trees.totals.idCount > 0

@@ -53,7 +53,7 @@ export class RecordContent {
 
   /**
    * Returns the record as a B+tree node, and caches it.
-   * @throws what `text` throws
+   * @throws errors from reading the record, and {LimitError}, as the method `text` does
    */
   node(work: WorkMeter, height: number): TreeNode {
     return (this.#node ??= new TreeNode(this.text(work), height))

@@ -27,8 +27,9 @@ export function encodeRoot({ nodes, flags }: Root): ByteString {
 export const rootBytes = ({ nodes }: Root): number => nodes.reduce((sum, node) => sum + node.sizeBytes + 3, 0)
 
 /**
- * Like `TreeNode.diffCounts`, for the root nodes of a collection: visits the bytes that may differ from `before`.
- * Returns false if more than element counts have changed; the caller must then discard the visited bytes.
+ * Compares a collection's B+tree root with its earlier version `before`, for the case that only element counts have
+ * changed. Calls `visit` with the offset and new value of each encoded byte that may differ. Returns false if anything
+ * else has changed; the caller must then discard the visited bytes.
  */
 export function diffRootCounts(root: Root, before: Root, visit: (offset: number, byte: number) => void): boolean {
   if (root.flags !== before.flags || root.nodes.length !== before.nodes.length) return false
@@ -41,7 +42,10 @@ export function diffRootCounts(root: Root, before: Root, visit: (offset: number,
   return true
 }
 
-/** @throws {DecodeError} */
+/**
+ * Decodes the value that is stored under a collection's key: the root nodes of its B+trees, and its flags.
+ * @throws {DecodeError}
+ */
 export function decodeRoot(text: ByteString): Root {
   const count = text.charCodeAt(text.length - 2)
   const heightsAt = text.length - 2 - count

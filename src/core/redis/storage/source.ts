@@ -42,12 +42,18 @@ export interface Source {
 /** The subset of `Source` that the B+trees use. */
 export type TreeSource = Pick<Source, 'treeBytes' | 'garbageCount' | 'treeRecord'>
 
-/** The clock that programs see, as Unix time in ms. Its methods throw if the master does not know the time. */
+/**
+ * The clock that Redis commands and scripts see, as Unix time in ms. Its methods throw if the master does not know the
+ * time.
+ */
 export interface ProgramClock {
   /** Whether an expiry time has passed on this clock, so that a key with that expiry has expired. */
   hasPassed(expiresAtMs: number): boolean
   /** The current time, from which TTLs are counted. */
   timeMs(): number
-  /** How far this clock is ahead of the master's estimate of the true time (`CommandEntry.aheadMs`). */
+  /**
+   * How many ms the time returned by `timeMs` is ahead of the master's estimate of the true time
+   * (`CommandEntry.aheadMs`).
+   */
   readonly aheadMs: number
 }

@@ -14,8 +14,8 @@ const REFERENCE = 0x80
 const LENGTH_BYTES = 3
 const COUNT_BYTES = 5
 /**
- * The longest node that is parsed with the shared `scratchOffsets`, which bounds that array's size. Only a node that is
- * about to be split is longer.
+ * The size in bytes of the largest B-tree node that is parsed with the shared array `scratchOffsets`. This bounds the
+ * array's size. Only a node that is about to be split is larger.
  */
 const SCRATCH_TEXT_BYTES_MAX = 4096
 
@@ -43,7 +43,10 @@ interface LeafEdit {
 export class TreeNode {
   /** The node's level in the tree: 0 for a leaf. */
   readonly height: number
-  /** The encoded node. If `#original` is set, the per-child element counts in it are still those of that node. */
+  /**
+   * The encoded node. If `#original` is set, this is that node's encoding, and the children's element counts in it are
+   * outdated.
+   */
   readonly #base: ByteString
   /**
    * Set if this node was made by `withCount`: the branch from which it differs only in its children's element counts.
@@ -125,7 +128,7 @@ export class TreeNode {
     return this.#base.slice(start, start + ID_BYTES)
   }
 
-  /** The number of elements below a child. */
+  /** The number of elements in the subtree of the child at index `at`. */
   countAt(at: number): number {
     return this.counts[at]!
   }
@@ -160,7 +163,9 @@ export class TreeNode {
     return this.text.slice(this.#offsetAt(from), this.#offsetAt(to))
   }
 
-  /** The node's text, with other items in place of those from `from` to `to`. */
+  /**
+   * Returns this tree node's encoded items, with `items` in place of those from `from` (included) to `to` (excluded).
+   */
   spliced(from: number, to: number, items: ByteString): ByteString {
     return this.items(0, from) + items + this.items(to, this.length)
   }
@@ -206,7 +211,8 @@ export class TreeNode {
   }
 
   /**
-   * Visits the bytes of `text` that may differ from those of another version of this node.
+   * Compares this B+tree node with an earlier version, `before`, from which it differs only in its element counts.
+   * Calls `visit` with the offset and new value of each encoded byte that may have changed.
    * @returns false, and visits nothing, if the two versions differ by any edit other than `withCount`
    */
   diffCounts(before: TreeNode, visit: (offset: number, byte: number) => void): boolean {

@@ -11,8 +11,8 @@ import { TreeNode } from './tree-node.js'
 import { UndoableRecordMap } from './undoable-record-map.js'
 
 /**
- * If at most this many leaves are freed, those in memory are removed at once instead of going onto the garbage stack.
- * That suits queues, which empty one leaf after the other.
+ * If a command frees at most this many B+tree leaves, those that are in memory are deleted at once instead of being
+ * left to background garbage collection. That suits lists used as queues, which empty one leaf after another.
  */
 const FEW_COUNT = 8
 /**
@@ -24,20 +24,27 @@ const REFERENCES_PER_READ = 4
 const countedBytes = (content: RecordContent | undefined): number =>
   content === undefined ? 0 : treeRecordBytes(content.length)
 
-/** The counters of a `TreeRecordStore`. Undoing a step or a program restores them along with the records. */
+/**
+ * The counters of a `TreeRecordStore`. When Redis commands are rolled back, these counters are restored along with the
+ * records.
+ */
 export interface TreeTotals {
   /** Bytes of B+tree records, including those of deleted trees that are still on disk. */
   treeBytes: number
   garbageCount: number
-  /** The part of `treeBytes` that the programs run so far have pushed onto the garbage stack, to be freed later. */
+  /**
+   * The part of `treeBytes` that belongs to collections deleted by the Redis commands run so far. Their B+trees were
+   * pushed onto a stack of garbage, to be freed later.
+   */
   pushedBytes: number
-  /** The number of tree record ids that the current program has allocated. */
+  /** The number of ids that the current batch of Redis commands (program) has allocated for new B+tree records. */
   idCount: number
 }
 
 /**
- * The records of one database's trees in one bucket: nodes, large elements, and the garbage stack. Each record of that
- * stack holds the root nodes of deleted trees, which await garbage collection.
+ * Stores the trees that hold the Redis collections of one database in one bucket. The records are tree nodes, large
+ * elements, and a garbage stack. Each record of that stack holds the root nodes of deleted trees, which await garbage
+ * collection.
  */
 export class TreeRecordStore {
   readonly versions: UndoableRecordMap<RecordContent>
@@ -49,8 +56,8 @@ export class TreeRecordStore {
   readonly mayOverwrite: boolean
   totals: TreeTotals
   /**
-   * The revision that the current program gets if it changes anything. No other program has that revision, so it serves
-   * as the prefix of new record ids.
+   * The revision that the running Redis commands (the program) get if they change anything. No other program has that
+   * revision, so it serves as the prefix of new record ids.
    */
   revision = 0
   readonly #source: TreeSource
@@ -75,7 +82,10 @@ export class TreeRecordStore {
     return id
   }
 
-  /** @throws {DecodeError} if there is no such record */
+  /**
+   * Returns the content of the tree record with this id.
+   * @throws {DecodeError} if there is no such record
+   */
   content(id: ByteString): RecordContent {
     const content = this.versions.get(id)
     if (content === undefined)
@@ -108,7 +118,8 @@ export class TreeRecordStore {
   #replace(id: ByteString, after: RecordContent | undefined): void {
     const before = this.versions.get(id)
     this.work.spend(COST.write + (before === undefined ? COST.byte * (after?.length ?? 0) : 0))
-    // Clamp at 0, because a lost record's size may differ from the size that was counted for it.
+    // Clamp at 0: if the old record was lost to disk damage, its size now may differ from the size that was once added
+    // to the total.
     this.totals.treeBytes = Math.max(0, this.totals.treeBytes + countedBytes(after) - countedBytes(before))
     this.versions.set(id, after)
   }
@@ -157,9 +168,9 @@ export class TreeRecordStore {
   }
 
   /**
-   * Whether a tree record is lost on all replicas. Its subtree is then unreachable, and stays on disk. A missing record
-   * counts as lost too: after a recovery from a replica that had lost a collection's root, a record of the garbage
-   * stack may be missing.
+   * Whether a record of a collection's B+tree is lost on all replicas. Its subtree is then unreachable, and stays on
+   * disk. A missing record counts as lost too: after a recovery from a replica that had lost a collection's root, the
+   * list of trees awaiting deletion (the garbage stack) may lack a record.
    */
   #isLost(id: ByteString): boolean {
     if (this.versions.has(id)) return this.versions.get(id) === undefined
@@ -167,8 +178,8 @@ export class TreeRecordStore {
   }
 
   /**
-   * Frees the records of deleted trees, starting at the top of the garbage stack, until about `count` records have been
-   * read.
+   * Frees the records of deleted collections, until about `count` records have been read. Their B+trees wait on a stack
+   * (the garbage stack), and the one on top is freed first.
    */
   collect(count: number): void {
     this.#readCount = count

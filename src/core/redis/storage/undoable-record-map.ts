@@ -3,7 +3,10 @@
  * or those of the whole program (a sequence of steps).
  */
 export class UndoableRecordMap<Value extends object> {
-  /** Undo logs: the previous values of the records changed by the current step, and by the program's earlier steps. */
+  /**
+   * Undo logs, by record name. `beforeStep` has the previous values of the records changed by the current Redis command
+   * or transaction (step). `beforeProgram` has those changed by earlier steps of the same request (program).
+   */
   readonly beforeStep = new Map<string, Value | undefined>()
   readonly beforeProgram = new Map<string, Value | undefined>()
   /** The current values. Null marks a record that is known to be absent. */
@@ -54,8 +57,8 @@ export class UndoableRecordMap<Value extends object> {
   }
 
   /**
-   * Returns the changes of the current program (a sequence of steps), and clears the program's undo log. The last step
-   * must already have been kept or undone.
+   * Returns the changes of the current program (a sequence of Redis commands or `MULTI`s), and clears the program's
+   * undo log. The last command or `MULTI` must already have been kept or undone.
    */
   takeChanges<Change>(change: (name: string, before: Value | undefined, after: Value | undefined) => Change): Change[] {
     const changes = this.#changes(this.beforeProgram, change)

@@ -9,8 +9,8 @@ import { COST } from '../work-meter.js'
 /** Up to this many fields are kept in the order of their insertion, as in Redis. Applications rely on that. */
 const SMALL_COUNT_MAX = 128
 /**
- * A flag bit in the collection's root: the fields are sorted by their hashes, instead of in insertion order. Once set,
- * it is never cleared.
+ * A flag bit in the root record of a Redis hash, set or sorted set: its fields are sorted by their hash values, instead
+ * of in insertion order. Once set, it is never cleared.
  */
 const IS_SORTED = 2
 const HASH_BYTES = 4
@@ -109,9 +109,11 @@ export class HashTable {
   }
 
   /**
-   * Runs one iteration of a scan. Returns the pairs found and the next cursor, which is 0 at the end. A cursor is a
-   * field's hash, so a scan misses no field that exists throughout, even if the table changes its order meanwhile.
-   * @param isCompact a small table is returned in a single iteration if this holds for all its entries
+   * Runs one iteration of a cursor-based scan, as for `HSCAN`. Returns the pairs found and the next cursor, which is 0
+   * at the end. A cursor is a field's hash, so a scan misses no field that exists throughout, even if the table changes
+   * its order meanwhile.
+   * @param isCompact whether Redis would keep this pair in its compact encoding. As in Redis, a small table is returned
+   * in a single iteration if this holds for all its pairs
    */
   scan(
     cursor: number,

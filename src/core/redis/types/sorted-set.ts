@@ -78,8 +78,9 @@ export class SortedSet {
   }
 
   /**
-   * The number of members that sort before this item.
-   * @param seen caches values by rank across searches in an unchanged tree, so that each read is charged only once
+   * The number of set members that sort before this item.
+   * @param seen caches the tree's values by rank across searches in an unchanged tree, so that each read counts only
+   * once against the command's work limit
    */
   #rankOf({ key, value }: Item, seen?: Map<number, ByteString>): number {
     const order = this.#order

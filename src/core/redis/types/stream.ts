@@ -32,8 +32,8 @@ const decodeHistory = (text: ByteString): StreamHistory => ({
 })
 
 /**
- * A Redis stream. One tree holds the entries in the order of their ids. A second tree has a single item: the
- * `StreamHistory`.
+ * A Redis stream. One B+tree holds the entries in the order of their ids. A second one has a single item, the
+ * `StreamHistory`: the stream's metadata, such as its last id.
  */
 export class Stream {
   /** The stream's entries, keyed by their ids. */

@@ -17,8 +17,8 @@ import type { Round } from './watched-expiry-finder.js'
 /** One round (batch of disk reads) of the search for expired records reads from at most this many buckets. */
 const ROUND_BUCKETS_MAX = 64
 /**
- * The bytes that the expiry index record of a short key adds to the index's size (`expiryBytes`). Used to estimate the
- * number of records from that size.
+ * The bytes that a short key's record takes in the expiry index, which orders keys by expiry time. Used to estimate the
+ * number of records from the index's size (`expiryBytes`).
  */
 const SHORT_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 4
 /**
@@ -29,8 +29,8 @@ const ROUND_BYTES_MAX = 1024 * 1024
 /** How far a bucket's expiry index was read. */
 interface ExpiryCursor {
   /**
-   * The index key at which the next read starts. All earlier index records are removed, or their removal is in the log.
-   * Starting here avoids reading their tombstones.
+   * The key in the expiry index at which the next read starts. All earlier index records are removed, or their removal
+   * is in the Raft log. Starting here avoids reading LevelDB's tombstones for them.
    */
   from: Uint8Array
   /** No record of the expiry index at or after the key `from` expires before this time. */
@@ -48,14 +48,14 @@ export class DeadRecordFinder {
   readonly #machine: KvMachine
   readonly #expiries = new Map<Bucket, ExpiryCursor>()
   /**
-   * For each bucket and cleared database, the record key at which the search for its records from before the clear
-   * resumes.
+   * Clearing a database leaves its old records on disk. For each bucket and cleared database, this holds the record key
+   * at which the search for these records resumes.
    */
   readonly #cleared = new Map<string, Uint8Array>()
   readonly #watched: WatchedExpiryFinder
   /**
-   * The searches for removable records (among expired, cleared and watched keys), in the order in which `round` tries
-   * them.
+   * One search function for each kind of record that can be deleted: expired keys, keys of cleared databases, and
+   * expired keys that are watched. The method `round` tries them in this order.
    */
   readonly #kinds: Array<(countMax: number) => Round | undefined> = [
     (countMax) => this.#expiredRound(countMax),
@@ -69,8 +69,8 @@ export class DeadRecordFinder {
   }
 
   /**
-   * The buckets in which a key may have expired by `timeMs`, the longest overdue first. Not to be called while the
-   * reads that `round` has planned are in flight.
+   * The buckets in which a key may have expired by `timeMs`, the longest overdue first. Must not be called while disk
+   * reads planned by the method `round` are in flight.
    */
   dueBuckets(timeMs: number): Bucket[] {
     const { counts, newExpiries } = this.#machine
@@ -95,8 +95,9 @@ export class DeadRecordFinder {
   }
 
   /**
-   * Plans the disk reads that find up to `countMax` records to remove. Returns undefined if there is nothing to remove.
-   * The searches for expired, cleared and watched keys take turns, so that none starves.
+   * Plans the next set of disk reads (a round), which find up to `countMax` records to remove. Returns undefined if
+   * there is nothing to remove. Three searches take turns, so that none starves: for expired keys, for keys of cleared
+   * databases, and for expired keys that clients are watching.
    */
   round(countMax: number): Round | undefined {
     for (const [at, kind] of this.#kinds.entries()) {
@@ -108,13 +109,16 @@ export class DeadRecordFinder {
     return undefined
   }
 
-  /** Starts a search for expired keys among `watched`, in the buckets that have an expiry due by `timeMs`. */
+  /**
+   * Starts a search for expired keys among the keys that clients are watching (`watched`). It covers only the buckets
+   * in which some key expires by `timeMs`.
+   */
   searchWatched(watched: readonly WatchedKeys[], timeMs: number): void {
     const due = [...this.#expiries].filter(([, { dueMs }]) => dueMs <= timeMs)
     this.#watched.begin(watched, new Set(due.map(([bucket]) => bucket)))
   }
 
-  /** Plans the next reads that find expired records, like `round`, but only among watched keys. */
+  /** Plans the next disk reads that search for expired records, but only among keys that clients are watching. */
   watchedRound(countMax: number): Round | undefined {
     return this.#watched.round(countMax, (bucket) => this.#isDue(bucket, this.#machine.counts.timeMs))
   }
@@ -136,12 +140,12 @@ export class DeadRecordFinder {
     for (const bucket of due) {
       if (left === 0 || reads.length === ROUND_BUCKETS_MAX) break
       const { from, hasBacklog } = this.#cursor(bucket)
-      // Each bucket costs a seek, which takes as long as many removals. So a bucket with a known backlog is read
-      // completely.
+      // Starting to read a bucket costs a disk seek, which takes as long as removing many keys. So if a bucket is known
+      // to have a backlog of expired keys, request its whole expiry index at once, as far as the limit allows.
       const count = Math.min(left, hasBacklog ? Math.ceil(counts.expiryBytesIn(bucket) / SHORT_ORDER_BYTES) : share)
       left -= count
       const bytesMax = (ROUND_BYTES_MAX * count) / countMax
-      // Read one extra record, to learn when the bucket's next key expires.
+      // Read one extra record of the expiry index, to learn when the bucket's next key expires.
       reads.push({ bucket, from, to: EXPIRY_INDEX_END, reverse: false, countMax: count + 1, bytesMax })
     }
     return {

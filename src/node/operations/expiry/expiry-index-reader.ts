@@ -7,14 +7,14 @@ import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
 import { reportDamage } from './expiry-reaper.js'
 
 /**
- * How often the replicas are checked for expiries that have to be read from the index, in ms. `PAUSE_MS` is the pause
- * after a read.
+ * How often to check whether a replica needs upcoming expiry times to be loaded from the expiry index on disk, in ms.
+ * `PAUSE_MS` is the pause after each such read.
  */
 const CHECK_EVERY_MS = 1000
 const PAUSE_MS = 10
 /**
- * The maximum number of index records that one job reads. Under load, the limit falls to `RECORDS_PER_KEY` for each key
- * that the background throttle allows.
+ * The maximum number of records of the expiry index that are read at a time. Under load, background work is throttled
+ * to a number of keys, and the limit falls to `RECORDS_PER_KEY` times that number.
  */
 const RECORD_COUNT_MAX = 4096
 const RECORDS_PER_KEY = 4
@@ -23,12 +23,13 @@ const BUCKET_RECORD_COUNT_MIN = 64
 const JOB_BYTES_MAX = 1024 * 1024
 
 /**
- * Reads the expiry index for the replicas whose `ExpiredKeyCounter` lacks the upcoming expiries: after a restart, a
- * snapshot, a split or a merge, and where keys expire in too many different seconds. One job runs at a time.
+ * Reads the on-disk index of key expiry times for replicas whose `ExpiredKeyCounter` does not know the upcoming
+ * expiries. That is the case after a restart, a snapshot, a split or a merge, and if keys expire in more distinct
+ * seconds than the counter can track. One read runs at a time.
  */
 export class ExpiryIndexReader {
   readonly #node: ClusterContext
-  /** The replicas that may have something to read, in round-robin order. */
+  /** The replicas whose expiry index may have entries that still have to be read, in round-robin order. */
   readonly #waiting = new Set<RequestQueue>()
   #checkAtMs = 0
   /** The earliest time of the next read. Infinity while a read is in flight. */
@@ -39,8 +40,8 @@ export class ExpiryIndexReader {
   }
 
   /**
-   * The time of the next read, or Infinity. The periodic checks need no timer: membership and heartbeats cause enough
-   * turns.
+   * The time at which the expiry index has to be read next, or Infinity. The periodic checks are not included: gossip
+   * and heartbeats wake the node's main loop often enough for them.
    */
   get nextDeadlineMs(): number {
     return this.#waiting.size === 0 ? Infinity : this.#readAtMs
@@ -106,6 +107,9 @@ export class ExpiryIndexReader {
   }
 }
 
-/** Converts a bucket read to a page of the expiry index. Returns an empty list if the disk skipped the read. */
+/**
+ * Converts the result of reading one bucket's expiry index from disk to a list with one page. The list is empty if the
+ * disk skipped the read.
+ */
 const partOf = (bucket: BucketRead['bucket'], { records, rest, last }: BucketResult): ExpiryIndexPage[] =>
   rest !== undefined && last === undefined ? [] : [{ bucket, records, rest: rest?.from }]

@@ -14,13 +14,13 @@ import type { Round } from './watched-expiry-finder.js'
 /** How often a master checks for expired keys, in ms. */
 const CHECK_EVERY_MS = 1000
 /**
- * While a partition's clock runs at half speed (`PartitionClock`), its time is logged whenever it has advanced by this
- * many ms, because a failover loses any unlogged advance.
+ * A partition's clock runs at half speed while it is ahead of the cluster's time (`PartitionClock`). Its time is then
+ * written to the Raft log whenever it has advanced by this many ms, because a failover loses any unlogged advance.
  */
 const SLOW_UNLOGGED_MS_MAX = 1000
 /**
- * The minimum time, in ms, between two passes that start removals, while there are expired or cleared records to
- * remove.
+ * While there are records to remove, because they have expired or their database was cleared, a new set of removals
+ * starts at most once in this many ms.
  */
 const STEP_EVERY_MS = 10
 /** Maximum number of this node's partitions that search for expired records at the same time. */
@@ -31,8 +31,8 @@ const ROUNDS_MAX = 8
  */
 const IN_FLIGHT_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
 /**
- * After each periodic check, a partition may remove this many records, and this many watched keys, without being
- * throttled. So the few keys that usually expire are on time under any load.
+ * After each periodic check for expired keys, a partition may remove this many of any keys, and this many keys that
+ * clients watch, without being throttled. So the few keys that usually expire are removed on time under any load.
  */
 const PROMPT_COUNTS = { any: 16, watched: 64 } as const
 /**
@@ -41,20 +41,23 @@ const PROMPT_COUNTS = { any: 16, watched: 64 } as const
  */
 const BACKLOG_MS_MAX = 5 * 60_000
 
-/** A partition with this node as its master, in which something is going to expire or was cleared. */
+/** The state of the removal of expired and cleared keys in one partition, of which this node is the master. */
 interface Job {
   readonly queue: RequestQueue
   readonly term: number
   readonly sliceVersion: number
   readonly dead: DeadRecordFinder
   isReading: boolean
-  /** The index of the last log entry that this job has proposed. The next removals begin once that entry is applied. */
+  /**
+   * The index of the last log entry proposed to remove this partition's expired records. The next removals begin once
+   * that entry is applied.
+   */
   lastIndex: number
-  /** The maximum number of records in the job's latest batch of removals. */
+  /** The limit on the number of expired records in this partition's latest batch of deletions. */
   countMax: number
   /**
-   * The kinds of removals (of any expired keys, or of watched ones) for which the job may still begin one small batch
-   * without being throttled.
+   * The kinds of removals (of any expired keys, or of expired keys that clients watch) of which this partition may
+   * still begin one small batch at once, without being throttled.
    */
   readonly prompt: Set<keyof typeof PROMPT_COUNTS>
   /**
@@ -89,7 +92,7 @@ export class ExpiryReaper {
   readonly #node: ClusterContext
   readonly #watched: WatchedKeysRpc
   #jobs = new Map<RequestQueue, Job>()
-  /** The partitions' jobs that may have records to remove, in round-robin order. */
+  /** The partitions that may have expired or cleared records to remove, each as its `Job`, in round-robin order. */
   readonly #active = new Set<Job>()
   #checkAtMs = 0
   #queryAtMs = 0
@@ -100,7 +103,10 @@ export class ExpiryReaper {
    */
   #newestMs = new Map<RequestQueue, number>()
   #stepAtMs = 0
-  /** The test clock's time up to which all due expiries have been logged. Undefined without a test clock. */
+  /**
+   * If a test controls the clock: the time up to which the expiry of all due keys has been written to the Raft logs.
+   * Otherwise undefined.
+   */
   #checkedTestTimeMs: number | undefined
 
   constructor(node: ClusterContext, watched: WatchedKeysRpc) {
@@ -109,8 +115,8 @@ export class ExpiryReaper {
   }
 
   /**
-   * The time of the next check or step. Infinity without jobs: membership and heartbeats cause enough turns to notice a
-   * new one.
+   * When `tick` must next be called. Infinity if no partition has expiry work: membership and heartbeat traffic wake
+   * the node's main loop often enough to notice new work.
    */
   get nextDeadlineMs(): number {
     if (this.#jobs.size === 0) return Infinity
@@ -165,7 +171,8 @@ export class ExpiryReaper {
       if (isDue && this.#active.has(job) && machine.isWatched) behind.push(job)
       this.#active.add(job)
       job.prompt.add('any')
-      // Wait for the last entry to be applied, so that a master without a quorum does not append one every second.
+      // Propose a log entry without removals, which only advances the partition's time. Do so only once the previous
+      // entry is applied, so that a master without a quorum does not append one every second.
       if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
       else if (isDue) this.#checkedTestTimeMs = undefined
     }
@@ -198,8 +205,8 @@ export class ExpiryReaper {
       if (readingCount >= ROUNDS_MAX) return
       if (isInFlight(job) || job.queue.replica.holdsWrites(nowMs)) continue
       const isOverdue = nowMs >= job.progress.atMs + BACKLOG_MS_MAX
-      // A partition with a growing backlog ignores the throttle's pauses, to keep up with clients that write expiring
-      // keys.
+      // A partition whose backlog of expired keys is growing ignores the pauses of `backgroundThrottle`, so that
+      // deletion keeps up with clients that write expiring keys.
       const allowed = isOverdue ? Infinity : hasGrown(job) ? backgroundThrottle.keyCountMax - inFlightCount : freeCount
       const spareCount = Math.max(0, Math.min(allowed, ENTRY_REMOVAL_COUNT_MAX, IN_FLIGHT_COUNT_MAX - inFlightCount))
       if (!this.#begin(job, spareCount)) continue
@@ -326,7 +333,8 @@ function newJob(queue: RequestQueue, nowMs: number): Job {
 }
 
 /**
- * Whether a partition has more records that are going to expire, or that were cleared, than when it last made progress.
+ * Whether a partition's cleanup backlog has grown since its job last made progress: it has more keys with an expiry, or
+ * more leftover records of cleared databases.
  */
 const hasGrown = ({
   queue: {

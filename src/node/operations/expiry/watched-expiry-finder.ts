@@ -16,8 +16,8 @@ import { nameOf } from './watched-keys.js'
 const BEGUN_COUNT_MAX = 256
 const CONTINUED_COUNT_MAX = 16
 /**
- * A round requests at least `RECORD_COUNT_MIN` records of each key range, and divides `ROUND_BYTES_MAX` among the
- * ranges.
+ * The search for expired keys reads many key ranges at once. It requests at least `RECORD_COUNT_MIN` records of each
+ * range, and divides `ROUND_BYTES_MAX` among the ranges.
  */
 const RECORD_COUNT_MIN = 4
 const ROUND_BYTES_MAX = 1024 * 1024
@@ -34,7 +34,7 @@ const UNFINISHED_COUNT_MAX = 4096
 export interface Round {
   readonly reads: readonly BucketRead[]
   /**
-   * Turns the results of `reads` into the records to remove.
+   * Returns the expired records to remove, given the results of this object's `reads`.
    * @throws {DecodeError}
    */
   removals(results: readonly BucketResult[]): Removal[]

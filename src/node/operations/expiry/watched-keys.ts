@@ -19,8 +19,9 @@ export interface OwnWatches {
 }
 
 /**
- * Queries the connected members for the keys and prefixes that their clients watch, and responds to such queries. Only
- * a master that is behind with its removals sends one, so watches otherwise cost nothing here.
+ * Queries the connected members for the keys and prefixes that their clients watch, and responds to such queries. A
+ * master sends the query only if it has fallen behind with deleting expired keys, so that it can delete the watched
+ * ones first.
  */
 export class WatchedKeysRpc {
   readonly #node: ClusterContext

@@ -35,18 +35,22 @@ import { spanOf } from '../scans/key-spans.js'
  */
 const HELD_COUNT_MAX = 16
 /**
- * An export is released after this many ms without a read, because it pins overwritten data on disk. One that is never
- * read (after a duplicate query or a lost response) is released after `UNREAD_MS_MAX`.
+ * An export (a replica's data, frozen for a backup) is released after this many ms without a read, because it pins
+ * overwritten data on disk. An export that is never read, because its request was a duplicate or its response was lost,
+ * is released after `UNREAD_MS_MAX`.
  */
 export const HELD_IDLE_MS_MAX = 60_000
 const UNREAD_MS_MAX = 15_000
 /**
- * A page ends once it reaches about this many keys or the byte limit. Larger pages would block the event loop for more
- * than a few ms.
+ * A page of an export ends once it reaches about this many keys, or `PAGE_BYTES_MAX`. Larger pages would block the
+ * event loop for more than a few ms.
  */
 const PAGE_COUNT_MAX = 2000
 const PAGE_BYTES_MAX = 512 * 1024
-/** A collection's bytes count this many times towards the page size limit, because its trees are read synchronously. */
+/**
+ * The bytes of a Redis collection count this many times towards the size limit of an export's page, because its B+trees
+ * are read synchronously and block the event loop.
+ */
 const PART_WEIGHT = 2
 const CURSOR_HEAD_BYTES = 18
 const NOTHING = new Uint8Array(0)
@@ -56,12 +60,16 @@ interface OpenExport {
   readonly state: FrozenState
   readonly trees: ExportTreeReader
   readonly buckets: BucketRange
-  /** A copy of the partition's logged time, database generations and key counts, taken when the export was opened. */
+  /**
+   * A copy of the partition's counters, such as its key counts and the time in its Raft log, taken when the export (a
+   * snapshot for a backup) was opened.
+   */
   readonly counts: PartitionCounters
   readonly isDiskFilling: () => boolean
   /**
-   * Called for damage that is not limited to single records. Triggers a resync of the replica, if it still has the
-   * damaged state. The next export then comes from another replica.
+   * Called if the export (a snapshot that a backup reads) meets damage that is not limited to single records. Has the
+   * replica replaced by a copy from another node, if it still has the damaged state. The next export then comes from
+   * another replica.
    */
   readonly onDamage: (reason: string) => void
   /**
@@ -77,7 +85,10 @@ interface ExportPosition {
   readonly bucket: Bucket
   readonly passedCount: number
   readonly from: Uint8Array
-  /** Set if the page resumes inside a collection: the next part's number, and the rank of its first element. */
+  /**
+   * Set if the export continues in the middle of a large collection, which is exported in parts: the number of the next
+   * part, and the position (rank) of its first element in the collection.
+   */
   readonly inside?: { readonly number: number; readonly rank: number }
 }
 
@@ -93,8 +104,8 @@ function buildPage(keys: readonly SavedKey[], next: ExportPosition | undefined):
 }
 
 /**
- * The exports that this node holds for backups. An export stays valid whatever becomes of its replica, until it is
- * released or the process ends.
+ * The exports that this node holds open. An export is a snapshot of a partition that a backup reads. It stays valid
+ * whatever happens to the replica, until it is released or the process ends.
  */
 export class ExportRegistry {
   readonly #node: ClusterContext
@@ -107,7 +118,8 @@ export class ExportRegistry {
   }
 
   /**
-   * Starts an export: pins a snapshot of the replica's state from `work`'s bucket on, and responds to `work`.
+   * Starts an export: pins a snapshot of the replica's state, from the bucket named in the read request `work` onwards,
+   * and responds to that request.
    * @throws {DiskError}
    */
   hold(queue: RequestQueue, work: PendingRead): void {
@@ -158,8 +170,9 @@ export class ExportRegistry {
   }
 
   /**
-   * Responds to a query that reads a page of an export or releases it, by calling `settle` once, now or later. A
-   * failure other than `overloaded` means that the export cannot be read any more.
+   * Handles a request to read a page of an export (a partition's snapshot for a backup) or to release that export.
+   * Calls `settle` once with the result, now or later. A failure other than `overloaded` means that the export cannot
+   * be read any more.
    */
   respond(query: HeldQuery, settle: (result: RequestResult) => void): void {
     const { exportNumber, cursor, isRelease } = query
@@ -284,7 +297,10 @@ function selectedRanges(counts: PartitionCounters, query: HeldQuery): (bucket: B
       .map((database) => valueRecordRange(database, counts.generation(bucket, database), span))
 }
 
-/** The reads of the next buckets that have keys, as many as are expected to fill a page. */
+/**
+ * Plans the disk reads for the next page of a partition's export (snapshot for a backup). They start at `place`, and
+ * cover as many non-empty buckets as are expected to fill the page.
+ */
 function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPosition): BucketRead[] {
   const rangesIn = selectedRanges(counts, query)
   const reads: BucketRead[] = []
@@ -306,15 +322,16 @@ function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPos
       })
     if (ranges.length > 0) remainingCount -= counts.keyCountIn(bucket) - passedCount
   }
-  // When resuming inside a collection, limit each read to one record: a large collection fills many pages, and each
-  // would read the keys after it needlessly.
+  // When a page of the export starts inside a collection, limit each disk read to one record. A large collection fills
+  // many pages, and each of them would otherwise read the following keys needlessly.
   return place.inside === undefined ? reads : reads.map((read) => ({ ...read, countMax: 1 }))
 }
 
 /**
- * Makes a page of the keys that were visible when the export was opened. A bucket that is read completely must have as
- * many records as were counted, or some are lost.
- * @param fetched replacements for the first damaged records, in order. The page ends before any further damaged record
+ * Builds one page of an export from the keys that were visible when the export was opened. A bucket that is read
+ * completely must have as many records as its stored count says; otherwise records were lost.
+ * @param fetched copies from other replicas for the first damaged records, in order. The page ends before any further
+ * damaged record
  * @throws as `ExportTreeReader.part` does
  */
 function collect(
@@ -391,8 +408,9 @@ function collect(
 }
 
 /**
- * Returns the record to export in place of a damaged one. It has no `value` if the value is lost. If the fetch has
- * failed, returns a string that says why the export has to end.
+ * Returns the record to export in place of a damaged one, from the result of fetching a copy from other replicas. The
+ * record has no `value` if no intact copy exists. If the fetch has failed, returns a string that says why the export
+ * has to end.
  */
 function toReplacement(
   { key }: Damage,

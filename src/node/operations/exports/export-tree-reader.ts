@@ -9,10 +9,13 @@ import type { Damage } from '../../../ports/index.js'
 import type { FetchResult } from '../../context/record-repairs.js'
 import type { FrozenState } from '../../persistence/range-reader.js'
 
-/** Replacements from other replicas for damaged records, by `recordText`. */
+/**
+ * Replacements for damaged records, fetched from other replicas. The map's keys are the records' buckets and keys as
+ * strings (`recordText`).
+ */
 export type RepairedRecords = Map<string, FetchResult>
 
-/** A record of a tree is damaged, and has to be fetched. */
+/** A record of a collection's B+tree is damaged, and has to be fetched from another replica. */
 export class DamagedTreeError extends Error {
   override readonly name = 'DamagedTreeError'
   readonly text: string
@@ -32,7 +35,7 @@ interface Stored {
   readonly root: Uint8Array
 }
 
-/** Reads the collections of an export. */
+/** Reads the Redis collections (hashes, lists and so on) of an export: a partition's data, frozen for a backup. */
 export class ExportTreeReader {
   readonly #state: FrozenState
   #unflushed: ReadonlyMap<string, StoredValue | undefined> | undefined

@@ -18,14 +18,14 @@ import type { CachedKeys, CachedRange, CacheScope } from './cached-range.js'
  */
 const GROWTH_FACTOR = 3
 /**
- * In a bucket with expired keys, a scan reads extra records: this many per expired key that it has met. The buckets
- * that are read together get at most `EXPIRED_AHEAD_MAX` extra records in total.
+ * A scan skips expired keys, so it has to read more records than it returns: this many extra for each expired key that
+ * it has met in the bucket. The buckets that are read together get at most `EXPIRED_AHEAD_MAX` extra records in total.
  */
 const EXPIRED_FACTOR = 3
 const EXPIRED_AHEAD_MAX = 10_000
 /**
- * The number of pages that stay cached for a listing that is requested repeatedly. Other scans keep only their first
- * page.
+ * The number of result pages that stay cached for a key scan that clients request repeatedly. For other scans, only the
+ * first page stays cached.
  */
 const REPEATED_PAGES_MAX = 8
 
@@ -36,8 +36,9 @@ export interface PlannedRead {
   readonly disk: BucketRead | undefined
   readonly known: CachedKeys
   /**
-   * Set if the result of the disk read may be cached. `cachedRange` is the range that the read will fill, `before` is
-   * the cached range that precedes it, and `keys` are carried over from `before`.
+   * Set if the result of the disk read may be cached. `cachedRange` is the cache entry that the read will fill.
+   * `before` is the entry for the preceding key range, if any, and `keys` are the keys that are copied from that entry
+   * into the new one.
    */
   readonly next?: {
     readonly cachedRange: CachedRange
@@ -58,12 +59,12 @@ export class BucketReader {
   readonly #cache: ListingCache
   readonly #queue: RequestQueue
   readonly #query: ScanQuery
-  /** The unread part of the query's span. */
+  /** The part of the scan's key range that has not been read yet. */
   readonly #span: KeySpan
   readonly #isOneBucket: boolean
   /**
-   * Whether the query uses the listing cache. A multi-bucket scan in the order `any` does not: it finishes one bucket
-   * at a time, and has nothing to read ahead.
+   * Whether this scan query uses the cache of recently scanned key ranges. An unordered scan (order `any`) over several
+   * buckets does not: it finishes one bucket at a time, and has nothing to read ahead.
    */
   readonly #usesCache: boolean
   /**
@@ -76,7 +77,10 @@ export class BucketReader {
   readonly #expiredCounts = new Map<Bucket, number>()
   /** The buckets that were read from the disk. */
   readonly #read = new Set<Bucket>()
-  /** The limits of the query's first read, which give one bucket's share of the page's keys and bytes. */
+  /**
+   * The limits of the scan query's first disk read. They show how many of a result page's keys and bytes one bucket is
+   * expected to supply.
+   */
   #share: PageLimits | undefined
 
   constructor(cache: ListingCache, queue: RequestQueue, query: ScanQuery) {
@@ -216,7 +220,8 @@ export class BucketReader {
       : undefined
     if (cachedRange === undefined) return { cachedRange, known: NOTHING_KNOWN }
     if (request.after === undefined) cachedRange.keptCount = REPEATED_PAGES_MAX
-    // Only single-bucket scans cache key objects: these take three times the memory, too much for 1,024 buckets.
+    // With `isRepeated`, the cache keeps one result object per key, which takes three times the memory. That is too
+    // much for a scan of all 1,024 buckets, so only single-bucket scans enable it.
     cachedRange.isRepeated ||= this.#isOneBucket && cachedRange.keptCount > 1
     const countMax = request.countMax + EXPIRED_FACTOR * (this.#expiredCounts.get(request.run.source) ?? 0)
     const known = this.#cache.read(
@@ -230,9 +235,9 @@ export class BucketReader {
   }
 
   /**
-   * The key span, key count and byte limit of a disk read. A query's first read of a bucket may read ahead, depending
-   * on how far the scan has come and on the cache's memory. The limits in `request` are not used unchanged, because
-   * `PageMerge` sets them too high in order to avoid further reads.
+   * Computes the key range and the limits on keys and bytes for a scan's disk read. A query's first read of a bucket
+   * may read ahead, depending on how many keys the scan has already read and on the cache's free memory. The limits in
+   * `request` are not used unchanged: its creator (`PageMerge`) deliberately requests too much, to avoid further reads.
    */
   #limitsOf(
     request: RunRead<Bucket>,
@@ -249,8 +254,8 @@ export class BucketReader {
     const span = spanAfter(this.#query.span, request.after, request.reverse)
     if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
     const share = this.#share ?? request
-    // The disk read's byte limit is at least a quarter of `share.bytesMax`, this bucket's share of the page's byte
-    // limit. An average page takes that much from one bucket.
+    // `share.bytesMax` is this bucket's part of the page's byte limit. An average page takes about a quarter of that
+    // from one bucket, so the disk read's byte limit is at least that quarter.
     return {
       span,
       countMax: Math.max(Math.min(countMax, share.countMax), aheadCount),

@@ -11,20 +11,22 @@ import type { PageLimits, PagePart, Run, RunRead } from './page-merge.js'
 const REACH_FACTOR = 4
 
 /**
- * Fills a page bucket by bucket, for the order `any`. It is used like `PageMerge`. `limits.after` concerns the first
- * bucket only.
+ * Collects a page of a scan with the order `any`, by reading one bucket after another instead of sorting the keys. Has
+ * the same calling protocol as `PageMerge`. The resume key `limits.after` applies only to the first bucket.
  */
 export class BucketWalk {
   readonly #limits: PageLimits
   readonly #keyCountOf: (bucket: Bucket) => number
-  /** The buckets that are not finished, in order. */
+  /** The buckets that have not been read to their end yet, in order. */
   readonly #runs: Array<Run<Bucket>>
   readonly #keys: FoundKey[] = []
   #sizeBytes = 0
   #reach = 1
-  /** The sum of the key count bounds (`keyCountOf`) of the buckets that are completely read. */
+  /**
+   * An upper bound on the number of keys in the buckets that have been read completely: the sum of their `keyCountOf`.
+   */
   #passedCount = 0
-  /** The first unfinished bucket at the previous call of `nextReads`. */
+  /** The first bucket that was not yet completely read when `nextReads` last planned a batch of disk reads. */
   #roundBucket: Bucket | undefined
 
   /**
@@ -62,8 +64,8 @@ export class BucketWalk {
     const { span, reverse } = this.#limits
     const reads: Array<RunRead<Bucket>> = []
     const likelyReach = Math.max(1, this.#passedCount / this.#keys.length)
-    // Do not read ahead while the same bucket takes several rounds of reads: the results of later buckets would be
-    // discarded.
+    // If the scan is still in the same bucket as at the previous call, do not read ahead: the results from later
+    // buckets would be discarded.
     this.#reach = this.bucket === this.#roundBucket ? 1 : Math.min(likelyReach, this.#reach * REACH_FACTOR)
     this.#roundBucket = this.bucket
     let leftCount = Math.ceil(remaining.countMax * this.#reach)
@@ -95,8 +97,8 @@ export class BucketWalk {
   }
 
   /**
-   * The keys of the page so far, and the key after which to continue in `bucket`. `after` is undefined if nothing of
-   * that bucket has been read.
+   * The keys collected for the scan's page so far, and `after`: the key after which the scan continues in its current
+   * bucket. `after` is undefined if nothing of that bucket has been read.
    */
   page(): PagePart {
     return { keys: this.#keys, after: this.#runs[0]?.after }

@@ -16,7 +16,10 @@ import { SCANNED_KEY_OVERHEAD_BYTES } from '../../../ports/index.js'
 import { compareEdges, compareKeys, endOf, isInSpan, spanAfter, spanBefore, startOf } from './key-spans.js'
 import type { PageLimits } from './page-merge.js'
 
-/** A packed key begins with: key size(2) ‖ value size(4) ‖ form(1) ‖ revision(8) ‖ expiry(8), or NaN for none. */
+/**
+ * The size of the header that precedes each key in the cache's buffer: key size(2) ‖ value size(4) ‖ `FORM` tag(1) ‖
+ * revision(8) ‖ expiry(8), which is NaN if the key never expires.
+ */
 const HEAD_BYTES = 23
 /**
  * The tag that says what is stored with a key in the packed buffer: only the `key`, its `value`, or the value's size
@@ -28,8 +31,8 @@ export const CACHED_RANGE_BYTES = 800
 const PLACE_BYTES = 8
 const WRITTEN_BYTES = SCANNED_KEY_OVERHEAD_BYTES + 200
 /**
- * The maximum number of writes that are buffered while the range is loaded from the disk. Further writes truncate the
- * range.
+ * The maximum number of writes to a cached key range that are buffered while the range is loaded from the disk. Each
+ * further write cuts the range off before the written key.
  */
 const EARLY_COUNT_MAX = 256
 /**
@@ -52,12 +55,12 @@ export interface CacheScope {
   readonly values: 'none' | 'small' | 'all'
 }
 
-/** The keys that a cached range has for a read. */
+/** The keys that a cached key range can supply for one read of a scan. */
 export interface CachedKeys {
   readonly keys: readonly FoundKey[]
   /**
-   * Why the keys end. `limit`: the read's limit is reached. `span`: the span has no more keys. `cached-range`: the
-   * cached range ends, and the disk may have more.
+   * Why `keys` has no further keys. `limit`: the read's limit is reached. `span`: the requested key range has no more
+   * keys. `cached-range`: the cached part of the range ends here, and the disk may have more.
    */
   readonly end: 'limit' | 'span' | 'cached-range'
 }
@@ -89,7 +92,7 @@ const heldBytes = ({ key, value }: FoundKey): number => key.length + (value?.len
  */
 export class CachedRange {
   readonly subject: CacheScope
-  /** The span that is cached. It only shrinks, and only at its end. */
+  /** The range of keys that is cached. It can only shrink, and only at its end. */
   span: KeySpan
   /** How many keys were requested by the disk read that filled this range. */
   readCount = 0
@@ -98,8 +101,8 @@ export class CachedRange {
   /** How many consecutive ranges, starting with this one, stay cached after a scan has moved past them. */
   keptCount = 0
   /**
-   * Whether a listing has read this range repeatedly. If so, reads return the same object for a key until the key
-   * changes.
+   * Whether the same key listing has read this range repeatedly. If so, reads return the same object for a key until
+   * the key changes.
    */
   isRepeated = false
   /**
@@ -114,7 +117,10 @@ export class CachedRange {
   #packed: Buffer = NO_BYTES
   /** The writes that were applied while the disk was being read. Undefined once the cached range is filled. */
   #early: Array<readonly [Uint8Array, StoredValue | undefined]> | undefined = []
-  /** By how many bytes writes may still grow this range. After that, its last keys are dropped. */
+  /**
+   * By how many bytes writes may still grow this cached key range. Beyond that, its last keys are dropped from the
+   * cache.
+   */
   #roomBytes: number
   #unreadCount = 0
 
@@ -129,8 +135,9 @@ export class CachedRange {
   }
 
   /**
-   * Fills the range with the keys read from disk.
-   * @param keys all keys of the span when the range was created, up to `after` if that is given
+   * Fills this cache entry with the keys read from disk.
+   * @param keys all keys that existed in the key range `span` when this entry was created, up to the key `after` if
+   * that is given
    */
   fill(keys: readonly FoundKey[], after: Uint8Array | undefined): void {
     const { reverse } = this.subject
@@ -240,7 +247,8 @@ export class CachedRange {
   }
 
   /**
-   * Accounts for the removal of a key. The bytes of a packed key are only freed when the whole cached range is dropped.
+   * Updates the size accounting after a key was removed from this cached range. If the key is stored in the range's
+   * shared buffer (`#packed`), its bytes are only freed when the whole range is dropped.
    */
   #release(isObject: boolean, found: FoundKey): void {
     this.#roomBytes += WRITTEN_BYTES + heldBytes(found)

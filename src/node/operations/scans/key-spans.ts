@@ -1,4 +1,4 @@
-/** Arithmetic on spans of clients' keys. */
+/** Helper functions for comparing and combining key ranges (`KeySpan`) in scans. */
 import type { KeySpan } from '../../../../protocols/kv/index.js'
 import type { ScanRequest } from '../../../ports/index.js'
 
@@ -66,7 +66,9 @@ export const endOf = (span: KeySpan, reverse: boolean): Edge => (reverse ? span.
 export const withStart = (span: KeySpan, start: Edge, reverse: boolean): KeySpan =>
   reverse ? { from: span.from, to: start } : { from: start as Uint8Array, to: span.to }
 
-/** Compares two boundaries in scan order. Negative if `one` comes first. */
+/**
+ * Compares two bounds of key ranges in scan order. Negative if `one` comes first. An undefined bound is above all keys.
+ */
 export function compareEdges(one: Edge, other: Edge, reverse: boolean): number {
   const order =
     one === undefined || other === undefined

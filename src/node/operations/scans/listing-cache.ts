@@ -9,11 +9,11 @@ import { CachedRange } from './cached-range.js'
 import type { CachedKeys, CacheScope } from './cached-range.js'
 
 /**
- * The maximum number of cached ranges per bucket. It is low, because every write to the bucket is compared with each of
- * them.
+ * The maximum number of cached key ranges per bucket. It is low, because every write to the bucket is compared with
+ * each of them.
  */
 const BUCKET_RANGES_MAX = 32
-/** How many queries are remembered, to recognise one that is repeated. */
+/** How many recent key listing queries are remembered, to recognise one that is repeated. */
 const SEEN_COUNT_MAX = 2048
 /**
  * A cached range that is unused for one to two intervals of this many ms is evicted, so that writes no longer have to
@@ -21,8 +21,8 @@ const SEEN_COUNT_MAX = 2048
  */
 const SWEEP_MS = 60_000
 /**
- * The share of the cache's memory that scans in progress may use for read-ahead, divided among their buckets. The rest
- * is for repeated listings.
+ * The fraction of the cache's memory that scans in progress may use for read-ahead, divided among their buckets. The
+ * rest caches key ranges that are scanned repeatedly.
  */
 const AHEAD_SHARE = 0.6
 /** The read-ahead limit in bytes. At this size, a read's fixed cost is already negligible. */
@@ -75,7 +75,7 @@ export class ListingCache implements WriteBufferObserver {
     return false
   }
 
-  /** How many bytes a scan of this many buckets may read ahead in each. */
+  /** How many bytes a scan that covers `bucketCount` buckets may prefetch into the cache from each bucket. */
   aheadBytes(bucketCount: number): number {
     return Math.min(
       AHEAD_BYTES_MAX,
@@ -123,9 +123,9 @@ export class ListingCache implements WriteBufferObserver {
   }
 
   /**
-   * Creates a cached range for a disk read to fill. No write may be applied between this call and the start of that
-   * read. The caller has to `fill` or `drop` the range.
-   * @param roomBytes by how many bytes later writes may grow the range
+   * Creates an empty cache entry for a key range, which a disk read then fills. No write may be applied between this
+   * call and the start of that read. The caller has to `fill` or `drop` the entry.
+   * @param roomBytes by how many bytes later writes may grow the entry
    */
   begin(subject: CacheScope, span: KeySpan, roomBytes: number): CachedRange {
     // Copy the bounds: they may be views that keep a large frame in memory.
@@ -202,7 +202,8 @@ export class ListingCache implements WriteBufferObserver {
 
   #trim(): void {
     if (this.#sizeBytes <= this.#bytesMax) return
-    // Evict more than necessary, because each new iteration of a `Set` has to skip its deleted entries.
+    // Evict down to 98 % of the limit, so that this loop runs less often. Each new iteration over a `Set` is costly,
+    // because it has to skip the entries deleted before.
     for (const cachedRange of this.#cachedRanges) {
       if (this.#sizeBytes <= 0.98 * this.#bytesMax) return
       if (!cachedRange.isUsed) this.drop(cachedRange)

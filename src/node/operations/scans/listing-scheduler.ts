@@ -5,40 +5,45 @@ import type { Failed, Requester } from '../../../ports/index.js'
 import type { Cluster } from '../../cluster/cluster.js'
 
 /**
- * The concurrency limit. It is high, because a listing keeps its permit while a partition is unavailable. One client
- * gets up to three quarters of the permits.
+ * The maximum number of listings (scan pages, counts and clears) that run at once. It is high, because a listing still
+ * counts as running while it waits for an unavailable partition. One client may use three quarters of it.
  */
 const RUNNING_MAX = 64
 /**
- * The minimum weights of small and large listings. A client's small listings have their own queue, so that they do not
- * wait behind its large ones.
+ * The weight of a listing (a scan page, count or clear) is the number of keys it requests, as a fraction of
+ * `KEYS_PER_CLIENT_MAX`. Every listing weighs at least `small`, and counts as large from `large` on. A client's small
+ * listings have their own queue, so that they do not wait behind its large ones.
  */
 const WEIGHT_MIN = { small: 1 / 32, large: 1 / 16 }
 /** How often waiting listings are checked for their deadlines, in ms. */
 const EXPIRE_EVERY_MS = 100
-/** The maximum number of running and waiting listings. */
+/** The maximum number of listings (pages of scans, counts and clears) that may be running or waiting, in total. */
 const COUNT_MAX = 4096
 /**
- * Maximum keys that the running listings in one client's queue may request together. Their responses may all arrive in
- * one turn, which then takes some 50 ms. Each queried partition counts as `KEYS_PER_PARTITION` keys.
+ * Maximum keys that the running listings (scan pages, counts or clears) in one client's queue may request together.
+ * Their responses may all arrive in one iteration of the main loop, which then takes some 50 ms. Each queried partition
+ * counts as `KEYS_PER_PARTITION` keys.
  */
 const KEYS_PER_CLIENT_MAX = 16_000
 const KEYS_PER_PARTITION = 10
 
-/** A listing's requester and deadline. */
+/** The client and the deadline of a listing: a call that concerns many keys, such as a scan, a count or a clear. */
 interface Due {
   readonly requester: Requester | undefined
   readonly atMs: number
 }
 
-/** The buckets and the number of keys that a listing requests. */
+/** The buckets and the number of keys that a listing (a scan page, count or clear) requests. */
 export interface ListingSize {
   readonly buckets: BucketRange
   readonly keyCount: number
 }
 
 interface Listing {
-  /** Names the listing's queue: its client, and whether it is small or large. */
+  /**
+   * The name of the queue in which this key listing waits. Each client has one queue for small listings and one for
+   * large ones.
+   */
   readonly queue: string
   /**
    * The share of its queue's capacity that the listing takes while it runs. The weights of a queue's running listings
@@ -79,8 +84,8 @@ export class ListingScheduler {
   }
 
   /**
-   * Runs `work` once the client gets a permit, and passes on its result. Fails with `overloaded` if too many listings
-   * wait, or if the deadline passes first.
+   * Runs `work`, a key listing, as soon as its client's concurrency limit allows, and passes its result to `callback`.
+   * Fails with `overloaded` if too many listings are waiting, or if the deadline passes first.
    */
   run<Result>(
     { requester, atMs }: Due,
@@ -116,7 +121,10 @@ export class ListingScheduler {
     this.#startWaiting()
   }
 
-  /** Starts the listings that fit. A loop and not a recursion, because thousands may end as soon as they start. */
+  /**
+   * Starts as many waiting key listings as the limits allow. Uses a loop and not recursion, because thousands may end
+   * as soon as they start.
+   */
   #startWaiting(): void {
     if (this.#isStarting) return
     this.#isStarting = true

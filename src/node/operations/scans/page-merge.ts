@@ -3,8 +3,8 @@ import type { FoundKey, KeySpan } from '../../../../protocols/kv/index.js'
 import { compareKeys, spanBefore } from './key-spans.js'
 
 /**
- * The limits of a page: the first keys of `span` after `after`, until there are `countMax` of them or their bytes
- * exceed `bytesMax`.
+ * Defines a page of scan results: the first keys of the range `span` that follow the key `after`, until there are
+ * `countMax` of them or their bytes exceed `bytesMax`.
  */
 export interface PageLimits {
   readonly span: KeySpan
@@ -35,17 +35,21 @@ export interface Run<Source> {
   isDone: boolean
 }
 
-/** The limits of the next read from one sorted source of keys (`run`). */
+/**
+ * The next read from one of the sorted key sources (runs) that a scan merges: the source, and limits on how much to
+ * read.
+ */
 export interface RunRead<Source> extends PageLimits {
   readonly run: Run<Source>
 }
 
 /**
- * Merges sorted runs into one page, in rounds: the caller executes `nextReads`, passes their results to `add`, and
- * repeats until no reads are left. Each run is read for its share of the page and a little more. The merge keeps only
- * the best page so far. Once that is full, a run is read again only if it may have a key before the page's last one,
- * and only up to that key. So memory is bounded by a page and a round. If the keys are spread evenly, the second round
- * is the last. If they are not, fewer runs stay open in each round, and their shares grow.
+ * Merges the keys of several sorted sources (runs) into one page of a scan. It works in rounds: the caller executes
+ * `nextReads`, passes their results to `add`, and repeats until no reads are left. Each source is read for its
+ * proportional part of the page and a little more. Only the keys that come first so far are kept, at most a page. Once
+ * the page is full, a source is read again only if it may have a key before the page's last key, and only up to that
+ * key. So memory is bounded by one page plus one round's results. If the keys are spread evenly, the second round is
+ * the last. If not, fewer sources remain in each round, and more keys are read from each.
  */
 export class PageMerge<Source> {
   readonly #limits: PageLimits
@@ -64,7 +68,8 @@ export class PageMerge<Source> {
   }
 
   /**
-   * Adds a source of keys that resumes after the key `after`. Also used when a source splits in two during the scan.
+   * Adds a sorted source of keys to the merge, to be read from after the key `after`. Also used when a source splits in
+   * two during the scan.
    */
   addRun(source: Source, after: Uint8Array | undefined): void {
     this.#open.push({ source, after, isDone: false })
@@ -80,16 +85,16 @@ export class PageMerge<Source> {
     const open = this.#open
     const span = spanBefore(this.#limits.span, this.#horizon, reverse)
     const mean = countMax / open.length
-    // Keys are spread by hash, so the number that one source adds to the page follows a Poisson distribution.
-    // Requesting the mean plus two standard deviations is enough for some 98 % of the sources.
+    // Keys are spread over the merged sources by hash, so the number that one source adds to the page follows a Poisson
+    // distribution. Requesting the mean plus two standard deviations is enough for some 98 % of the sources.
     const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
     const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
     return open.map((run, at) => {
-      // Request at least 1 key. The number of keys that the page still needs can only be lower if a peer has sent keys
-      // out of order.
+      // Request at least 1 key. The page normally still needs that many; the difference below can be 0 or less only if
+      // a peer has sent keys out of order.
       const remainingCount = Math.max(1, countMax - this.#countUpTo(run.after))
-      // The source that is furthest behind may be queried for the whole rest of the page, because all keys may be in
-      // one source, for example if they share a hash {tag}.
+      // Of the sorted key streams being merged, the one that is furthest behind may be queried for the whole rest of
+      // the page. All keys may be in that one stream, for example if they share a hash {tag}.
       const isLagging = at === 0 && run.after !== this.#limits.after
       return {
         run,

@@ -24,19 +24,19 @@ const CONCURRENCY = { runningMax: 8, waitingMax: 4096 }
 /**
  * A scan returns a partial page after this many ms, or a quarter of its timeout if that is less. So a long run of
  * expired keys neither keeps other scans waiting nor makes the requesting node believe that its request was lost. The
- * timer starts only once every bucket has been read. With large values that is slow, and stopping right then would
- * return just one key and waste the other reads.
+ * timer starts only after the first read of every bucket. With large values those reads are slow, and stopping right
+ * after them would return just one key and waste the rest.
  */
 const BUSY_MS_MAX = 200
 /**
- * A scan runs this many rounds of disk reads before its time limit applies, unless it meets expired keys. On a busy
- * node, stopping earlier would only throw reads away.
+ * A scan may make this many successive batches of disk reads before its time limit forces a partial result, unless it
+ * finds expired keys. On a busy node, stopping earlier would only waste the reads already made.
  */
 const USUAL_ROUNDS_MAX = 4
 
 /**
- * A page of this many bytes counts as large. Only one is served per turn, because writing it to the client takes as
- * long as hundreds of other requests.
+ * A page of scan results with this many bytes counts as large. Only one large page is served per iteration of the main
+ * loop, because writing it to the client takes as long as hundreds of other requests.
  */
 const LARGE_PAGE_BYTES = 256 * 1024
 
@@ -74,7 +74,10 @@ export class ReplicaScanServer {
     this.#listings = listings
   }
 
-  /** Runs a scan, or queues it, and settles `task.work`. The replica must already be fresh enough for the query. */
+  /**
+   * Runs a scan, or queues it if too many are running, and passes the result to `task.work.settle`. The replica must
+   * already be up to date enough for the query's consistency level.
+   */
   respond(task: ScanTask): void {
     const { sliceVersion } = task.queue.machine
     if (this.#permits.waitingCount >= CONCURRENCY.waitingMax)
@@ -131,7 +134,7 @@ class ReplicaScan {
   readonly #page: PageMerge<Bucket> | BucketWalk
   #pauseAtMs: number
   #hasResult = false
-  /** The ids (`recordText`) of the records that this scan has found to be lost. */
+  /** The ids (`recordText`) of the records that this scan has found to be damaged beyond repair. */
   readonly #lost = new Set<string>()
   #roundCount = 0
 
@@ -189,7 +192,10 @@ class ReplicaScan {
     )
   }
 
-  /** Begins the scan's next round of reads, or responds if the page is complete or the scan has to end early. */
+  /**
+   * Starts the scan's next batch of disk reads. Sends the response instead if the page of keys is complete, or if the
+   * scan has to end early.
+   */
   next(): void {
     const {
       work,
@@ -220,9 +226,9 @@ class ReplicaScan {
   }
 
   /**
-   * Serves a read from the cache, and returns whether it could. Cache hits finish at once, so the concurrency limit
-   * does not restrain them; the turn's read budget does. Once that is spent, scans queue for a disk job even if their
-   * keys are cached.
+   * Serves a scan's read from the cache, and returns whether it could. Cache hits finish at once, so the limit on
+   * concurrent disk reads does not throttle them. Instead they count against the bytes that may be read per event loop
+   * turn. Once that budget is spent, even cached keys are read from the disk.
    */
   #tookFromMemory(read: RunRead<Bucket>): boolean {
     const part = this.#task.queue.hasReadBudget ? this.#reader.fromMemory(read, this.#timeMs) : undefined
@@ -303,7 +309,10 @@ class ReplicaScan {
       })
   }
 
-  /** The part of the page that is final so far. Undefined if it would not advance the scan. */
+  /**
+   * The scan's result so far: the keys that are certain to be in the page. Undefined if returning it would not move the
+   * scan's cursor forward.
+   */
   #result(): ScanResult | undefined {
     const part = this.#page.page()
     if (part === undefined) return undefined

@@ -19,8 +19,8 @@ import type { ScanPosition, ScanParameters } from './scan-cursor.js'
 const PLACES = 2 ** 30
 const MEMBERS = 2 ** 13
 /**
- * Each start of a node advances the cursor numbers by this much, so that numbers from before the restart are not
- * reused.
+ * A node numbers the scan cursors that it remembers. Each start of the node (generation) advances the first number by
+ * this much, so that numbers from before the restart are not reused.
  */
 const PLACES_PER_GENERATION = 2 ** 24
 /**
@@ -36,7 +36,10 @@ const USED_COUNT_MAX = 1000
  */
 const LOOKUP_RETRY_MS = 250
 const LOOKUP_MS_MAX = 1000
-/** With more remote cursor lookups in flight than this, a scan restarts its bucket without a lookup. */
+/**
+ * The maximum number of requests in flight that look up a `SCAN` cursor at the node that issued it. Beyond that, a scan
+ * skips the lookup, and restarts from the beginning of the cursor's bucket.
+ */
 const LOOKUP_COUNT_MAX = 4096
 
 interface Kept {
@@ -93,12 +96,15 @@ export function parseNumericCursor(text: string): NumericCursor | undefined {
   }
 }
 
-/** Makes numeric cursors, and finds their keys again, here or at the node that made them. */
+/**
+ * Maps numeric scan cursors, as Redis clients need them, to the keys at which the scans continue. A cursor that another
+ * node has created is looked up at that node.
+ */
 export class ScanCursorTable {
   readonly #node: NodeContext
   readonly #kept = new CursorKeyCache(KEPT_COUNT_MAX)
   readonly #used = new CursorKeyCache(USED_COUNT_MAX)
-  /** Lookups in flight to the nodes that created the cursors. */
+  /** Requests in flight that look up a scan cursor at the node that created it. */
   readonly lookups: PeerRequestTable
   #lastPlace: number
 
@@ -117,12 +123,16 @@ export class ScanCursorTable {
   createCursor(subject: ScanParameters, { bucket, after }: ScanPosition, client?: Holder): string {
     if (after === undefined) return String(bucket * MEMBERS * PLACES)
     const place = (this.#lastPlace = (this.#lastPlace % (PLACES - 1)) + 1)
-    // Copy the key, so that it does not keep its page in memory.
+    // Copy the key: it may be a view into the buffer of a whole page of scan results, and would keep that buffer in
+    // memory.
     this.#kept.add(place, { client, bucket, subject: checksumParameters(subject), after: Uint8Array.from(after) })
     return String((bucket * MEMBERS + ((this.#node.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
   }
 
-  /** The key after which one of this node's cursors resumes, or undefined if it is no longer cached. */
+  /**
+   * Returns the key after which a Redis `SCAN` cursor that this node issued continues, or undefined if the cursor is no
+   * longer cached.
+   */
   keyOf({ bucket, subject, place }: PlaceQuery): Uint8Array | undefined {
     const kept = this.#kept.get(place) ?? this.#used.get(place)
     if (kept?.bucket !== bucket || kept.subject !== subject) return undefined
@@ -131,8 +141,8 @@ export class ScanCursorTable {
   }
 
   /**
-   * Finds the key after which a scan continues. `done` may be called before this returns, and gets undefined if the key
-   * is unknown, so that the scan must restart its bucket.
+   * Finds the key after which a scan with this numeric Redis cursor continues. `done` may be called before this
+   * returns. It gets undefined if the key is unknown; the scan must then restart at the beginning of its bucket.
    */
   find(
     subject: ScanParameters,

@@ -10,13 +10,13 @@ const IDLE_PER_SECOND = 0.01
 /** Background work always gets at least this share of the time, so that it cannot starve. */
 const SHARE_MIN = 1 / 3
 /**
- * The maximum total number of keys in all background steps in progress while the node is under full load
- * (`FULL_PER_SECOND` client requests). A request may have to wait for all those steps, and a replica applies this many
+ * The maximum total number of keys that background work in flight may process while the node is under full load
+ * (`FULL_PER_SECOND` client requests). A request may have to wait for all of that work, and a replica applies this many
  * keys in some 4 ms. The limit rises in inverse proportion as the request rate falls.
  */
 const BUSY_KEY_COUNT = 256
 const QUIET_KEY_COUNT = 65_536
-/** The longest pause after a step of background work, in ms. */
+/** Background work pauses after each step, to leave time for clients. This is the longest pause, in ms. */
 const PAUSE_MS_MAX = 400
 /**
  * A step of background work counts as over after this many ms at the latest, so that a partition without a quorum does
@@ -31,10 +31,11 @@ interface Step {
 }
 
 /**
- * Throttles the background work of this node's masters by the client load. That work is done in steps, usually of one
- * log entry. The higher the request rate, the fewer keys the steps in flight may have, and the longer all background
- * work pauses after each step. A pause is a multiple of the step's duration, so the share of time holds on any
- * hardware. Times are monotonic, in ms. Throttled work retries in a later turn.
+ * Throttles the background work of this node's masters according to the client load. That work is done in steps,
+ * usually of one log entry. The higher the request rate, the fewer keys the steps in flight may have, and the longer
+ * all background work pauses after each step. A pause is a multiple of the step's duration, so background work gets the
+ * same fraction of the time on any hardware. Times are monotonic, in ms. Throttled work retries in a later iteration of
+ * the main loop.
  */
 export class BackgroundThrottle {
   /** Incremented for each client write that a local replica applies, and each read of keys that one serves. */
@@ -49,7 +50,10 @@ export class BackgroundThrottle {
     return this.#perSecond >= IDLE_PER_SECOND
   }
 
-  /** The maximum total number of keys in all background steps in progress. It falls as client load rises. */
+  /**
+   * The maximum total number of keys that the background work in flight on this node's masters may process. It falls as
+   * client load rises.
+   */
   get keyCountMax(): number {
     const count = Math.floor((BUSY_KEY_COUNT * FULL_PER_SECOND) / this.#perSecond)
     return Math.min(QUIET_KEY_COUNT, Math.max(BUSY_KEY_COUNT, count))

@@ -7,18 +7,19 @@ import { failed } from './pending-request.js'
 import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
 
 /**
- * When an element is offered to a blocked command, the bucket's other programs wait at most this many ms for the
- * command to claim it.
+ * When a new element is offered to a blocked command such as `BLPOP`, other Redis commands for the same bucket wait at
+ * most this many ms for that command to claim the element.
  */
 const OFFER_MS_MAX = 250
 /**
- * Like `OFFER_MS_MAX`, for the new offer that a blocked command gets if it claimed an element too late. It is longer,
- * because the command's node has just proved to be alive, but slow or far away.
+ * How long an element is reserved for a blocked command, such as `BLPOP`, that has missed its first reservation
+ * (`OFFER_MS_MAX`) by claiming it too late. It is longer, because the command's node has just proved to be alive, but
+ * slow or far away.
  */
 const RENEWED_OFFER_MS_MAX = 1000
 /**
- * A blocked command keeps its queue position for this many ms while its node renews the wait. The limit is needed
- * because that node may be long gone.
+ * When the wait request of a blocked command (such as `BLPOP`) ends, the command keeps its position in the queue for
+ * this many ms, so that the client's node can send a new one. The time is limited because that node may be gone.
  */
 const RENEWAL_MS_MAX = 1000
 /** Wait timeouts are rounded to multiples of this many ms, so that many expire together. */
@@ -29,7 +30,10 @@ const END_STEP_MS = 10
  */
 export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isReady: true }, ageMsMax: 0 }
 
-/** The response that makes a blocked command's node resend its wait query. The command regains its queue position. */
+/**
+ * The response that makes the node of a blocked command (such as `BLPOP`) register the command at the master again. The
+ * command regains its queue position.
+ */
 const RESEND_QUERY = failed('misrouted', 'this node has not followed an offer in time')
 
 /** The blocked commands of one key, in the order of their arrival. */
@@ -43,8 +47,8 @@ interface WaitQueue {
 
 interface Waiter {
   /**
-   * The command's pending wait query. Undefined after it was woken and found no element, until it resends the query or
-   * withdraws.
+   * The request with which the blocked command (such as `BLPOP`) waits at the master. Undefined after the command was
+   * woken and found no element, until it sends a new request or is cancelled.
    */
   readonly work: PendingRead | undefined
   readonly bucket: Bucket
@@ -54,37 +58,43 @@ interface Waiter {
   readonly queues: WaitQueue[]
 }
 
-/** A notification to a blocked command that its key has an element for it. */
+/**
+ * The master's notice to a blocked command (such as `BLPOP`) that an element is available at its key, and is reserved
+ * for it.
+ */
 interface Offer {
   readonly bucket: Bucket
   /**
-   * The blocked command that the element is offered to. An offer that was renewed after a late claim has no `queue`,
-   * and may have no waiter.
+   * The blocked command, such as `BLPOP`, for which the element is reserved. If the command's pop arrived after its
+   * reservation had expired, the element is reserved again. Such an offer has no `queue`, and may have no `waiter`.
    */
   readonly waiter: Waiter | undefined
   readonly queue: WaitQueue | undefined
   /**
-   * Whether the offer was sent to the blocked command. False if the command had no query waiting here; a claim that
-   * arrives then predates this offer.
+   * Whether the blocked command (such as `BLPOP`) was notified that this element is reserved for it. False if it had no
+   * request waiting at this master. A pop that then arrives from that command was sent before this reservation was
+   * made.
    */
   readonly isSent: boolean
   /**
-   * Set if the element is offered again because the command came too late for the first offer. Returns whether the log
-   * entry with the new offer is still uncommitted. The offer does not expire before that entry is committed.
+   * Set if an element is offered to a blocked command (such as `BLPOP`) again, because its pop arrived after the first
+   * offer had expired. Returns whether the log entry with the new offer is still uncommitted. The offer does not expire
+   * before that entry is committed.
    */
   readonly isUncommitted?: () => boolean
   untilMs: number
   /**
-   * The write (a pop) with which the blocked command takes the offered element. Undefined until that write has arrived.
+   * The write with which a blocked command, such as `BLPOP`, pops the element that was reserved for it. Undefined until
+   * that write has arrived.
    */
   claim: PendingWrite | undefined
 }
 
-/** The elements available at a wait queue's key. */
+/** The elements that a key currently has available for the commands that are blocked on it (`queue`). */
 interface KeySupply {
   readonly queue: WaitQueue
   readonly entry: NonNullable<ReturnType<Keyspace['peek']>>
-  /** The number of elements that are not offered yet. */
+  /** How many of the key's elements have not yet been offered to a blocked command (such as `BLPOP`). */
   left: number
 }
 
@@ -100,8 +110,8 @@ function writtenNames({ operation }: PendingWrite): string[] {
 }
 
 /**
- * Orders blocked commands: by ticket if they come from the same node, otherwise by arrival time here. That needs no
- * synchronized clocks, but is only accurate to within the network delay.
+ * Orders blocked commands such as `BLPOP`: by their sequence number (`ticket`) if they come from the same node,
+ * otherwise by arrival time here. That needs no synchronized clocks, but is only accurate to within the network delay.
  */
 const isBefore = (left: Waiter, right: Waiter): boolean =>
   left.query.peer === right.query.peer ? left.query.ticket < right.query.ticket : left.arrivedMs <= right.arrivedMs
@@ -109,7 +119,10 @@ const isBefore = (left: Waiter, right: Waiter): boolean =>
 const suits = ({ query }: Waiter, { entry }: KeySupply): boolean =>
   typeOfTag(query.typeTag) === entry.type && entry.revision > (query.after ?? 0)
 
-/** The commands that these keys may be able to serve, ordered so that none overtakes an earlier one. */
+/**
+ * The blocked commands that the keys in `supplies` may have elements for, ordered so that no command overtakes one that
+ * blocked earlier.
+ */
 function orderCandidates(supplies: readonly KeySupply[]): Waiter[] {
   const total = supplies.reduce((sum, { left }) => sum + left, 0)
   const found = new Set<Waiter>()
@@ -131,9 +144,14 @@ function orderCandidates(supplies: readonly KeySupply[]): Waiter[] {
  * of this is replicated, and none of it decides a result: it only says when a command is tried.
  */
 export class BlockedCommandTable {
-  /** A lower bound on the time at which the next wait or offer expires. */
+  /**
+   * A lower bound on the next time at which a blocked command's wait expires, or the reservation of an element for such
+   * a command (an offer).
+   */
   nextDeadlineMs = Infinity
-  /** The programs that were postponed so that blocked commands can take their elements first. */
+  /**
+   * The Redis commands that were postponed so that blocked commands, such as `BLPOP`, can take their elements first.
+   */
   readonly deferred = new WeakSet<PendingWrite>()
   /**
    * The plain writes and transactions that were postponed so that a blocked command can take its element first, each
@@ -142,18 +160,27 @@ export class BlockedCommandTable {
   readonly #delayed = new WeakMap<PendingWrite, Offer>()
   readonly #waiters = new Map<string, Waiter>()
   readonly #queues = new Map<string, WaitQueue>()
-  /** The open offers of elements to blocked commands, oldest first. */
+  /**
+   * The pending offers, oldest first. An offer tells a blocked command such as `BLPOP` that its key now has an element
+   * for it.
+   */
   readonly #offers = new Map<string, Offer>()
-  /** The wait queues whose keys may have elements to offer. */
+  /** The queues of blocked commands (such as `BLPOP`) whose key may now have an element for one of those commands. */
   readonly #due = new Set<WaitQueue>()
-  /** For each program with which a blocked command takes an element, the offer that it has claimed. */
+  /**
+   * For each pop request of a woken blocked command (such as `BLPOP`), the reservation of an element (offer) that it
+   * uses.
+   */
   readonly #claimed = new WeakMap<PendingWrite, Offer>()
 
   get count(): number {
     return this.#waiters.size + this.#offers.size
   }
 
-  /** Ends a blocked command's previous wait, and any offer of an element that it has not claimed yet. */
+  /**
+   * Ends the earlier wait of a blocked command, such as `BLPOP`. Also releases any element that was reserved for the
+   * command, unless its pop has already arrived.
+   */
   withdraw({ peer, ticket }: WaitQuery): void {
     const name = ticketOf(peer, ticket)
     const waiter = this.#waiters.get(name)
@@ -168,8 +195,8 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Keeps the queue position of a blocked command that did not find its offered element: an earlier command took
-   * several elements, or the key was deleted.
+   * Called when a blocked command (such as `BLPOP`) was told that an element is available, but its pop (`claim`) found
+   * none: an earlier command took several elements, or the key was deleted. The command keeps its queue position.
    */
   foundNothing(claim: PendingWrite): void {
     const waiter = this.#claimed.get(claim)?.waiter
@@ -215,16 +242,17 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Whether a blocked command claimed its element while the offer was still open, so that no push has come between
-   * offer and claim.
+   * Whether the pop (`claim`) of a blocked command, such as `BLPOP`, arrived while its element was still reserved for
+   * it. If so, no push has come between the reservation and the pop.
    */
   isTimely(claim: PendingWrite): boolean {
     return this.#claimed.get(claim)?.isSent === true
   }
 
   /**
-   * Offers an element again to a blocked command whose pop (`claim`) arrived after its offer had ended. The command
-   * learns of the new offer from that pop's output.
+   * When an element is available for a blocked command such as `BLPOP`, it is offered for a limited time, in which the
+   * command has to send its pop (`claim`). This opens a new offer for a command whose pop arrived too late. The command
+   * learns of it from that pop's response.
    */
   renewOffer(claim: PendingWrite, ticket: number, isUncommitted: () => boolean, nowMs: number): void {
     this.#openOffer(ticketOf(claim.peer, ticket), {
@@ -243,7 +271,10 @@ export class BlockedCommandTable {
     this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
   }
 
-  /** The buckets whose programs have to wait until a blocked command has claimed the element offered to it. */
+  /**
+   * The buckets in which a blocking command, such as `BLPOP`, has been offered an element but has not claimed it yet.
+   * Other Redis commands on these buckets have to wait until it does.
+   */
   get heldBuckets(): ReadonlySet<Bucket> {
     const held = new Set<Bucket>()
     for (const { bucket, claim } of this.#offers.values()) if (claim === undefined) held.add(bucket)
@@ -251,7 +282,9 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Whether there are offers for `takeClaims` to close or, if `mayOffer` is set, wait queues for `offer` to check.
+   * A master offers a new element to a blocked command such as `BLPOP`, which then claims it with a write. Returns
+   * whether there are such offers for `takeClaims` to end or, if `mayOffer` is set, keys that may have new elements to
+   * offer.
    * @param held buckets to ignore, because they still wait for a blocked command's claim (`heldBuckets`)
    */
   isDue(held: ReadonlySet<Bucket>, mayOffer: boolean): boolean {
@@ -261,8 +294,9 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Closes the offers of elements to blocked commands, except in the `held` buckets.
-   * @returns the programs that have arrived to take those elements, in the order of the offers
+   * A master offers a new element to a blocked command such as `BLPOP`, which then claims it with a write. This method
+   * ends all such offers, except in the `held` buckets.
+   * @returns the claims that have arrived, in the order of the offers
    */
   takeClaims(held: ReadonlySet<Bucket>): PendingWrite[] {
     const claims: PendingWrite[] = []
@@ -280,8 +314,8 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Whether a plain write or a transaction has to wait because it writes a key whose element is offered to a blocked
-   * command. It waits until that offer ends, but not for later offers.
+   * Whether a plain write or a transaction has to wait because it writes a key in which an element is reserved for a
+   * blocked command, such as `BLPOP`. It waits until that reservation (offer) ends, but not for later ones.
    */
   delays(work: PendingWrite): boolean {
     if (this.#offers.size === 0) return false
@@ -296,7 +330,7 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Notes that a program has changed a key.
+   * Notes that a Redis command has changed a key, so that commands blocked on it (such as `BLPOP`) are checked again.
    * @returns whether commands are blocked on the key, and were not already due to be checked
    */
   changed(database: number, key: Uint8Array): boolean {
@@ -307,9 +341,10 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Wakes the blocked commands whose keys now have elements, except in buckets for which `isSkipped` is true.
-   * @param keyspaceOf the state after all programs so far. If it cannot be read, the commands get the error when they
-   * run
+   * Wakes the blocked commands (such as `BLPOP`) whose keys now have elements, and reserves an element for each.
+   * Buckets for which `isSkipped` is true are left out.
+   * @param keyspaceOf the keys after all Redis commands so far. If they cannot be read, the blocked commands get the
+   * error when they run
    */
   offer(
     keyspaceOf: (bucket: Bucket, database: number) => Keyspace,
@@ -339,8 +374,8 @@ export class BlockedCommandTable {
    * waits on several keys pops from the first non-empty one.
    */
   #serve(supplies: ReadonlyMap<WaitQueue, KeySupply>, nowMs: number): void {
-    // The buckets whose next blocked command has yet to resend its wait query. Later commands must wait, or they would
-    // overtake it.
+    // The buckets in which the blocked command that is next in line has no request waiting at this master, and has yet
+    // to resend it. Later commands must wait, or they would overtake it.
     const paused = new Set<Bucket>()
     for (const waiter of orderCandidates([...supplies.values()])) {
       const supply = waiter.queues
@@ -368,10 +403,10 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Ends the waits of blocked commands, and the offers of elements to them, that have timed out. A process that misses
-   * an offer may be frozen or gone. So all its blocked commands must resend their wait queries: otherwise the process
-   * would stall the bucket once per command. Commands from a newer process of the same node keep waiting, so that later
-   * commands do not overtake them.
+   * Times out blocked commands (such as `BLPOP`), and offers of an element that a blocked command has not taken in
+   * time. A node process that misses an offer may be frozen or gone. So all its blocked commands must register again;
+   * otherwise each of them would stall the bucket for another timeout. Commands from a newer process of the same node
+   * keep waiting, so that later commands do not overtake them.
    * @param timedOut has to settle the request
    */
   expire(nowMs: number, timedOut: (work: PendingRead) => void): void {
@@ -401,7 +436,10 @@ export class BlockedCommandTable {
     this.nextDeadlineMs = nextMs
   }
 
-  /** Rejects all waiters in the selected buckets, and their claims, with this result. */
+  /**
+   * Ends all blocked commands in the buckets that `isRejected` selects, with `response`. Pending requests to pop an
+   * element that was offered to such a command (claims) get the same response.
+   */
   reject(isRejected: (bucket: Bucket) => boolean, response: RequestResult): void {
     for (const waiter of this.#waiters.values()) if (isRejected(waiter.bucket)) this.#end(waiter, response)
     for (const [name, { bucket, claim }] of this.#offers) {
@@ -423,7 +461,10 @@ export class BlockedCommandTable {
     if (response !== undefined) waiter.work?.settle(response)
   }
 
-  /** Closes an offer. Its element may still be there for the next command. */
+  /**
+   * Ends an offer: the reservation of an element for a blocked command, such as `BLPOP`. The element may still be
+   * there, so the next waiting command is considered.
+   */
   #endOffer(name: string): void {
     const offer = this.#offers.get(name)
     const queue = offer?.queue && this.#queues.get(offer.queue.name)

@@ -21,8 +21,8 @@ import type { KvMachine } from '../state-machine/kv-machine.js'
 const UNFINISHED_PREFIX = 'gokeydb:unfinished:'
 
 /**
- * The temporary key, in this bucket, of a partly imported collection. It depends on the idempotency slot, so that the
- * parts of two imports never mix.
+ * The temporary key, in the same bucket, under which a collection is built while its parts are imported. The name
+ * includes a hash of the importing client's deduplication id (`slot`), so that the parts of two imports never mix.
  */
 function unfinishedName({ bucket, database }: Program, { slot }: Block, key: Uint8Array): ByteString {
   const both = Buffer.concat([slot, key])
@@ -40,7 +40,7 @@ const rejectionResult = ({ keyIndex, isTooLarge, reason }: BlockRejection, revis
 })
 
 /**
- * Executes a program's block (a bulk write of collections), unless its idempotency slot or its deadline forbids that.
+ * Executes a bulk write of Redis collections (a block), unless it is a duplicate or its deadline has passed.
  * @param state its `revision` is the partition's newest revision
  * @throws as `runProgram` does
  */
@@ -66,8 +66,8 @@ export function runBlock(
   if (state.freeSpace !== 'ample') return { output: 'disk-full' }
   const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
   const { hasAdded, hasRemoved } = keys.stepCost
-  // Store the result in the request's idempotency slot even if the block is rejected. Otherwise a late duplicate could
-  // succeed while the client resends the elements.
+  // Store the result under the request's idempotency key (slot) even if this block (bulk write) is rejected. Otherwise
+  // a late duplicate of it could succeed while the client resends the same collection elements.
   const result: StoreResult =
     'reason' in done
       ? rejectionResult(done, revision)

@@ -1,6 +1,6 @@
 import type { LogIndex, PeerId } from '../../../base/index.js'
 
-/** The properties of a replica that show whether its log is committed. */
+/** The properties of a replica that show whether it is the master, and whether its Raft log has uncommitted entries. */
 export interface WrittenLog {
   readonly isMaster: boolean
   readonly group: { readonly commitIndex: LogIndex; readonly lastIndex: LogIndex }
@@ -12,8 +12,8 @@ export interface WrittenLog {
  */
 const WRITES_MIN = 3
 /**
- * The next batch begins when this share of the expected writes has arrived. The rest may never come, because some
- * clients pause or have finished.
+ * Client writes are held back so that they can be logged as one batch. The wait ends once this fraction of the expected
+ * number of writes has arrived. The rest may never come, because some clients pause or have finished.
  */
 const EXPECTED_SHARE = 0.9
 /**
@@ -36,11 +36,11 @@ const FLUSH_WAIT_MS_MAX = 100
 export class CommitDelay {
   readonly #delayMsMax: number
   /**
-   * The replicas whose logs have uncommitted writes of the newest batch, and the index of the last such entry in each
-   * log.
+   * The replicas whose logs have uncommitted entries from the last batch of client writes, and the index of the last
+   * such entry in each log.
    */
   #uncommitted: Array<{ readonly replica: WrittenLog; readonly index: LogIndex }> = []
-  /** Number of writes in the newest batch. */
+  /** The number of client writes in the batch that was proposed last. */
   #batchSize = 0
   /**
    * Number of writes expected for the next batch: one from each client of the newest batch, and the writes that were
@@ -57,7 +57,10 @@ export class CommitDelay {
    */
   #flushWaitEndsMs = Infinity
 
-  /** The number of waiting writes that their origin nodes have already batched, and the set of those nodes. */
+  /**
+   * `#batchedCount`: how many of the waiting writes were already batched by the nodes that received them from clients.
+   * `#batchOrigins`: those nodes.
+   */
   #batchedCount = 0
   readonly #batchOrigins = new Set<PeerId>()
 
@@ -125,8 +128,8 @@ export class CommitDelay {
   }
 
   /**
-   * Writes of the newest batch were appended to this replica's log. The last entry of the log contains the last of
-   * these writes.
+   * To be called right after writes of the current batch were appended to this replica's log. Records the log's last
+   * index, to detect when those writes are committed.
    */
   proposed(replica: WrittenLog): void {
     this.#uncommitted.push({ replica, index: replica.group.lastIndex })

@@ -2,9 +2,9 @@ import { failed } from './pending-request.js'
 import type { PendingRead, QueueServices } from './pending-request.js'
 
 /**
- * Holds linearizable reads that found a key which has expired by the clock, but not yet by the log. Returning "missing"
- * would be wrong: after a failover to a master with a slower clock, the key would be back. So the master logs its time
- * first, once for all waiting reads, and then the reads are retried.
+ * Delays linearizable reads that found a key which has expired by the master's clock, but not yet by the last timestamp
+ * in the Raft log. Returning "missing" would be wrong: after a failover to a master with a slower clock, the key would
+ * be back. So the master first appends its time to the log, once for all waiting reads, and then the reads are retried.
  */
 export class ExpiryReadBarrier {
   readonly #services: QueueServices
@@ -23,8 +23,9 @@ export class ExpiryReadBarrier {
   }
 
   /**
-   * Logs the master's time. An entry in flight may have an earlier time than a new read needs, so that read waits for
-   * the next entry.
+   * Appends a log entry with the master's current time, so that the waiting reads can tell which keys have expired. One
+   * such entry is in flight at a time. A read that arrives meanwhile waits for the next one, because the entry in
+   * flight may have too early a time.
    */
   #log(): void {
     const reads = this.#waiting

@@ -6,7 +6,10 @@ import { fitsReserve, limitWithin } from '../../../ports/index.js'
 import type { Holder } from '../../../ports/index.js'
 
 const LIMIT_BYTES = limitWithin(IDEMPOTENCY_BYTES_MAX)
-/** Upper bounds, in bytes, for an idempotency record without results, and for each result without its value. */
+/**
+ * An idempotency record stores a write's results, for retries. `RECORD_BYTES` is an upper bound on its size without the
+ * results. `RESULT_BYTES` is one on each result, excluding the value that it returns.
+ */
 const RECORD_BYTES = 400
 const RESULT_BYTES = 24
 
@@ -17,14 +20,15 @@ const RESULT_BYTES = 24
 export const clientNumberOf = ({ name, isAdmin }: Holder): number => 2 * crc32(Buffer.from(name)) + (isAdmin ? 1 : 0)
 
 /**
- * Reserves the last part of a partition's space for idempotency records for clients that use little of it, like a
- * `ResourceBudget`. Records do not name their client, so the master counts each client's use of the reserve itself. A
- * new master starts counting at 0.
+ * A partition has limited space for the records that deduplicate retried writes. This class reserves the last part of
+ * that space for clients that use little of it, so that one client cannot lock out the others (like `ResourceBudget`).
+ * Records do not name their client, so the master counts each client's use of the reserve itself. A new master starts
+ * counting at 0.
  */
 export class IdempotencyReserve {
   /**
-   * Reserve bytes used by each client, in the current period of `IDEMPOTENCY_MS` and in the one before. Older
-   * idempotency records have expired.
+   * How many bytes of the reserve (the last part of the space for idempotency records) each client has used, in the
+   * current period of `IDEMPOTENCY_MS` and, in the next field, in the one before. Older records have expired.
    */
   #taken = new Map<number, number>()
   #takenBefore = new Map<number, number>()
@@ -34,7 +38,8 @@ export class IdempotencyReserve {
   #proposedBytes = 0
 
   /**
-   * Whether the client may add an idempotency record for this transaction. If so, the record is counted.
+   * Whether there is room for this client to store a transaction's result under its idempotency key (an idempotency
+   * record). If so, the record's size is counted.
    * @param storedValueBytes the size of the stored values that the transaction returns
    * @param log its `storedBytes` is the size of all idempotency records as of `appliedIndex`
    */

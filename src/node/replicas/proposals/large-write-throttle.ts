@@ -4,9 +4,9 @@ import type { MemoryGauge } from '../../../ports/index.js'
 /** Values of up to this many bytes are never rejected for lack of memory. */
 const SMALL_BYTES = 16 * 1024
 /**
- * While memory is short, larger values are admitted at this rate. Rejecting them all could keep memory short, because a
- * Raft log is only compacted after a write to its partition. Besides, a node may be short of memory for reasons that
- * have nothing to do with writes.
+ * While memory is short, writes of values larger than `SMALL_BYTES` are admitted at this rate. Rejecting them all could
+ * keep memory short, because a Raft log is only compacted after a write to its partition. Besides, a node may be short
+ * of memory for reasons that have nothing to do with writes.
  */
 const SHORT_BYTES_PER_SECOND = 1000 * 1024
 

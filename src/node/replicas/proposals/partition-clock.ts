@@ -3,29 +3,33 @@ import type { CommandEntry } from '../../../../protocols/kv/index.js'
 import type { TimeEstimate } from '../../../ports/index.js'
 
 /**
- * The reference point from which `PartitionClock` runs at half speed: a logged time, and the monotonic time at which
- * this node saw it.
+ * A partition's clock (`PartitionClock`) runs at half speed while it is ahead of the cluster's time. This is the point
+ * from which it does so: a timestamp from the Raft log, and the monotonic time at which this node saw it.
  */
 interface Anchor {
   readonly loggedMs: number
   readonly atMs: number
 }
 
-/** The fields with which a log entry carries the time. */
+/**
+ * The timestamp fields of a Raft log entry: the partition's time, and how far that is ahead of the master's estimate of
+ * the real time.
+ */
 export type Stamp = Pick<CommandEntry, 'timeMs' | 'aheadMs'>
 
 const slowMs = ({ loggedMs, atMs }: Anchor, nowMs: number): number => loggedMs + Math.floor((nowMs - atMs) / 2)
 
 /**
- * The time that a partition's master logs. Normally that is the node's estimate. If the log is ahead of the estimate,
- * because clocks were set back, the time continues at half speed until the estimate has caught up. If it stood still
- * instead, no lock would expire for as long as the clocks were wrong.
+ * Provides the timestamps that a partition's master writes into log entries. Normally they are the node's estimate of
+ * the current time. If the log's last timestamp is ahead of the estimate, because clocks were set back, time continues
+ * from there at half speed until the estimate has caught up. If it stood still instead, no lock would expire for as
+ * long as the clocks were wrong.
  */
 export class PartitionClock {
   readonly #estimate: TimeEstimate
   /**
-   * The reference point from which the clock runs at half speed. Undefined unless the logged time is ahead of the
-   * node's estimate.
+   * If the log's latest timestamp is ahead of this node's time, the partition's clock runs at half speed until the
+   * node's time catches up. This is the point at which it slowed down. Undefined while it runs at normal speed.
    */
   #anchor: Anchor | undefined
 
@@ -33,29 +37,35 @@ export class PartitionClock {
     this.#estimate = estimate
   }
 
-  /** Whether the clock, when last read, was running at half speed to let the node's time catch up with the log's. */
+  /**
+   * Whether the partition's clock, when last read, was running at half speed. It does so while the time in the Raft log
+   * is ahead of this node's time, until the node's time has caught up.
+   */
   get isSlow(): boolean {
     return this.#anchor !== undefined
   }
 
   /**
-   * Ends the half-speed mode that a master uses while the logged time is ahead of the node's estimate. The next master
-   * starts its own half-speed clock later, so this one would be ahead of it, and would expire keys early.
+   * Called when this replica stops being master. If the clock was running at half speed, to let the node's time catch
+   * up with the time in the log, this ends that mode. Otherwise the clock would be ahead of the next master's, which
+   * starts later from the logged time, and would expire keys early.
    */
   mastershipLost(): void {
     this.#anchor = undefined
   }
 
   /**
-   * The time at a slave, as Unix time in ms: the estimate, or the logged time if that is ahead or there is no estimate.
+   * The partition's current time as a slave sees it, as Unix time in ms. It is this node's estimate of the cluster's
+   * time, or `loggedMs`, the partition's time according to its Raft log, if that is later or there is no estimate.
    */
   slaveTimeMs(loggedMs: number, nowMs: number): number {
     return this.#estimate.isKnown ? Math.max(loggedMs, this.#estimate.timeMs(nowMs)) : loggedMs
   }
 
   /**
-   * The time at the master, as Unix time in ms, or undefined while the node has no estimate that can be relied on.
-   * @param loggedMs the partition's logged time
+   * The partition's current time as its master computes it, as Unix time in ms. Undefined while the node has no
+   * reliable estimate of the cluster's time.
+   * @param loggedMs the latest time recorded in the partition's Raft log
    * @param nowMs the monotonic time
    */
   timeMs(loggedMs: number, nowMs: number): number | undefined {
@@ -65,8 +75,9 @@ export class PartitionClock {
       this.#anchor = undefined
       return estimateMs
     }
-    // Restart the half-speed clock from the logged time only if that is ahead of it. Restarting on every commit would
-    // set the clock back by the commit's latency.
+    // The time in the Raft log is ahead of this node's time, so the partition's clock runs at half speed until this
+    // node catches up. Restart that slow clock from the log's time only if the log's time is ahead of it. Restarting on
+    // every commit would set the clock back by the commit's latency.
     if (this.#anchor === undefined || loggedMs > slowMs(this.#anchor, nowMs)) this.#anchor = { loggedMs, atMs: nowMs }
     return Math.min(TIME_MS_MAX, slowMs(this.#anchor, nowMs))
   }

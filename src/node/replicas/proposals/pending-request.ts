@@ -50,13 +50,19 @@ export interface PendingWrite {
   /** The lowest sequence number among the writes of `peer` that were unfinished when `peer` sent this one. */
   readonly floor: number
   readonly operation: LoggedWrite
-  /** When `peer` accepted the write, as Unix time in ms. See `Command.beganMs`. */
+  /**
+   * When the node that received the write from the client (`peer`) accepted it, as Unix time in ms. See
+   * `Command.beganMs`.
+   */
   readonly beganMs?: number | undefined
-  /** The epoch of the map by which `peer` has checked the client's permissions. */
+  /** The version (epoch) of the cluster map that the client's node (`peer`) used to check the client's permissions. */
   readonly epoch: number
   /** A number that identifies the client across nodes (`clientNumberOf`). Only for a write with an idempotency key. */
   readonly client?: number | undefined
-  /** Whether `peer` has routed the write in a batch (`RoutingBatcher`). */
+  /**
+   * Whether the node that received the write from the client (`peer`) sent it on in a batch with other requests
+   * (`RoutingBatcher`).
+   */
   readonly isBatched?: boolean | undefined
   readonly deadlineMs: number
   settle(result: RequestResult): void
@@ -75,7 +81,10 @@ export interface PendingRead {
   /** The key of a plain get. Not used if there is a `query`. */
   readonly key: Uint8Array
   readonly query?: Query | undefined
-  /** If defined, called instead of `settle` once the read index is applied, to read directly from the replica. */
+  /**
+   * If defined, this is called instead of `settle` once the replica has applied its log up to the Raft read index. The
+   * request then reads its keys from the replica itself.
+   */
   readKeys?(replica: ReadableReplica): void
   /**
    * Whether the master has already committed a timestamp for this read, to settle which keys have expired
@@ -108,9 +117,9 @@ export function notMaster(master: MemberId | undefined): RequestResult {
 export const MOVED = 'the key has moved to another partition, or is about to move'
 
 /**
- * Handles a request whose key cannot be read from the disk. The request waits for the repair of a single record. After
- * any other failure the replica needs a resync.
- * @param again retries the request, in a later turn
+ * Handles a request whose key cannot be read from the disk. If only one record is unreadable, the request waits until
+ * that record is repaired. After any other disk failure the request fails, and the replica needs a resync.
+ * @param again retries the request, in a later event loop turn
  * @throws `error` itself, unless it comes from the disk or from a damaged record
  */
 export function awaitRepair(
@@ -154,15 +163,15 @@ export interface QueueServices {
   readonly programHost: Host
   /** The cluster version in this node's map. */
   readonly clusterVersion: number
-  /** The monotonic time of this turn. */
+  /** The monotonic time of the current iteration of the node's main loop, in ms. */
   readonly nowMs: number
-  /** The epoch of the last revocation in this node's map, or 0. */
+  /** The epoch (version) of the cluster map in which access was last revoked, according to this node's map, or 0. */
   readonly revokedEpoch: number
   /**
    * Makes the bucket's master append a log entry with its current time. `done` gets undefined once the entry is
    * committed, or else the reason why it was not.
    */
   logTime(bucket: Bucket, deadlineMs: number, done: (error: string | undefined) => void): void
-  /** Serves a read that has a `query` instead of a plain key. See `QueryExecutor.respond`. */
+  /** Serves a read that has a `query`, such as a scan, instead of a single key. See `QueryExecutor.respond`. */
   serveQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
 }

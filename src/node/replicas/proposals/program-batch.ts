@@ -18,7 +18,10 @@ import type { PendingWrite, QueueServices } from './pending-request.js'
 import { ProgramStateReader } from './program-state-reader.js'
 import type { BlockedCommandTable } from './blocked-command-table.js'
 
-/** No further program runs once a program batch has this many programs, or logs this many bytes. */
+/**
+ * The limits of one log entry's batch of programs (sequences of Redis commands). No further program is added once the
+ * batch has `count` programs, or `bytes` bytes to log.
+ */
 const BATCH_MAX = { count: 1024, bytes: 512 * 1024 } as const
 /**
  * An upper bound on the bytes that a program adds to its log entry besides its changes and output. The worst case is a
@@ -34,7 +37,10 @@ export class UnknownTimeError extends Error {
   override readonly name = 'UnknownTimeError'
 }
 
-/** Whether a program has thrown because it lacks a record or the time, and not because of a bug. */
+/**
+ * Whether running Redis commands has thrown `error` because a record could not be read or the current time is unknown,
+ * and not because of a bug.
+ */
 export const isMissingInput = (error: unknown): boolean =>
   error instanceof DiskError || error instanceof DecodeError || error instanceof UnknownTimeError
 
@@ -55,14 +61,18 @@ const isCleanup = ({ collectCount, received }: Program): boolean => collectCount
 const slotText = (bucket: Bucket, slot: Uint8Array): string => `${bucket} ${keyText(slot)}`
 
 /**
- * Programs that run one after the other on a state that has applied its whole log, and become the next entry of that
- * log. Raft's log matching then ensures that each replica applies their effects to the state that they saw.
+ * Programs (sequences of Redis commands) that the master runs one after the other, and whose changes become the next
+ * Raft log entry. They run only when the whole log is applied. Raft's log matching then ensures that every replica
+ * applies the changes to the same state that the programs saw.
  */
 export class ProgramBatch {
   readonly work = new WorkMeter()
   /** The blocking commands that ran in this batch and found no element to return. */
   readonly unserved = new Set<PendingWrite>()
-  /** Blocking commands that found an element but may not take it, because it is not currently offered to them. */
+  /**
+   * Blocking commands (such as `BLPOP`) that found an element but may not pop it, because the master has no element
+   * reserved for them now, for example because the reservation has expired.
+   */
   readonly lateClaims = new Set<PendingWrite>()
   readonly #waiters: BlockedCommandTable
   readonly #machine: KvMachine
@@ -72,14 +82,14 @@ export class ProgramBatch {
   readonly #moment: ProgramClock
   readonly #keyspaces = new Map<number, Keyspace>()
   readonly #executed: ExecutedProgram[] = []
-  /** The sequence numbers of the programs that have run, by origin. */
+  /** The sequence numbers of the Redis requests (programs) that have run in this batch, by the node that sent them. */
   readonly #origins = new Map<PeerId, { readonly generation: Generation; readonly sequences: Set<number> }>()
   /** The idempotency keys of the bulk writes (blocks) in this batch. The state machine has no records for them yet. */
   readonly #slots = new Set<string>()
   #revision: number
   #bytes = 0
 
-  /** @param stamp the time that the entry will carry */
+  /** @param stamp the timestamp of the Raft log entry that will hold this batch's changes */
   constructor(
     machine: KvMachine,
     services: Pick<QueueServices, 'programHost' | 'clusterVersion'>,
@@ -111,8 +121,8 @@ export class ProgramBatch {
   }
 
   /**
-   * Whether the request has to wait until this program batch is applied: it is a retry of a request in the batch, or
-   * the batch has requests from another process generation of the same node.
+   * Whether a write has to wait until this batch of Redis commands is applied. It must if it is a retry of a request in
+   * the batch, or if the batch has requests from an earlier or later process of the same node.
    */
   collidesWith({ peer, generation, sequence, bucket, operation }: PendingWrite): boolean {
     const block = operation.op === 'program' ? operation.program.block : undefined
@@ -121,7 +131,10 @@ export class ProgramBatch {
     return origin !== undefined && (origin.generation !== generation || origin.sequences.has(sequence))
   }
 
-  /** Returns the keys of one bucket and database, including the changes of the programs that have run in this batch. */
+  /**
+   * Returns a `Keyspace`: a view of the keys of one bucket and database, including the changes made by earlier commands
+   * in this batch.
+   */
   readonly keyspaceOf = (bucket: Bucket, database: number): Keyspace => {
     const id = database * BUCKET_COUNT + bucket
     let keys = this.#keyspaces.get(id)
@@ -173,8 +186,9 @@ export class ProgramBatch {
       this.#waiters.deferred.add(work)
       return 'deferred'
     }
-    // While the state must shrink, only removals, cleanups and bulk writes (blocks) that write nothing may run. Such a
-    // block could be a retry, which must get its original result.
+    // While the partition's state must shrink (`mustShrink`), the only programs that may run are removals, cleanups,
+    // and bulk writes (blocks) that turn out to write nothing. Such a bulk write could be a retry, which must get its
+    // original result.
     const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
     if (outcome === 'disk-full' || (mustShrink && !isExempt)) {
       keys.undoProgram()
@@ -204,8 +218,8 @@ export class ProgramBatch {
   }
 
   /**
-   * Whether a program may be deferred until blocked commands have run. That is allowed only once, so that constant
-   * pushes cannot starve the program.
+   * Whether a program (sequence of Redis commands) may be deferred, so that blocked commands such as `BLPOP` run first.
+   * That is allowed only once, so that a constant flow of list pushes cannot starve the program.
    */
   #mayDefer(work: PendingWrite, { ticket }: Program): boolean {
     return this.#waiters.count > 0 && ticket === undefined && !this.#waiters.deferred.has(work)

@@ -24,7 +24,8 @@ const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
  */
 const GATHER_MS = 300
 /**
- * Blocked commands can wake each other in an endless chain. So a program is postponed for at most this many of them.
+ * A program (a sequence of Redis commands) is postponed while blocked commands such as `BLMOVE` are served, but at most
+ * this many times, because blocked commands can wake each other in an endless chain.
  */
 const CHAIN_LENGTH_MAX = 8
 /**
@@ -37,12 +38,17 @@ const NO_BUCKETS: ReadonlySet<Bucket> = new Set()
 const isUnreadable = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError
 const programOf = ({ operation }: PendingWrite): Program => (operation as { readonly program: Program }).program
 
-/** The proposal path that programs share with the other writes of their partition. `WriteProposer` implements it. */
+/**
+ * What programs (sequences of Redis commands) need to get into their partition's Raft log. They share it with the
+ * partition's other writes. `WriteProposer` implements it.
+ */
 export interface ProgramProposer {
   readonly admission: WriteAdmission
   readonly proposed: ProposalTracker
   keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void
-  /** Records that the newest log entry carries a timestamp. */
+  /**
+   * Called after an entry with a timestamp was proposed. Later entries then get timestamps too, until it is applied.
+   */
   timeLogged(): void
 }
 
@@ -52,7 +58,8 @@ export interface ProgramLimits extends WriteLimits {
 }
 
 /**
- * The programs and blocked commands that wait at one partition's master (`src/node/replicas/DESIGN.md`, "Programs").
+ * The Redis commands that wait at one partition's master: programs (sequences of commands) that have not run yet, and
+ * blocked commands such as `BLPOP` (`src/node/replicas/DESIGN.md`, "Programs").
  */
 export class ProgramQueue {
   readonly #queue: ProposingQueue
@@ -60,16 +67,20 @@ export class ProgramQueue {
   readonly #proposer: ProgramProposer
   readonly #waiters = new BlockedCommandTable()
   #programs: PendingWrite[] = []
-  /** How often each program has been postponed for blocked commands that wake each other (see `CHAIN_LENGTH_MAX`). */
+  /**
+   * How often each request with Redis commands has been postponed so that blocked commands, such as `BLMOVE`, run
+   * first. Limited to `CHAIN_LENGTH_MAX`, because blocked commands can wake each other endlessly.
+   */
   readonly #chainLengths = new WeakMap<PendingWrite, number>()
   /**
-   * The term and `sliceVersion` under which the blocked commands were accepted. None is woken before `gathersUntilMs`,
-   * since more may still arrive from the previous master.
+   * The Raft term and the version of the partition's bucket range (`sliceVersion`) under which the blocked commands
+   * (such as `BLPOP`) were accepted. None of them is woken before `gathersUntilMs`, since more may still arrive from
+   * the previous master.
    */
   #mastership = { term: -1, sliceVersion: -1, gathersUntilMs: 0 }
   /**
-   * The partition's smallest size since the disks' reserve of free space was used up. Infinity while there is a
-   * reserve.
+   * The smallest size in bytes that the partition has had since disk space ran out, including the reserve that is kept
+   * for deletions. Infinity while some of that reserve is left.
    */
   #leastSizeBytes = Infinity
 
@@ -90,7 +101,9 @@ export class ProgramQueue {
     return serves && group.appliedIndex === group.lastIndex
   }
 
-  /** The earliest deadline of a program or blocked command here, or Infinity. */
+  /**
+   * The earliest time at which a queued Redis command, or a blocked one such as `BLPOP`, needs attention, or Infinity.
+   */
   get nextDeadlineMs(): number {
     if (this.count === 0) return Infinity
     const { nowMs } = this.#limits.services
@@ -100,7 +113,10 @@ export class ProgramQueue {
     return Math.min(this.#waiters.nextDeadlineMs, ...later)
   }
 
-  /** About how many programs the next program batch would run; at least 1 if it has anything to do. */
+  /**
+   * About how many of the queued programs (batches of Redis commands) the master would execute if it ran them now. At
+   * least 1 if it has any work to do for this queue.
+   */
   get dueCount(): number {
     if (this.count === 0) return 0
     const { nowMs } = this.#limits.services
@@ -118,14 +134,17 @@ export class ProgramQueue {
   }
 
   /**
-   * Whether a write has to wait because an element of its key is offered to a blocked command. See
-   * `BlockedCommandTable.delays`.
+   * Whether a write has to wait because a blocked command, such as `BLPOP`, was woken to take an element from the same
+   * key and has not done so yet. See `BlockedCommandTable.delays`.
    */
   delays(work: PendingWrite): boolean {
     return this.#waiters.delays(work)
   }
 
-  /** Registers a blocking command (such as `BLPOP`), and settles `work` once the command should be tried. */
+  /**
+   * Registers a blocking command (such as `BLPOP`) that waits for the keys in `query`. Completes the pending request
+   * `work` once the command should be retried.
+   */
   wait(work: PendingRead, query: WaitQuery, nowMs: number): void {
     const { replica, machine } = this.#queue
     if (!replica.isMaster) return work.settle(notMaster(replica.master))
@@ -137,9 +156,10 @@ export class ProgramQueue {
   }
 
   /**
-   * Whether a blocking command can run at once: a key has the wrong type (an error), or has data for a read-only
-   * command. A command that pops must always queue until it is offered an element: if it ran at once and lost a race,
-   * later commands would be served while it is out of the queue.
+   * Whether a blocking command can run without waiting: a key has the wrong type (an error), or has data for a
+   * read-only command. A command that pops must always join the key's wait queue, until an element is reserved for it.
+   * If it ran at once and another client took the element first, later commands could overtake it before it has joined
+   * the queue.
    */
   #needsNoWait(bucket: Bucket, { database, keys, typeTag, after }: WaitQuery): boolean {
     try {
@@ -156,15 +176,16 @@ export class ProgramQueue {
   }
 
   /**
-   * Detects that this master has a new term or other buckets, and then rejects the blocked commands whose keys have
-   * moved. To be called about once a second, and before blocked commands are handled.
+   * Detects that this master's term or its partition's bucket range has changed. It then rejects the blocked commands
+   * (such as `BLPOP`) whose keys now belong to another partition. To be called about once a second, and before blocked
+   * commands are handled.
    */
   checkMastership(nowMs: number): void {
     const { replica, machine } = this.#queue
     const { term } = replica.group
-    // `#leastSizeBytes` is the baseline that limits growth while the disks' reserve of free space is used up. Reset it
-    // here once there is a reserve again: plain writes may fill the disks again before the next program batch could do
-    // so.
+    // While the disks' reserved space is used up, Redis commands may hardly grow the partition beyond
+    // `#leastSizeBytes`. Reset that baseline once reserved space is free again. Running a batch of commands resets it
+    // too, but plain writes may have filled the disks again before the next batch runs.
     if (this.#leastSizeBytes < Infinity && replica.group.hasReserve) this.#leastSizeBytes = Infinity
     if (!replica.isMaster || (term === this.#mastership.term && machine.sliceVersion === this.#mastership.sliceVersion))
       return
@@ -174,9 +195,9 @@ export class ProgramQueue {
   }
 
   /**
-   * Times out blocked commands, or rejects everything that waits if this replica is no longer the master. To be called
-   * in every turn in which something waits here.
-   * @param timedOut gets each blocked command whose wait is over, and has to settle it
+   * Times out blocking commands such as `BLPOP`, or rejects all waiting commands if this replica is no longer the
+   * master. To be called in every iteration of the node's main loop while any command waits in this queue.
+   * @param timedOut called for each blocking command that has timed out. It must complete the command
    */
   tick(nowMs: number, timedOut: (work: PendingRead) => void): void {
     const { replica } = this.#queue
@@ -185,7 +206,10 @@ export class ProgramQueue {
     this.#waiters.expire(nowMs, timedOut)
   }
 
-  /** Fails the programs whose deadline has passed. */
+  /**
+   * Fails the queued programs (sequences of Redis commands) whose deadline has passed. `callback` creates the failure
+   * response.
+   */
   expire(nowMs: number, callback: () => RequestResult): void {
     if (this.#programs.length === 0) return
     this.#programs = this.#programs.filter((work) => {
@@ -212,8 +236,8 @@ export class ProgramQueue {
     const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
     const claimed = new Set<Bucket>()
-    // The buckets with a chain of blocked commands: a woken command has moved its element to a key on which other
-    // commands are blocked.
+    // The buckets in which one blocking command may wake the next: a woken command (such as `BLMOVE`) has moved its
+    // element to a key on which other commands are blocked.
     const chained = new Set<Bucket>()
     this.#programs = []
     for (const work of waiting) {
@@ -250,7 +274,10 @@ export class ProgramQueue {
     if (stamp !== undefined) this.#proposer.timeLogged()
   }
 
-  /** How much free disk space the next batch of programs may assume. */
+  /**
+   * The level of free disk space under which the next batch of Redis commands runs. It decides whether commands that
+   * add data are allowed.
+   */
   #freeSpace(): FreeSpace {
     const { replica, machine } = this.#queue
     if (replica.group.hasReserve) {
@@ -269,8 +296,8 @@ export class ProgramQueue {
   }
 
   /**
-   * Runs one program as part of `batch`, unless it is rejected or has to wait.
-   * @returns whether the program may have woken a blocked command
+   * Runs one request of Redis commands (a program) as part of `batch`, unless it is rejected or has to wait.
+   * @returns whether it may have woken a blocked command, such as `BLPOP`
    */
   #runOne(batch: ProgramBatch, work: PendingWrite, nowMs: number): boolean {
     const program = programOf(work)

@@ -9,7 +9,10 @@ import type { Source, SourceRecord, TreeRecord } from '../../../core/redis/index
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
 
-/** Lets programs read one database in one bucket of a replica. Reads throw a `DiskError` or a `DecodeError`. */
+/**
+ * Gives Redis commands read access to one database in one bucket of a replica. Reads may throw a `DiskError` or a
+ * `DecodeError`.
+ */
 export class ProgramStateReader implements Source {
   readonly database: number
   readonly treeBytes: number
@@ -43,8 +46,8 @@ export class ProgramStateReader implements Source {
 
   treeRecord(id: ByteString): TreeRecord | undefined {
     const text = treeRecordText(this.#bucket, this.database, id)
-    // If the record has a write that is not on the disk yet, return a copy of its value. A view would share the value's
-    // memory, so the next partial update (patch) could not change it in place.
+    // If the record's latest write is still only in memory, return a copy of its value. If the caller held a view of
+    // that buffer, the next partial update of the value could not modify the buffer in place.
     const write = this.#machine.unflushedWrite(text)
     const sizeBytes = write?.valueBytes
     if (sizeBytes !== undefined) return { sizeBytes, isLost: false, read: () => write!.copyText()! }
@@ -68,7 +71,7 @@ function recordOf(stored: StoredValue | undefined): SourceRecord | undefined {
   if (stored === undefined) return undefined
   const { revision, expiresAtMs, typeTag } = stored
   const sizeBytes = valueBytesOf(stored)
-  // Small values are always loaded, so one that is unloaded must be lost (a hole).
+  // Small values are always loaded into memory, so a small value that is not loaded must have been lost to disk damage.
   const isLost = stored instanceof UnloadedValue && sizeBytes < LARGE_VALUE_BYTES
   return { revision, expiresAtMs, typeTag, sizeBytes, isLost, read: () => keyText(stored.value) }
 }

@@ -1,18 +1,26 @@
-/** The work budget per turn for programs, in units of about 1 µs. Once it is spent, no further program starts. */
+/**
+ * How much work Redis commands may do in one iteration of the main loop, in units of about 1 µs. Once it is spent, no
+ * further request (program) starts in that iteration.
+ */
 const TURN_WORK_MAX = 30_000
 /**
- * If the programs of one turn do more work than this (in units of about 1 µs), programs are then paused for as long as
- * that work took.
+ * If Redis commands do more work than this in one event loop turn (in units of about 1 µs), their execution is then
+ * paused for as long as that work took.
  */
 const LONG_WORK = 60_000
 
-/** Shares this node's event loop between the programs of all its partitions and everything else, such as heartbeats. */
+/**
+ * Limits the share of this node's event loop that the Redis commands (programs) of all its partitions may use, so that
+ * other work, such as heartbeats, still runs.
+ */
 export class ProgramThrottle {
-  /** No program runs before this time. */
+  /**
+   * No program (batch of Redis commands) is executed before this time, so that the event loop is free for other work.
+   */
   pausedUntilMs = 0
   #spent = 0
 
-  /** How much work programs may still begin in this turn. */
+  /** How many units of work Redis commands may still begin in this iteration of the node's main loop. */
   get left(): number {
     return TURN_WORK_MAX - this.#spent
   }
@@ -25,8 +33,8 @@ export class ProgramThrottle {
   }
 
   /**
-   * Resets the work budget for the next turn.
-   * @returns whether the budget was used up, so that programs may be waiting for another turn
+   * Resets the limit on how much work Redis commands may do in one iteration of the node's main loop.
+   * @returns whether the limit was reached, so that commands may be waiting for the next iteration
    */
   endTurn(): boolean {
     const wasFull = this.left <= 0

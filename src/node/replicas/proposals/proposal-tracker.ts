@@ -17,8 +17,9 @@ const LATE = failed('mastership_lost', 'the deadline passed before a quorum had 
  */
 export class ProposalTracker {
   /**
-   * The waiting writes, by origin and sequence number. The Map is replaced whenever it is empty. In V8, the hash tables
-   * that a long-lived Map discards keep their entries alive until the next full garbage collection.
+   * The writes that wait for their results, by the node that sent them and by sequence number. Whenever the Map is
+   * empty, it is replaced by a new one. The reason: in V8, the hash tables that a long-lived Map discards keep their
+   * entries alive until the next full garbage collection.
    */
   #byPeer = new Map<PeerId, Map<number, PendingWrite>>()
 
@@ -29,14 +30,17 @@ export class ProposalTracker {
     return count
   }
 
-  /** Whether a write with the same command is waiting here, which means that the command is already in the log. */
+  /**
+   * Whether a write with the same sender process and sequence number is already waiting for its result. If so, the
+   * given write is a retry of a command that is already in the Raft log.
+   */
   has({ peer, sequence, generation }: PendingWrite): boolean {
     return this.#byPeer.get(peer)?.get(sequence)?.generation === generation
   }
 
   /**
-   * Adds a write, which will get the result of its command. If an earlier write still waits for the same command, the
-   * earlier write is settled without the result.
+   * Registers a proposed write, so that it gets its result when its log entry is applied. If an earlier attempt of the
+   * same write (same sender and sequence number) is still waiting, that attempt ends with `SUPERSEDED_BY_RETRY`.
    */
   add(work: PendingWrite): void {
     let works = this.#byPeer.get(work.peer)

@@ -41,7 +41,10 @@ interface ReadBatch {
   reads: readonly PendingRead[]
 }
 
-/** A read that is ready, but waits for a later turn because this turn's byte budget for reads is used up. */
+/**
+ * A read that is ready to be served, but waits for a later iteration of the main loop, because the current one has
+ * reached its limit on bytes read.
+ */
 interface PostponedRead {
   readonly work: PendingRead
   /**
@@ -58,8 +61,8 @@ export interface RequestQueueOwner {
   /** Whether this node is unfit to be a master at the moment, usually because its disk hangs. */
   readonly isUnfit: boolean
   /**
-   * What is left of this turn's byte budget for reads (`NodeTuning.turnReadBytesMax`). The queues subtract the size of
-   * each value they return.
+   * How many more bytes of values reads may return in the current iteration of the main loop
+   * (`NodeTuning.turnReadBytesMax`). The request queues subtract the size of each value that they return.
    */
   readBudgetBytes: number
   readonly largeWrites: Pick<LargeWriteThrottle, 'admits'>
@@ -67,7 +70,10 @@ export interface RequestQueueOwner {
   readonly backgroundThrottle: BackgroundThrottle
   readonly programThrottle: ProgramThrottle
   readonly services: QueueServices
-  /** Requests another turn. Set by a queue that receives a read after this turn's reads were submitted. */
+  /**
+   * Requests another iteration of the main loop. Set by a queue that receives a read after the current iteration's
+   * reads were passed to Raft.
+   */
   wantsTurn: boolean
   /**
    * Reports that `queue` has waiting requests. The owner must then handle it in every turn of the main loop until
@@ -136,7 +142,10 @@ export class RequestQueue implements ReplicaListener {
     )
   }
 
-  /** All requests that wait here: gathered writes and reads, proposed writes, and requested read indexes. */
+  /**
+   * The number of requests pending here: writes and reads that are still queued, writes proposed to the Raft log, and
+   * requests for a read index.
+   */
   get workCount(): number {
     return (
       this.#writes.waitingCount +
@@ -148,12 +157,15 @@ export class RequestQueue implements ReplicaListener {
     )
   }
 
-  /** Whether programs or blocked commands wait here. */
+  /** Whether programs (lists of Redis commands) or blocked commands such as `BLPOP` are waiting in this queue. */
   get hasPrograms(): boolean {
     return this.#writes.programs.count > 0
   }
 
-  /** Whether programs and other writes are waiting for the log to be applied. See `WriteProposer.isDraining`. */
+  /**
+   * Whether Redis commands and other writes are held back until the entries already in the log are applied. See
+   * `WriteProposer.isDraining`.
+   */
   get isDraining(): boolean {
     return this.#writes.isDraining
   }
@@ -166,7 +178,10 @@ export class RequestQueue implements ReplicaListener {
     this.#writes.programs.tick(nowMs, (work) => this.#reads.push(work))
   }
 
-  /** When `tickPrograms` has to be called at the latest, or Infinity. */
+  /**
+   * The time at which `tickPrograms` must next be called, to time out or resume waiting Redis commands. Infinity if no
+   * call is needed.
+   */
   get programsDeadlineMs(): number {
     return this.#writes.programs.nextDeadlineMs
   }
@@ -176,7 +191,11 @@ export class RequestQueue implements ReplicaListener {
     return this.#writes.heldCount > 0
   }
 
-  /** Releases as many waiting bulk writes (blocks) as the throttle allows. See `WriteProposer.releaseBlocks`. */
+  /**
+   * Passes as many throttled bulk writes (blocks) on to be proposed as the throttle now allows. See
+   * `WriteProposer.releaseBlocks`.
+   * @returns whether any was passed on
+   */
   releaseBlocks(nowMs: number): boolean {
     return this.#writes.releaseBlocks(this.#owner.backgroundThrottle, nowMs)
   }
@@ -232,7 +251,8 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Serves a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up.
+   * Serves a read from this replica's applied state: immediately, unless the limit on bytes read in this iteration of
+   * the main loop is used up.
    */
   readLocal(work: PendingRead, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
@@ -277,7 +297,10 @@ export class RequestQueue implements ReplicaListener {
     return Math.min(Number.MAX_SAFE_INTEGER, Math.max(0, Math.ceil(nowMs - asOfMs)))
   }
 
-  /** Whether writes are held back here (`WriteProposer.holdsWrites`). */
+  /**
+   * Whether writes are queued here that cannot be proposed yet, for example until slaves have caught up
+   * (`WriteProposer.holdsWrites`).
+   */
   holdsWrites(nowMs: number): boolean {
     return this.#writes.waitingCount > 0 && this.#writes.holdsWrites(nowMs)
   }
@@ -287,7 +310,7 @@ export class RequestQueue implements ReplicaListener {
     this.#writes.submit(nowMs)
   }
 
-  /** Requests one read index for all gathered reads. */
+  /** Requests a single Raft read index for all the reads that have queued up since the last call. */
   submitReads(nowMs: number): void {
     if (this.#reads.length === 0) return
     const { replica } = this
@@ -312,7 +335,7 @@ export class RequestQueue implements ReplicaListener {
     this.#writes.applied(result)
   }
 
-  /** Settles writes in the log whose deadline has passed. */
+  /** Times out the writes that are already in the Raft log, but have no result by their deadline. */
   expireProposed(nowMs: number): void {
     this.#writes.expireProposed(nowMs)
   }
@@ -392,8 +415,8 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * The time that the master would log now, as far as this node can tell, as Unix time in ms. The logged time if it
-   * cannot tell.
+   * This node's estimate of the timestamp that the partition's master would put in a log entry now, as Unix time in ms.
+   * If there is no estimate, it is the log's latest timestamp.
    */
   get timeMs(): number {
     const loggedMs = this.machine.counts.timeMs
@@ -434,22 +457,32 @@ export class RequestQueue implements ReplicaListener {
     return true
   }
 
-  /** Whether something is left of this turn's byte budget for reads. */
+  /**
+   * Whether more bytes may still be read in this iteration of the node's main loop, which has a limit on bytes read.
+   */
   get hasReadBudget(): boolean {
     return this.#owner.readBudgetBytes > 0
   }
 
-  /** Whether programs are paused, so that the event loop can handle heartbeats. */
+  /**
+   * Whether the execution of Redis commands is paused by the throttle, so that the event loop can handle heartbeats.
+   */
   get isPaused(): boolean {
     return this.#owner.services.nowMs < this.#owner.programThrottle.pausedUntilMs
   }
 
-  /** Charges the work of read-only scripts to the program throttle. */
+  /**
+   * Charges the processor time of read-only Lua scripts (`work`, in about µs) to the throttle that keeps Redis commands
+   * from monopolizing the event loop.
+   */
   countScripts(work: number): void {
     this.#owner.programThrottle.spend(work, this.#owner.services.nowMs)
   }
 
-  /** Charges the values of a response to this turn's byte budget for reads. */
+  /**
+   * Counts the value bytes of a read's response against the limit on how much the node reads in one iteration of its
+   * main loop.
+   */
   countRead(bytes: number): void {
     this.#owner.readBudgetBytes -= bytes
   }
@@ -459,7 +492,7 @@ export class RequestQueue implements ReplicaListener {
     if (work.query === undefined || work.query.kind === 'transaction' || work.query.kind === 'program')
       this.#owner.backgroundThrottle.requestCount++
     if (!this.replica.serves) {
-      // An earlier read has found the state to be damaged.
+      // While this read was waiting, an earlier one has found the replica's data to be damaged.
       work.settle(failed('misrouted', NO_STATE))
       return
     }

@@ -49,7 +49,10 @@ export class RequestQueues implements RequestQueueOwner {
   /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
   #holdEndsMs = Infinity
   #expireProposedAtMs = 0
-  /** Whether the last turn used up its byte budget for reads, so that some reads may have been postponed. */
+  /**
+   * Whether the last iteration of the main loop reached its limit on bytes read for clients, so that some reads may
+   * have been postponed.
+   */
   #wasFull = false
 
   constructor(
@@ -134,8 +137,8 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Releases throttled bulk writes (blocks). A queue that released some moves to the back, so that partitions are
-   * served round-robin.
+   * Lets throttled bulk writes (blocks) proceed, as far as the throttle allows. A partition's queue that let some
+   * proceed moves to the back, so that partitions are served round-robin.
    */
   #releaseBlocks(nowMs: number): void {
     let served: RequestQueue[] | undefined
@@ -147,8 +150,9 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Called at the start of each turn: serves postponed reads before newer ones can use the turn's byte budget. A queue
-   * that exhausts the budget moves to the back, so that one partition cannot keep the others waiting.
+   * Called at the start of each turn (iteration of the node's main loop), which may read only a limited number of
+   * bytes. Serves the reads that were postponed for that reason before any newer ones. A queue that exhausts the limit
+   * moves to the back, so that one partition cannot keep the others waiting.
    */
   beginTurn(nowMs: number): void {
     if (!this.#wasFull) return
@@ -161,7 +165,10 @@ export class RequestQueues implements RequestQueueOwner {
     }
   }
 
-  /** Called at the end of each turn. @returns whether reads or programs may be waiting for another turn */
+  /**
+   * Called at the end of each turn (iteration of the node's main loop). Renews the limit on bytes read per turn.
+   * @returns whether reads or Redis commands may be waiting for another turn
+   */
   endTurn(): boolean {
     this.#wasFull = this.readBudgetBytes <= 0
     this.readBudgetBytes = this.#turnReadBytesMax
@@ -179,7 +186,7 @@ export class RequestQueues implements RequestQueueOwner {
     return Math.min(this.#holdEndsMs, this.commitDelay.nextDeadlineMs)
   }
 
-  /** Settles requests whose deadline has passed. */
+  /** Times out the requests whose deadline has passed. */
   expire(nowMs: number): void {
     this.backgroundThrottle.tick(nowMs)
     for (const queue of this.#busy) queue.expire(nowMs)

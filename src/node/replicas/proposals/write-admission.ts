@@ -29,8 +29,9 @@ import { hasIdempotencyKey, needsFreeSpace, needsTime, repeatableOf } from '../s
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
 /**
- * On a full disk, a partition still accepts new idempotency slots (reusable idempotency keys) while its idempotency
- * records take fewer bytes than this. The client library needs a slot for every delete, even one that finds no key.
+ * Even on a full disk, a partition accepts new idempotency keys from clients' sessions as long as its idempotency
+ * records take fewer bytes than this. Otherwise clients could not free space: the client library sends such a key with
+ * every delete, even one that finds nothing to delete.
  */
 const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
 /**
@@ -48,9 +49,11 @@ export type Admission =
   | { readonly kind: 'unreadable'; readonly error: Error }
   /** The write is rejected, and has changed nothing. */
   | { readonly kind: 'reject'; readonly code: KvFailureCode; readonly reason: string }
-  /** The write is too old to deduplicate: the session that would show whether it was applied may be gone. */
+  /**
+   * The write is too old to deduplicate: the record of its sender's applied writes (the session) may have been dropped.
+   */
   | { readonly kind: 'forgotten'; readonly forgottenMs: number }
-  /** The write has entered the log before. Without a `result`, that entry is not applied yet. */
+  /** The write is a retry of one that is already in the log. `result` is undefined if that entry is not applied yet. */
   | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
 
 export const reject = (code: KvFailureCode, reason: string): Admission => ({ kind: 'reject', code, reason })
@@ -69,31 +72,40 @@ export const SHORT_OF_MEMORY = reject('overloaded', 'the master is short of memo
 const WAIT_FOR_READS: Admission = { kind: 'wait', reason: 'unapplied transactions touch many large values' }
 const WAIT_FOR_SLAVES: Admission = { kind: 'wait', reason: 'the log keeps entries for a slave that catches up' }
 
-/** The log entry that is being put together. `WriteAdmission.decide` counts each write that it admits in it. */
+/**
+ * The Raft log entry that is being assembled from writes. `WriteAdmission.decide` updates these totals for each write
+ * that it admits to the entry.
+ */
 export interface EntryDraft {
-  /** Whether the group reported free disk space when the entry was begun. */
+  /** Whether the Raft group reported free disk space when the master began to build this log entry. */
   readonly hasFreeSpace: boolean
   readonly needsFullLog: boolean
-  /** The bytes of stored values that earlier, unapplied entries touch. */
+  /** The bytes of stored values that will have to be read to apply the earlier log entries that are not applied yet. */
   readonly readBytesBefore: number
-  /** `readBytesBefore` plus the bytes that this entry touches. */
+  /**
+   * The bytes of stored values that the log entry being built and all earlier, unapplied entries (`readBytesBefore`)
+   * touch.
+   */
   readBytes: number
-  /** The approximate size of the entry's commands, with the stored values that they return or write again. */
+  /**
+   * The approximate size of the commands in this log entry, plus that of the already stored values which they return or
+   * rewrite.
+   */
   bytes: number
-  /** The timestamp, if one of the entry's writes needs it. */
+  /** The timestamp for the log entry that is being built. Undefined unless one of its writes needs the time. */
   stamp: Stamp | undefined
-  /** Whether no write has been considered for this entry yet. */
+  /** True until the first write has been considered for the log entry that is being built. */
   isNew: boolean
 }
 
 /** A summary of the stored values that a transaction touches: their size, and whether any may have expired. */
 interface Touched {
   readonly readBytes: number
-  /** The bytes of the touched values that the transaction returns or rewrites. */
+  /** The size of the stored values that the transaction returns or writes again, in bytes. */
   readonly keptBytes: number
   /**
-   * Whether the outcome may depend on the time, because a touched value may have expired since the time was last
-   * logged.
+   * Whether the transaction's outcome may depend on the current time, because one of its keys may have expired since
+   * the master last wrote its time into the log.
    */
   readonly mayHaveExpired: boolean
 }
@@ -123,11 +135,14 @@ export class WriteAdmission {
    * key.
    */
   #reserve: IdempotencyReserve | undefined
-  /** Where the log ended when this master first proposed writes. Undefined until then. */
+  /**
+   * The last index of the Raft log just before this master proposed its first write. Entries up to it may come from
+   * earlier masters. Undefined until that first write.
+   */
   #inheritedIndex: number | undefined
   /**
-   * The bytes of stored values that the proposed transactions up to log index `index` touch. The count restarts once
-   * all of them are applied.
+   * The total size of the stored values that applying the proposed transactions, up to log index `index`, will touch.
+   * The count restarts once all of these transactions are applied.
    */
   #reading = { index: 0, bytes: 0 }
 
@@ -138,7 +153,7 @@ export class WriteAdmission {
     this.#proposed = proposed
   }
 
-  /** Whether `decide` would make every write wait at the moment. */
+  /** Whether all writes have to wait at the moment (back-pressure), instead of being appended to the Raft log. */
   holdsWrites(nowMs: number): boolean {
     return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
   }
@@ -164,14 +179,15 @@ export class WriteAdmission {
   }
 
   /**
-   * Decides whether a write may be added to the log entry that is being built. The first rule that applies decides. An
-   * admitted write has been charged to the rate limit for large values, and to the reserve for idempotency keys.
+   * Decides whether a write may be added to the log entry that is being built. The first rule that applies decides. If
+   * the write is admitted, this also counts it against the rate limit for large values, and against the space that is
+   * reserved for idempotency records.
    */
   decide(work: PendingWrite, entry: EntryDraft, nowMs: number): Admission {
     const { machine, replica, clock } = this.#queue
     const write = work.operation
     if (entry.readBytes >= UNAPPLIED_READ_BYTES_MAX) return WAIT_FOR_READS
-    // Throttling for lagging slaves applies per entry, so only its first write is checked.
+    // Writes are held back for lagging slaves one whole log entry at a time, so only an entry's first write is checked.
     if (entry.isNew && replica.holdsWrites(nowMs)) return WAIT_FOR_SLAVES
     entry.isNew = false
 
@@ -223,7 +239,10 @@ export class WriteAdmission {
     return undefined
   }
 
-  /** Called once the entry is appended at `index`: records how many bytes of stored values unapplied entries touch. */
+  /**
+   * Called once the entry is appended at `index`. Records how many bytes of stored values will have to be read to apply
+   * all entries that are not applied yet.
+   */
   logged({ readBytes, readBytesBefore }: EntryDraft, index: number): void {
     if (readBytes > readBytesBefore) this.#reading = { index, bytes: readBytes }
   }
@@ -267,7 +286,10 @@ export class WriteAdmission {
     return stored
   }
 
-  /** False if the write's idempotency key would take space that is kept for other clients. */
+  /**
+   * Whether the partition has space to store this write's idempotency key without using the space that is reserved for
+   * other clients.
+   */
   #fitsReserve(work: PendingWrite, transaction: Transaction, { keptBytes }: Touched, nowMs: number): boolean {
     if (this.#reusesSlot(work.bucket, transaction)) return true
     const { client } = work

@@ -25,7 +25,10 @@ const ENTRY_BYTES_MAX = 256 * 1024
  * to keep the slaves busy, and leaves most of the limit on uncommitted bytes to other writes.
  */
 const OPEN_BLOCK_BYTES_MAX = 1024 * 1024
-/** `BackgroundThrottle` counts keys. Every this many bytes of a bulk write (block) count as one more key. */
+/**
+ * `BackgroundThrottle` measures work in keys. To account for the size of a bulk write, each this many bytes of it count
+ * as one more key.
+ */
 const BYTES_PER_KEY = 64
 
 type WritingQueue = ProposingQueue & { write(work: PendingWrite): void }
@@ -45,8 +48,8 @@ export class WriteProposer implements ProgramProposer {
   /** Bulk writes (blocks) wait here until the background throttle releases them into `#writes`. */
   #blocks: PendingWrite[] = []
   /**
-   * The throttle's steps in progress: groups of bulk writes (blocks) that were released together. Each stays until its
-   * last block completes.
+   * The groups of bulk writes (blocks) that the background throttle has released together, and that are still in
+   * progress. A group stays here until its last write completes.
    */
   #steps: Array<{ readonly bytes: number; readonly isOver: () => boolean }> = []
   readonly proposed = new ProposalTracker()
@@ -76,8 +79,8 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Whether new writes have to wait: until slaves have caught up, until transactions that touch many large values are
-   * applied, or until programs can run.
+   * Whether new writes have to wait. They wait until lagging slaves have caught up, until transactions that touch many
+   * large values are applied, or until the whole log is applied so that queued Redis commands can run.
    */
   holdsWrites(nowMs: number): boolean {
     return this.admission.holdsWrites(nowMs) || this.isDraining
@@ -99,9 +102,9 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Moves as many bulk writes (blocks) to the waiting writes as the throttle allows. A slave releases all, so that they
-   * are rejected.
-   * @returns whether any block was released
+   * Bulk writes (blocks) wait in their own queue. This moves as many of them as the throttle allows to the queue of
+   * writes to propose. A slave moves all, so that they are rejected.
+   * @returns whether any block was moved
    */
   releaseBlocks(backgroundThrottle: BackgroundThrottle, nowMs: number): boolean {
     const { isMaster } = this.#queue.replica
@@ -115,7 +118,9 @@ export class WriteProposer implements ProgramProposer {
     while (this.#blocks.length > 0 && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
       const { block } = this.#blocks[0]!.operation as PendingWrite['operation'] & { op: 'block' }
       const count = blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
-      // Stop at the throttle's key limit. Only a block (bulk write) that is larger than the whole limit may exceed it.
+      // Stop adding blocks (bulk writes) once the next would exceed the number of keys that the throttle allows now. A
+      // block that is larger than the throttle's entire limit could never fit, so it is let through alone, when nothing
+      // else is in flight.
       if (keyCount + count > freeCount && (keyCount > 0 || freeCount < backgroundThrottle.keyCountMax)) break
       last = this.#blocks.shift()!
       bytes += block.keys.length
@@ -195,8 +200,9 @@ export class WriteProposer implements ProgramProposer {
       const proposal = replica.propose(
         'commands',
         this.#encode([...origins.values()], entry.stamp, nowMs),
-        // `mayLag`: replication to some slaves may be delayed, unless the partition is watched or the entry has
-        // bulk-import blocks, which a lagging slave would apply all at once.
+        // The `mayLag` argument: replication to slaves that are not needed for the commit may be delayed. Not if
+        // clients watch the partition, or if the entry has bulk writes (blocks), which a lagging slave would then apply
+        // all at once.
         !this.#queue.machine.isWatched && !taken.some(({ operation }) => operation.op === 'block')
       )
       if (proposal.kind === 'rejected') {
@@ -220,8 +226,9 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Settles a write that `WriteAdmission` keeps out of the log. A duplicate may instead wait for the result of its
-   * earlier attempt, and a write that needs a damaged record waits for the repair.
+   * Handles a write that `WriteAdmission` has decided not to append to the Raft log. Most such writes get their
+   * response at once. A duplicate may instead wait for the result of its earlier attempt, and a write that needs a
+   * damaged record waits for the repair.
    */
   keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void {
     if (admission.kind === 'reject') work.settle(failed(admission.code, admission.reason))

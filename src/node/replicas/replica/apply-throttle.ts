@@ -11,20 +11,23 @@ import type { ScheduledReplica } from './replica-schedule.js'
  */
 const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
 /**
- * A slave is not paused until it has rewritten this many bytes itself, even if the node has reached
- * `REWRITTEN_BYTES_MAX`. So one partition's backlog does not hold up the others.
+ * A slave pauses applying log entries when the node exceeds its write amplification limit (`REWRITTEN_BYTES_MAX`), but
+ * only if it has caused this many of those bytes itself. So one partition's backlog does not hold up the others.
  */
 const OWN_BYTES_MIN = 256 * 1024
 /**
- * The number of entries that a slave applies between two checks of the throttle. It falls to one once the node has
- * reached its limit.
+ * The number of log entries that a slave applies before it checks again whether it has to pause. Once the node has
+ * reached its throttling limit, the slave checks after every entry.
  */
 const STEP_ENTRIES = 4
-/** A replica whose state is smaller than this is not throttled, because it has little data to rewrite. */
+/**
+ * A replica with less data than this applies its log without throttling. The throttle limits how much stored data is
+ * overwritten on disk, and a small replica has little to overwrite.
+ */
 const THROTTLED_STATE_BYTES_MIN = 256 * 1024
 /**
- * The most bytes of log that all paused replicas together may hold in memory. Beyond that, entries are applied without
- * pauses.
+ * Slaves pause applying log entries while the disk is behind. This is the most bytes of unapplied log that all paused
+ * replicas together may hold in memory. Beyond that, entries are applied without pauses.
  */
 const WAITING_LOG_BYTES_MAX = 64 * 1024 * 1024
 
@@ -43,7 +46,10 @@ export class ApplyThrottle {
   readonly #writeBuffer: WriteBuffer
   readonly #replicas: { schedule(replica: ScheduledReplica): void }
   readonly #waiting = new Set<ThrottledReplica>()
-  /** Bytes written beyond the applied entries' own size since the last pause: in total, and per slave. */
+  /**
+   * Applying a small log entry can rewrite a large record. This counts the bytes written beyond the entries' own size,
+   * since applying last paused for a disk flush. `#ownBytes` has the same count for each slave replica on this node.
+   */
   #rewrittenBytes = 0
   #ownBytes = new WeakMap<ThrottledReplica, number>()
 
@@ -53,7 +59,10 @@ export class ApplyThrottle {
     this.#replicas = replicas
   }
 
-  /** How many entries the replica may apply now. If none, it is scheduled again once the disk has caught up. */
+  /**
+   * How many committed log entries the replica may apply now. If 0, the replica is scheduled again once the disk has
+   * flushed the pending changes.
+   */
   allowance(replica: ThrottledReplica): number {
     const { group, machine } = replica
     if (!group.hasUnapplied || group.role === 'leader' || machine.slice === undefined) return Infinity

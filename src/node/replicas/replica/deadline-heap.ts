@@ -18,8 +18,8 @@ interface Entry<Item> {
 export class DeadlineHeap<Item extends Due> {
   readonly #heap = new BinaryHeap<Entry<Item>>((one, other) => one.atMs < other.atMs)
   /**
-   * The valid deadline of each item. An item can have several entries in the heap. Only the entry with the time stored
-   * here counts, and the others are ignored.
+   * The current deadline of each item. The heap may also hold outdated entries for an item; those with a different time
+   * than this one are ignored.
    */
   readonly #atMs = new Map<Item, number>()
 

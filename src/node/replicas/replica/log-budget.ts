@@ -29,7 +29,7 @@ export class LogBudget {
     return Math.min(this.#tuning.logRetainBytes, this.#tuning.logMemoryBytes)
   }
 
-  /** Whether all logs together are too long to be in memory. */
+  /** Whether the Raft logs of all replicas on this node together have reached the memory budget for logs. */
   get exceedsMemory(): boolean {
     return this.#replicas.logBytes >= this.#sharedBytes
   }
@@ -51,16 +51,17 @@ export class LogBudget {
   }
 
   /**
-   * One replica's limit on applied log bytes whose changes are not stored yet. A busy partition may use the part of
-   * `allUnstoredBytesMax` that idle ones do not need.
+   * How many bytes of log entries one replica may apply before it has to write the resulting changes to the database. A
+   * busy partition may use the part of the node's limit (`allUnstoredBytesMax`) that idle ones do not need.
    */
   get unstoredBytesMax(): number {
     return Math.min(this.#tuning.logBytesMax, this.allUnstoredBytesMax / 2)
   }
 
   /**
-   * The limit on applied log bytes whose changes are not stored yet, for all replicas together: half of the shared log
-   * space. The other half is for `spareBytes`.
+   * The limit on the bytes of log entries that are applied, but whose changes are not in the stored state yet, for all
+   * replicas of this node together. It is half of the log space that the replicas share. The other half is for
+   * `spareBytes`.
    */
   get allUnstoredBytesMax(): number {
     return Math.max(this.#tuning.logBytesMin, this.#sharedBytes / 2)
@@ -75,8 +76,8 @@ export class LogBudget {
   }
 
   /**
-   * Whether logs may keep growing after `remainingBytes` is used up, to hold entries that lagging slaves need. See
-   * `OVERDRAFT_SHARE`.
+   * Whether this node's Raft logs may keep growing beyond their total size limit, to hold entries that lagging slaves
+   * need. True until the excess reaches the fraction `OVERDRAFT_SHARE` of that limit.
    */
   get allowsOverdraft(): boolean {
     return this.remainingBytes > -OVERDRAFT_SHARE * this.#tuning.logRetainBytes

@@ -11,7 +11,10 @@ import type { SnapshotProgress } from './log-throttle.js'
  * many times its share, even if the whole budget is used up.
  */
 const SNAPSHOT_LOG_FACTOR = 8
-/** Sending snapshots to slaves becomes urgent once the log exceeds this many times its share. */
+/**
+ * Sending snapshots to slaves becomes urgent once a replica's Raft log exceeds this many times its share of the node's
+ * log space.
+ */
 const URGENT_LOG_FACTOR = 2
 
 /**
@@ -23,7 +26,7 @@ export class LogRetention {
   readonly #records: RaftLogStore
   readonly #throttle: LogThrottle
   /**
-   * The size limit of the entries that slaves still need. Undefined if responsive slaves need no more than the log
+   * The most bytes of log that are kept for lagging slaves. Undefined if no responsive slave needs more than the log
    * keeps anyway.
    */
   #neededBytesMax: number | undefined
@@ -35,8 +38,8 @@ export class LogRetention {
   }
 
   /**
-   * Whether the log that is kept for slaves is getting large. If so, their snapshots should be sent quickly, before
-   * entries have to be dropped.
+   * Whether the Raft log is getting large because entries are kept for lagging slaves. If so, snapshots should be sent
+   * to those slaves quickly, before the entries that they need have to be dropped.
    */
   get isUrgent(): boolean {
     return this.#records.bytes > URGENT_LOG_FACTOR * this.#budget.shareBytes
@@ -103,9 +106,9 @@ export class LogRetention {
       const isResponsive = group.isNeededByResponsiveFollower(upTo)
       const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
       const bytesMax = Math.max(this.#records.bytes + this.#budget.remainingBytes, keptBytes)
-      // Check whether the entries that slaves need fit the limit. All logs share the free space, so the limit can fall
-      // suddenly. A responsive slave therefore gets an extra `shareBytes`, or the budget's overdraft, while clients are
-      // throttled.
+      // Check whether the log entries that slaves still need fit the log's size limit. All logs share the disk's free
+      // space, so that limit can fall suddenly. For a slave that is still responding, the log may therefore exceed it
+      // by `shareBytes`, or further if `allowsOverdraft` is set. Clients are throttled meanwhile.
       const fits =
         this.#records.bytesAfter(neededIndex) <
         (isResponsive ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
@@ -128,7 +131,10 @@ export class LogRetention {
       : toLogIndex(Math.max(neededIndex, this.#leaving(this.#budget.spareBytes, applied)))
   }
 
-  /** The last entry that has to be removed to leave at most `bytesMax` bytes. The result is capped at `applied`. */
+  /**
+   * The index through which the log has to be compacted to leave at most `bytesMax` bytes. The result is capped at
+   * `applied`.
+   */
   #leaving(bytesMax: number, applied: LogIndex): LogIndex {
     const index = this.#records.compactable(bytesMax) ?? toLogIndex(0)
     return index < applied ? index : applied

@@ -6,14 +6,15 @@ import type { LogIndex, MemberId } from '../../../base/index.js'
  */
 const STALL_MS = 2000
 /**
- * Partitions share the link to a slave. So a partition's writes keep waiting even if its slave makes no progress, as
- * long as that slave makes progress in other partitions. They stop waiting once their own partition has made no
- * progress for this many ms.
+ * A partition's client writes are throttled while a lagging slave catches up. Partitions share the network link to that
+ * slave, so throttling continues even without progress in this partition, as long as the slave makes progress in
+ * others. It ends once this partition has made no progress for this many ms.
  */
 const TURN_MS_MAX = 30_000
 /**
- * After writes have been held back for this many ms, one log entry is let through. With a higher value, slaves catch up
- * even if clients want to write more; with a lower one, clients wait less.
+ * Client writes are throttled while the Raft log is too large. After they have waited for this many ms, one log entry
+ * is let through. With a higher value, slaves catch up even if clients want to write more; with a lower one, clients
+ * wait less.
  */
 const WAIT_MS_MAX = 1000
 /**
@@ -52,12 +53,15 @@ export interface NeededLog {
 export class LogThrottle {
   readonly #snapshots = new Map<MemberId, SnapshotProgress>()
   readonly #slaveProgressMs: Map<MemberId, number>
-  /** A number that changes whenever the slaves make progress. Undefined until they are first seen to lag. */
+  /**
+   * A value that changes whenever the lagging slaves make progress in catching up. Undefined until slaves are first
+   * seen to lag.
+   */
   #progress: number | undefined
   #progressMs = -Infinity
   /**
-   * The time at which writes were first held back after the last call of `proposed()`. Infinity if no write has been
-   * held back since that call.
+   * The time since which this throttle has been holding back writes. It is reset to Infinity whenever writes are
+   * proposed to the log again (`proposed()`).
    */
   #heldMs = Infinity
 
@@ -87,8 +91,8 @@ export class LogThrottle {
   }
 
   /**
-   * To be called when clients' writes have been appended to the log. Restarts the time for which writes may be held
-   * back.
+   * To be called when clients' writes have been appended to the log. Resets the timer that limits how long this
+   * throttle may hold writes back.
    */
   proposed(): void {
     this.#heldMs = Infinity

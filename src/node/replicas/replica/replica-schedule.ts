@@ -15,7 +15,10 @@ export interface ScheduledReplica {
    * heartbeats of its own).
    */
   wake(wakeUp: WakeUp, nowMs: number): void
-  /** Stores records and sends messages. @returns whether committed entries have to be applied */
+  /**
+   * Executes the Raft group's pending output: stores its log records and sends its messages. @returns whether committed
+   * entries have to be applied
+   */
   executeEffects(): boolean
   apply(): void
 }
@@ -44,15 +47,18 @@ export class ReplicaSchedule {
     this.liveness = new NodeLiveness(tuning, random)
   }
 
-  /** Notes that a replica has something to do. `executeEffects` and `apply` do that work at the end of this turn. */
+  /**
+   * Notes that a replica has something to do. `executeEffects` and `apply` do that work at the end of this iteration of
+   * the main loop.
+   */
   touch(replica: ScheduledReplica): void {
     this.#touched.add(replica)
     this.activity++
   }
 
   /**
-   * Handles a heartbeat from another node. It stands in for the heartbeats of all quiescent groups that have replicas
-   * on both nodes.
+   * Handles a node-level heartbeat from another node. It replaces the Raft heartbeats of all quiescent (idle) groups
+   * that have replicas on both nodes.
    */
   heartbeat(from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
     this.liveness.step(from, heartbeat, nowMs)
@@ -86,7 +92,10 @@ export class ReplicaSchedule {
     }
   }
 
-  /** Applies committed entries. If this gives other replicas something to do, they are handled too. */
+  /**
+   * Applies the committed entries of all replicas that had something to do. If that affects other replicas on this
+   * node, they are handled in the same call.
+   */
   apply(): void {
     for (const replica of this.#touched) {
       this.#touched.delete(replica)

@@ -16,8 +16,8 @@ export class ReplicaWarningLogger {
   }
 
   /**
-   * The group has ignored a message, for instance from a master whose disk was rolled back. Does nothing without a
-   * `reason`.
+   * Logs a rate-limited warning that the Raft group has ignored a message, for instance from a master whose disk was
+   * rolled back. Does nothing without a `reason`.
    */
   anomaly(reason: string | undefined, nowMs: number): void {
     if (reason === undefined || nowMs < this.#anomalyAtMs) return

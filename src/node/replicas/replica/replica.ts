@@ -44,8 +44,8 @@ export interface ReplicaOwner {
    */
   schedule(replica: ScheduledReplica): void
   /**
-   * Calls `ReplicaSet.start` again in the next turn. The recovery of a group that lost its quorum may have to wait for
-   * a replica on this node; `start` retries such recoveries.
+   * Calls `ReplicaSet.start` again in the next iteration of the main loop. That retries any recovery from quorum loss
+   * that had to wait for a replica on this node.
    */
   startAgain(): void
   /** How often this node's replicas have won and lost mastership. */
@@ -86,7 +86,7 @@ export class Replica {
    * ended.
    */
   isReceiving = false
-  /** The readable remains of the replica's records, while it `isDamaged`. */
+  /** What could still be read of the replica's disk records. Set only while the replica `isDamaged`. */
   damagedBoot: DamagedBoot | undefined
   /** While the replica `isDamaged`: when it last heard from a master, or else when it was opened. */
   ledAtMs: number
@@ -94,7 +94,7 @@ export class Replica {
   readonly #parts: ReplicaParts
   readonly #listener: ReplicaListener
   readonly #records: RaftLogStore
-  /** The disk batch that contains the newest records of the group. */
+  /** The number of the disk batch that contains this replica's newest Raft records (log entries, term and vote). */
   #recordsBatch: BatchNumber
   /** The index of the last applied entry whose changes are durable in the stored state. */
   #durableApplied: LogIndex
@@ -105,8 +105,8 @@ export class Replica {
   #droppedIndex = toLogIndex(0)
   #failure: string | undefined
   /**
-   * Whether the replica has stopped at an entry that this version cannot decode, and so has an intact log and intact
-   * keys.
+   * Whether the replica has stopped because this release cannot decode a log entry. Unlike after disk damage, its log
+   * and keys are then intact.
    */
   #hasStoppedWithKeys = false
   /** Responds to other members in place of `#group` if the replica's records are damaged. */
@@ -132,10 +132,16 @@ export class Replica {
   /** Whether the replica's buckets on the disk are empty, or hold only part of a snapshot. */
   #isBlank: boolean
   readonly #warnings: ReplicaWarningLogger
-  /** Effects that have been through `#persistAndSend`, but whose committed entries are not applied yet. */
+  /**
+   * Output of the Raft group that `#persistAndSend` has already handled, but whose committed entries are not applied
+   * yet.
+   */
   #unapplied: GroupEffects | undefined
   readonly #unstored: WriteBackTimer
-  /** The write-back in progress. `#unstored` has only the entries after its index. */
+  /**
+   * The write of applied changes to the disk (write-back) that is in progress, up to log index `index`. `#unstored`
+   * tracks only the entries after that index.
+   */
   #frozen: { readonly writeBack: WriteBack; readonly index: LogIndex; readonly storedBytes: number } | undefined
   /** The disk batch that contains the newest stored state. */
   #stateBatch: BatchNumber
@@ -165,8 +171,8 @@ export class Replica {
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
-    // A replica with keys but no log inherited them from a local replica that missed a split
-    // (`SplitMergeHandler.keepSplitOff`). Setting `#heldIndex` keeps them readable.
+    // A replica that waits for a snapshot but already has keys inherited them from a local replica that missed a split
+    // (`SplitMergeHandler.keepSplitOff`). Setting `#heldIndex` keeps these keys readable.
     if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex
     this.#isBlank = boot.installing && boot.hasRemains !== true && machine.keyCount === 0
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
@@ -174,8 +180,8 @@ export class Replica {
   }
 
   /**
-   * Returns the group so that the caller can give it an input. Also schedules this replica, because the input may have
-   * effects to execute.
+   * Returns the Raft group, for the caller to call a method that changes it. Also schedules this replica, because that
+   * call may produce messages or disk writes to execute.
    */
   #touch(): ReplicationGroup {
     this.#parts.replicas.schedule(this)
@@ -219,16 +225,16 @@ export class Replica {
   }
 
   /**
-   * Whether this replica has a state for recovery after quorum loss. The state may be temporarily unreadable, or
-   * conflict with a master's log.
+   * Whether this replica has data that a recovery from quorum loss could use. That includes data that is temporarily
+   * unreadable, or that conflicts with a master's log.
    */
   get hasState(): boolean {
     return this.isReadable || this.#hasStoppedWithKeys || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
 
   /**
-   * Like `hasState`, but false while the state is unreadable. A state that is stuck before a split or merge counts as
-   * readable (`#holdBefore`).
+   * Whether the replica has an applied state that can be read now. A state that is stuck before a split or merge that
+   * it cannot execute counts as readable (`#holdBefore`).
    */
   get isReadable(): boolean {
     return this.#failure === undefined && (!this.#group.isInstalling || this.#heldIndex !== undefined)
@@ -240,11 +246,14 @@ export class Replica {
     return this.#isBlank && !this.isDamaged ? 'none' : 'remains'
   }
 
-  /** Whether the disk has the replica's state, so that a record of it may be replaced by a good copy. */
+  /**
+   * Whether this replica's applied data is on the disk, so that a damaged record in it may be replaced by a good copy.
+   */
   get isRepairable(): boolean {
     if (this.#failure !== undefined) return false
-    // A replica that awaits a snapshot is repairable only once its last stored state is durable, because the write
-    // buffer no longer tells which keys that state has changed.
+    // A replica that awaits a snapshot is repairable only once its last stored state is durable. The write buffer no
+    // longer tracks which keys that state changed, so until then a repair could not tell whether a record on disk is
+    // current.
     return !this.#group.isInstalling || (this.hasState && this.#stateBatch <= this.#parts.commit.durable)
   }
 
@@ -349,7 +358,10 @@ export class Replica {
       this.#parts.events.sendToMember(to, message)
   }
 
-  /** Requests one read index for several reads, which share `id`. The listener gets the result. */
+  /**
+   * Requests one Raft read index for a group of reads, identified by `id`. The listener's `readReady` is called with
+   * that id once they can be served.
+   */
   read(id: number, nowMs: number): void {
     this.#touch().read(id, nowMs)
   }
@@ -406,7 +418,7 @@ export class Replica {
   }
 
   /**
-   * Abandons the old state in favour of a complete snapshot.
+   * Discards the replica's old state, because a snapshot that replaces it has arrived completely.
    * @returns false if the snapshot is no longer needed, so the old state stays
    */
   abandonState(header: SnapshotHeader, nowMs: number): boolean {
@@ -415,7 +427,10 @@ export class Replica {
     return true
   }
 
-  /** Called when the old state is abandoned: to make room for a snapshot, or because the snapshot is complete. */
+  /**
+   * Marks the replica as having no state, and drops its unstored changes and pending repair. Called when its key-value
+   * state is discarded for a snapshot: either to make room for it, or because it has arrived completely.
+   */
   forgetState(): void {
     this.#forgetUnstored()
     this.#rereadAtMs = Infinity
@@ -530,7 +545,10 @@ export class Replica {
     return this.#unapplied !== undefined
   }
 
-  /** Applies committed entries, responds to requests, and executes the effects that follow. */
+  /**
+   * Applies committed entries and responds to requests. Repeats as long as that makes the Raft group produce more work:
+   * records to persist, messages to send, or entries to apply.
+   */
   apply(): void {
     do {
       const effects = this.#unapplied
@@ -634,7 +652,10 @@ export class Replica {
     return commit.freeSpace === 'ample' && node.memory?.isShort !== true && this.#unstored.postpone(this.#nowMs)
   }
 
-  /** Like `store`, but incremental: freezes the unstored changes now, and encodes them over several turns. */
+  /**
+   * Like `store`, but incremental: takes an immutable snapshot of the unstored changes now, and encodes it for the disk
+   * over several iterations of the main loop.
+   */
   beginWriteBack(): void {
     const { machine } = this
     if (machine.freeze === undefined || machine.isStoreUrgent()) return this.store()
@@ -645,7 +666,11 @@ export class Replica {
     this.#parts.writeBacks.enqueue(this)
   }
 
-  /** Encodes about `bytesMax` more of the write-back in progress. See `DirtyReplica.continueWriteBack`. */
+  /**
+   * Encodes about `bytesMax` more bytes of the dirty records that are being written to the disk, and commits them after
+   * the last one.
+   * @returns the bytes encoded
+   */
   continueWriteBack(bytesMax: number): number {
     if (this.#frozen === undefined) return 0
     const { writeBack, index, storedBytes } = this.#frozen
@@ -658,8 +683,8 @@ export class Replica {
   }
 
   /**
-   * Prepares to store a newer state: first completes any write-back in progress, because states have to reach the disk
-   * in order.
+   * Prepares to write the replica's applied state to the disk. First completes any earlier such write that is in
+   * progress, because states have to reach the disk in order.
    * @returns the log position of the last change that is still unstored, which the caller has to store; undefined if
    * there is none
    */
@@ -684,7 +709,7 @@ export class Replica {
     if (upTo !== undefined) this.#storeState(upTo)
   }
 
-  /** Puts the state into the next disk batch, even if no entry was applied since the last time. */
+  /** Adds the state machine's state to the next disk batch, even if no entry was applied since it was last stored. */
   storeAll(): void {
     if (this.#failure !== undefined) return // the group's applied index may be ahead of the state
     const { appliedIndex: index } = this.#group
@@ -723,7 +748,8 @@ export class Replica {
     const hasShrunk = this.#unstored.hasShrunk(storedBytes)
     this.#parts.commit.afterNextFlush(() => {
       this.#durableApplied = index
-      // Report shrinking only once the state is durable, because snapshots are read from the disk.
+      // If the state has become much smaller, the Raft group retries snapshots that did not fit on a slave's disk. Tell
+      // it only now that the state is durable, because snapshots are read from the disk.
       if (this.#failure === undefined && hasShrunk) this.#touch().onStateShrank(this.#nowMs)
       if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
     })
@@ -765,8 +791,8 @@ export class Replica {
   }
 
   /**
-   * An entry needs a damaged record, and is half applied. Once the record is repaired, the replica applies its log
-   * again, from the stored state on.
+   * Stops applying the log, because an entry needs a damaged record and is only half applied. Once the record is
+   * repaired, the replica applies its log again, starting from the state on disk.
    */
   #stopAt(record: UnreadableRecord): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
@@ -834,8 +860,8 @@ export class Replica {
     this.store()
     this.#heldIndex = toLogIndex(index - 1)
     this.#touch().discardState(this.#nowMs)
-    // Rerun `ReplicaSet.start`, so that requests stop going to this node's stale replica of the other partition in this
-    // split or merge.
+    // This replica could not execute a split or merge, so this node's replica of the other partition involved is stale.
+    // Rerun `ReplicaSet.start`, so that requests stop going to it.
     this.#parts.replicas.startAgain()
   }
 
@@ -853,7 +879,10 @@ export class Replica {
     return true
   }
 
-  /** Whether snapshots for slaves are urgent, because the log that is kept for them is getting long. */
+  /**
+   * Whether sending snapshots to slaves is urgent, because the Raft log that is retained until they have caught up is
+   * getting long.
+   */
   get isSnapshotUrgent(): boolean {
     return this.#retention.isUrgent
   }

@@ -16,18 +16,23 @@ export const REREAD_EVERY_MS = 1000
  * its resync is due later. The reason is that the partition may have no other replica that can be elected.
  */
 const REREAD_DELAY_MS_MAX = 5000
-/** After this many ms without a failure, the next resync counts as the first one again. */
+/**
+ * The backoff before a replica resyncs (replaces its unreadable state) is reset after this many ms without a failure.
+ */
 const FORGET_MS = 60 * 60_000
 
-/** Decides when a replica that cannot read its state may get a new one. The delay grows with each failure. */
+/**
+ * Decides when a replica that cannot read its stored state may replace that state with a snapshot (a resync). The delay
+ * grows with each failure.
+ */
 export class ResyncBackoff {
   readonly #backoff = new Backoff((count) => DELAYS_MS[Math.min(count, DELAYS_MS.length) - 1]!)
   #failedMs = -Infinity
   #repaired = { text: '', atMs: -Infinity }
 
   /**
-   * Whether the replica may resume after this record was repaired. False if it has just resumed after a repair of the
-   * same record, which shows that repairs do not help.
+   * A replica stops applying its log when it needs a damaged record. Returns whether it may resume now that this record
+   * was repaired. False if it has just resumed after a repair of the same record, which shows that repairs do not help.
    */
   mayResumeAfter({ bucket, key }: RecordName, nowMs: number): boolean {
     const before = this.#repaired
@@ -35,7 +40,10 @@ export class ResyncBackoff {
     return this.#repaired.text !== before.text || nowMs >= before.atMs + REREAD_EVERY_MS
   }
 
-  /** Called when the state could not be read: sets the time of the resync. */
+  /**
+   * Called when the replica could not read its stored state. Schedules its resync (replacement by a snapshot), with a
+   * backoff if such failures repeat.
+   */
   begin(nowMs: number): void {
     if (nowMs - this.#failedMs >= FORGET_MS) this.#backoff.reset()
     this.#failedMs = nowMs
@@ -46,15 +54,18 @@ export class ResyncBackoff {
     return nowMs >= this.#backoff.untilMs
   }
 
-  /** Whether a replica that hears from no master may retry reading its old state. */
+  /**
+   * Whether a replica whose state was unreadable may try to read it from the disk again now. It does so if it hears
+   * from no master that could send it a snapshot.
+   */
   mayReread(nowMs: number): boolean {
     return nowMs >= Math.min(this.#backoff.untilMs, this.#failedMs + REREAD_DELAY_MS_MAX)
   }
 
   /**
-   * Whether to accept a new state that another node is offering now.
-   * @param isLogFull whether the replica's log has outgrown its space. If so, the resync is due at once, because the
-   * log cannot be compacted until the replica has a new state.
+   * Whether to accept a snapshot that another node is offering now to replace this replica's state (a resync).
+   * @param isLogFull whether the replica's log exceeds its size limit. If so, the backoff ends at once, because the log
+   * cannot be compacted until the replica has a new state.
    */
   accepts(nowMs: number, isLogFull: boolean): boolean {
     if (isLogFull && !this.isDue(nowMs)) {

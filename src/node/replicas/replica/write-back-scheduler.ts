@@ -4,8 +4,9 @@ import type { LogBudget } from './log-budget.js'
 import type { Machine } from '../state-machine/machine.js'
 
 /**
- * A replica's write-back begins at this many dirty records. With a higher value, keys that change often are stored less
- * often. With a lower one, clients wait less for the batch that has the records.
+ * A replica starts writing its dirty records (applied, but not on disk yet) once it has this many. With a higher value,
+ * keys that change often are stored less often. With a lower one, clients wait less for the disk batch that has the
+ * records.
  */
 const DIRTY_COUNT_MAX = 8192
 /**
@@ -13,33 +14,45 @@ const DIRTY_COUNT_MAX = 8192
  * has smaller batches, to match its smaller reserve of free space.
  */
 const DIRTY_BATCHES_MAX = 4
-/** Caps the elapsed time, in ms, from which a step's byte budget for encoding is computed. */
+/**
+ * Dirty records are encoded for the disk in steps, and each step's byte budget grows with the time since the previous
+ * step. At most this many ms of that time count.
+ */
 const STEP_MS_MAX = 10
-/** A new write-back immediately gets this many ms' worth of encoding budget, so a small one is committed at once. */
+/**
+ * When a replica begins to write its dirty records to disk, it may encode about this many ms' worth of them
+ * immediately. So a small write-back is committed at once.
+ */
 const FIRST_STEP_MS = 2
 
 /** The part of a replica that `WriteBackScheduler` uses to write its dirty records to the disk. */
 export interface DirtyReplica {
   readonly machine: Pick<Machine, 'dirtyBytes' | 'dirtyCount'>
   /**
-   * Starts to write the dirty records to the disk: either freezes them for `continueWriteBack`, or stores them at once.
+   * Starts to write the records that have changed only in memory to the disk. Either sets them aside for
+   * `continueWriteBack` to encode gradually, or stores them at once.
    */
   beginWriteBack(): void
   /**
-   * Encodes about `bytesMax` of the frozen records, and commits them after the last one.
-   * @returns the bytes encoded, which are fewer only if nothing is left
+   * Encodes about `bytesMax` more of the records that `beginWriteBack` has set aside. After the last record, adds them
+   * all to the next disk batch.
+   * @returns the bytes encoded, which are fewer than `bytesMax` only if nothing is left
    */
   continueWriteBack(bytesMax: number): number
 }
 
-/** The bytes of log entries and of dirty records that have accumulated since the last write-back began. */
+/**
+ * The bytes of log entries, and of records changed only in memory (dirty), that have accumulated since the last
+ * write-back of such records to disk began.
+ */
 interface Backlog {
   logBytes: number
   dirtyBytes: number
 }
 
 /**
- * Begins write-backs when a replica or the whole node reaches a size limit, and spreads their encoding over turns
+ * Schedules write-backs, which store a replica's in-memory changes on disk. Begins one when a replica or the whole node
+ * reaches a size limit, and spreads its encoding over several iterations of the main loop
  * (`src/node/replicas/WRITE-BACK.md`).
  */
 export class WriteBackScheduler {
@@ -48,9 +61,14 @@ export class WriteBackScheduler {
   readonly #totalMax: Readonly<Backlog>
   readonly #total: Backlog = { logBytes: 0, dirtyBytes: 0 }
   readonly #backlogs = new Map<DirtyReplica, Backlog>()
-  /** The replicas that may have a write-back in progress, oldest first. */
+  /**
+   * The replicas that may be in the middle of a write-back (encoding their in-memory changes for the disk), oldest
+   * first.
+   */
   readonly #encoding = new Set<DirtyReplica>()
-  /** How many bytes of unstored changes the replicas have added since the last call of `step`. */
+  /**
+   * How many bytes of applied changes that are not on disk yet the replicas have added since the last call of `step`.
+   */
   #growthBytes = 0
   #steppedMs = 0
 
@@ -72,7 +90,10 @@ export class WriteBackScheduler {
     return this.#encoding.size === 0 ? Infinity : this.#steppedMs + 1
   }
 
-  /** Counts entries that a replica has applied, and begins its write-back if it has reached a limit of its own. */
+  /**
+   * To be called after a replica has applied `logBytes` of log entries. Starts writing its dirty records to the disk if
+   * it has reached one of the per-replica limits on unwritten changes.
+   */
   applied(replica: DirtyReplica, logBytes: number): void {
     const { dirtyBytes, dirtyCount } = replica.machine
     let backlog = this.#backlogs.get(replica)
@@ -91,15 +112,18 @@ export class WriteBackScheduler {
   }
 
   /**
-   * Schedules the encoding of a replica's dirty records. To be called when the replica has frozen them for a
-   * write-back.
+   * Schedules the step-by-step encoding of a replica's dirty records for the disk. To be called when the replica has
+   * begun a write-back, and has made those records immutable.
    */
   enqueue(replica: DirtyReplica): void {
     const bytesMax = FIRST_STEP_MS * this.#bytesPerMs
     if (replica.continueWriteBack(bytesMax) >= bytesMax) this.#encoding.add(replica)
   }
 
-  /** Stops tracking a replica's unstored changes. To be called when the replica freezes, stores or drops them. */
+  /**
+   * Stops tracking a replica's applied changes that are not on disk yet. To be called when the replica has taken them
+   * for writing, has written them, or has discarded them.
+   */
   forget(replica: DirtyReplica): void {
     const backlog = this.#backlogs.get(replica)
     this.#total.logBytes -= backlog?.logBytes ?? 0
@@ -109,13 +133,15 @@ export class WriteBackScheduler {
   }
 
   /**
-   * Begins write-backs while the node is over its limits, and encodes the next portion of those in progress. To be
-   * called in every turn, after entries have been applied.
+   * Begins write-backs (storing a replica's in-memory changes on disk) while the node has too many log bytes or
+   * unstored bytes, and encodes the next portion of the write-backs in progress. To be called in every iteration of the
+   * main loop, after entries have been applied.
    */
   step(nowMs: number): void {
     while (this.#total.logBytes > this.#totalMax.logBytes) this.#beginLargest('logBytes')
     while (this.#total.dirtyBytes > this.#totalMax.dirtyBytes) this.#beginLargest('dirtyBytes')
-    // The budget includes the backlog's growth since the last step, so that encoding keeps up at any load.
+    // The bytes of dirty records to encode now. This includes the growth of the backlog since the last call, so that
+    // encoding keeps up at any load.
     let bytesLeft = this.#growthBytes + Math.min(nowMs - this.#steppedMs, STEP_MS_MAX) * this.#bytesPerMs
     this.#growthBytes = 0
     this.#steppedMs = nowMs

@@ -7,13 +7,13 @@ import type { AppliedPosition } from '../state-machine/machine.js'
  */
 const SHRUNK_SHARE = 3 / 4
 /**
- * Spreads the partitions' write-backs over a period. The fractional parts of the first n multiples of this number are
- * spread evenly between 0 and 1, for any n.
+ * Used to stagger the times at which partitions write their changes to disk. The fractional parts of the first n
+ * multiples of this number are spread evenly between 0 and 1, for any n.
  */
 const GOLDEN_RATIO = 0.618034
 /**
- * Staggers a partition's write-backs across members: the offset between successive members, as a fraction of the
- * period.
+ * The replicas of a partition write their changes to disk periodically, at staggered times. This is the offset between
+ * successive members, as a fraction of the period.
  */
 const MEMBER_SHARE = 1 / 20
 /**
@@ -21,7 +21,10 @@ const MEMBER_SHARE = 1 / 20
  * then be postponed.
  */
 const BUSY_ENTRY_COUNT = 64
-/** The changes of a busy replica wait for up to this many periods, because later ones often overwrite them. */
+/**
+ * A busy replica delays writing its applied changes to disk by up to this many write-back periods, because later
+ * changes often overwrite them.
+ */
 const BUSY_PERIODS_MAX = 5
 
 /**
@@ -38,7 +41,10 @@ export class WriteBackTimer {
   /** The log position of the last unstored change, or undefined if there is none. */
   #upTo: AppliedPosition | undefined
   #dueMs = Infinity
-  /** The number of log entries applied in the current period of `delayMs`. */
+  /**
+   * The number of log entries applied in the current period. A period lasts `delayMs`, the time for which applied
+   * changes may wait to be written to the disk.
+   */
   #entryCount = 0
   #periodsLeft = BUSY_PERIODS_MAX
   /** The largest size of the state on the disk since it last shrank. */
@@ -51,7 +57,8 @@ export class WriteBackTimer {
   }
 
   /**
-   * The time at which the changes have to be stored. Infinity if there are no changes, or if the time is not set yet.
+   * The time at which the replica's applied changes have to be written to the disk. Infinity if there are no changes,
+   * or if the time is not set yet.
    */
   get dueMs(): number {
     return this.#dueMs
@@ -67,14 +74,18 @@ export class WriteBackTimer {
   }
 
   /**
-   * Sets the time at which the changes have to be stored, if it is not set yet. Any further changes that are applied
-   * before then go into the same batch.
+   * Schedules writing the replica's applied changes to disk, unless that is already scheduled. Changes that are applied
+   * before the scheduled time are written in the same batch.
    */
   defer(nowMs: number): void {
     if (this.#dueMs === Infinity) this.#dueMs = this.#nextMs(nowMs)
   }
 
-  /** Moves `dueMs` to the next period if the replica is busy. @returns false if the changes have to be stored now */
+  /**
+   * Postpones writing the replica's changes to the disk (`dueMs`) by one more period, if the replica is applying many
+   * entries.
+   * @returns false if the changes have to be written now
+   */
   postpone(nowMs: number): boolean {
     if (this.#entryCount < BUSY_ENTRY_COUNT || --this.#periodsLeft <= 0) return false
     this.#entryCount = 0
@@ -82,7 +93,10 @@ export class WriteBackTimer {
     return true
   }
 
-  /** Rules out `postpone` for the current changes, because something waits for the stored state. */
+  /**
+   * Forbids postponing the write-back of the pending changes to disk (`postpone`), because something waits for them to
+   * be stored.
+   */
   expedite(): void {
     this.#periodsLeft = 0
   }
@@ -105,8 +119,8 @@ export class WriteBackTimer {
   }
 
   /**
-   * Whether the state has shrunk by more than a quarter. If so, slaves that had no free space for it may have enough
-   * free space now.
+   * Whether the partition's data has shrunk by more than a quarter from its largest size, which is then reset. If so,
+   * slaves whose disks were too full for the data may have enough space now.
    */
   hasShrunk(storedBytes: number): boolean {
     if (storedBytes > this.#largestBytes) this.#largestBytes = storedBytes
@@ -116,9 +130,9 @@ export class WriteBackTimer {
   }
 
   /**
-   * Staggers the writes: each partition has its own offset within every period of `delayMs`. If all partitions stored
-   * their changes at once, the node would be blocked for tens of ms. Members differ too, because nodes that were
-   * started together have the same clock, and may share cores.
+   * The next time at which to write applied changes to disk. Each partition has its own offset within every period of
+   * `delayMs`, because the node would be blocked for tens of ms if all partitions wrote at once. The offset also
+   * differs between members, because nodes that were started together have the same clock, and may share cores.
    */
   #nextMs(nowMs: number): number {
     const delayMs = this.#delayMs

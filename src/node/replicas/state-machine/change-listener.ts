@@ -14,8 +14,8 @@ export interface ChangeListener {
    */
   changed(partition: PartitionId, span: ChangeSpan): void
   /**
-   * Called when a partition's state goes into the next disk batch, or is abandoned. A restart will then not replay the
-   * changes reported so far.
+   * Called when a partition's applied changes go into the next disk batch, or its state is discarded. A restart will
+   * then not apply the log entries again, so the changes reported so far will not be reported again.
    */
   storing(partition: PartitionId): void
 }

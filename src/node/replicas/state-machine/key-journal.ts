@@ -4,7 +4,10 @@ import type { AppliedBlock, KvWrite, WriteBufferObserver } from '../../../core/k
 import type { Journal } from '../../../core/redis/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 
-/** Beyond this size, the journal's older half is dropped. That leaves some 40,000 writes, or seconds of full load. */
+/**
+ * Once the journal of recently written keys exceeds this size, its older half is dropped. That leaves some 40,000
+ * writes, or seconds of full load.
+ */
 const SIZE_BYTES_MAX = 8 * 1024 * 1024
 const ENTRY_OVERHEAD_BYTES = 72
 
@@ -15,12 +18,15 @@ const ENTRY_OVERHEAD_BYTES = 72
 export class KeyJournal implements Journal, WriteBufferObserver {
   readonly #id: string
   /**
-   * The databases whose writes are journalled, each with the journal position that was last saved for it (its latest
-   * mark).
+   * The databases whose written keys are recorded in this journal, each with the journal position that `mark` last
+   * returned for it.
    */
   readonly #tracked = new Map<number, number>()
   readonly #entries: Array<{ readonly database: number; readonly key: ByteString }> = []
-  /** The position of the journal's oldest entry. Marks (saved positions) before it are invalid. */
+  /**
+   * The position of the oldest entry that the journal still has. Changes since an earlier position can no longer be
+   * listed.
+   */
   #start = 0
   #sizeBytes = 0
 

@@ -85,8 +85,8 @@ export interface ResultListener {
   /** Called with the result of every applied command, whichever node the command came from. */
   applied(partition: PartitionId, result: AppliedCommand): void
   /**
-   * The entry at `position` requests a comparison of the replicas. It is the last applied entry at the time of this
-   * call.
+   * Called right after applying the log entry at `position`, which requests that the replicas compare hashes of their
+   * data. No later entry has been applied yet.
    */
   compare(partition: PartitionId, position: AppliedPosition, comparing: Comparing): void
   /** The listener that is told of changed keys, for watches. */
@@ -109,8 +109,8 @@ export interface Neighbours {
    */
   splitOff(left: PartitionId, position: AppliedPosition, command: SplitCommand, state: KvState): void
   /**
-   * Deletes buckets that a machine has given up because they now belong to partitions on other nodes. The deletion is
-   * recorded in the next disk batch.
+   * Deletes buckets that a partition's state machine has given up because they now belong to partitions on other nodes.
+   * The deletion is recorded in the next disk batch.
    */
   dropBuckets(range: BucketRange): void
   /**
@@ -120,17 +120,18 @@ export interface Neighbours {
    */
   maySplitOff(right: PartitionId): boolean
   /**
-   * Ends this node's replica of the right neighbour (the partition with the next higher buckets), and returns its state
-   * machine as it was when sealed. Returns undefined if this node does not have that state, or if `command` names a
-   * partition that is not the neighbour.
+   * For a merge: shuts down this node's replica of the right neighbour (the partition with the next higher buckets),
+   * and returns its state machine. That state is the one at the seal, the log entry that froze the neighbour for the
+   * merge. Returns undefined if this node does not have that state, or if `command` names a partition that is not the
+   * neighbour.
    * @param last the last bucket of the absorbing partition
    */
   takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined
-  /** Deletes the records of an absorbed partition in the next disk batch. */
+  /** Deletes, in the next disk batch, the records of a partition that has been merged into its neighbour. */
   forget(machine: KvMachine): void
 }
 
-/** The parts of the node that a machine works with. */
+/** The parts of the node that a partition's key-value state machine works with. */
 export interface KvMachineParts {
   readonly commit: GroupCommit
   readonly sides: BucketDoubleBuffer
@@ -145,9 +146,9 @@ export interface KvMachineParts {
 interface IncomingSnapshot {
   readonly keyCounts: number[]
   readonly sessions: Session[]
-  /** Bytes of keys and values. */
+  /** Bytes of the keys and values that have arrived in this snapshot so far. */
   bytes: number
-  /** The new state, once the snapshot is complete. */
+  /** The state built from the snapshot that is being installed. Undefined until the snapshot is complete. */
   state: KvState | undefined
 }
 
@@ -160,7 +161,10 @@ export class KvMachine implements Machine {
   readonly #parts: KvMachineParts
   /** The peers whose sessions (results of their last writes) have changed since the last `store`. */
   readonly #changedSessions = new Set<PeerId>()
-  /** The peers whose sessions were removed since the last `store`, and may still be on the disk. */
+  /**
+   * The peers whose sessions (their write deduplication state) were removed since the last `store`. Their records may
+   * still be on the disk.
+   */
   readonly #forgottenSessions = new Set<PeerId>()
   readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
     if (this.#parts.writeBuffer.lacks(bucket, key, text)) return undefined
@@ -181,8 +185,9 @@ export class KvMachine implements Machine {
    */
   isLastReplica = false
   /**
-   * Set while a recovery waits for this replica. Decides whether a write that needs an unreadable record is skipped.
-   * Replicas cannot diverge as a result, because all others get a snapshot of this one.
+   * Set while a recovery from quorum loss waits for this replica to apply its log. Decides whether a write that needs
+   * an unreadable record is skipped. Replicas cannot diverge as a result, because all others get a snapshot of this
+   * one.
    */
   shouldSkip: RecoveringMachine['shouldSkip']
   /**
@@ -196,18 +201,21 @@ export class KvMachine implements Machine {
    */
   #unstored: UnflushedWrite[] = []
   #unstoredBlocks: AppliedBlock[] = []
-  /** Bytes of the keys and newest values in `#unstored`. */
+  /**
+   * The bytes of the keys and newest values among the applied writes that are not in a disk batch yet (`#unstored`).
+   */
   #unstoredBytes = 0
-  /** The write-back that the last `freeze` returned: the dirty records as of that call. */
+  /** The dirty records as of the last call of `freeze`, which captured them to be written to the disk. */
   #frozen: WriteBack | undefined
   /**
-   * True while a split, seal or merge is applied but not yet stored. Such a change has to be stored immediately,
-   * because other replicas on this node depend on it.
+   * True while a change to the partition's bucket range (a split, a merge, or the seal that closes a partition before a
+   * merge) is applied but not yet stored. It has to be stored immediately, because other replicas on this node depend
+   * on it.
    */
   #isReslicedUnstored = false
   /**
-   * Functions that `store` calls. Each creates the first records of a partition that was split off, or deletes buckets
-   * that were given up.
+   * Pending disk changes from partition splits, which the next `store` runs. Each function creates the first records of
+   * a partition that was split off, or deletes buckets that this replica has given up.
    */
   #splitOffs: Array<() => void> = []
   /** The state machines of partitions that were merged into this one. `store` deletes their records. */
@@ -246,19 +254,25 @@ export class KvMachine implements Machine {
     return sizeBytes + keyCount * RECORD_OVERHEAD_BYTES + expiryBytes + idempotencyBytes + (this.#arriving?.bytes ?? 0)
   }
 
-  /** The logged time, and the generations and counts of databases. For reading only. */
+  /**
+   * The partition's counters: its replicated clock, and for each database its key counts and how often it was cleared.
+   * Callers must not modify them.
+   */
   get counts(): PartitionCounters {
     return this.#state.counts
   }
 
-  /** The peers that have a session here, in memory or on the disk. */
+  /**
+   * The peers for which this partition has a deduplication session (the record of which of a peer's commands were
+   * applied), in memory or on disk.
+   */
   get origins(): PeerId[] {
     return [...new Set([...[...this.#state.sessions()].map(({ peer }) => peer), ...this.#forgottenSessions])]
   }
 
   /**
-   * Takes the start time of each session's newest command (`Session.newestMs`), and returns the latest one that is at
-   * most `upToMs`, or 0 if there is none.
+   * Each session (the record that deduplicates one node's writes) has the start time of its newest command,
+   * `Session.newestMs`. Returns the latest of these times that is at most `upToMs`, or 0 if there is none.
    */
   newestSessionMs(upToMs = Infinity): number {
     let foundMs = 0
@@ -271,7 +285,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * If the partition is sealed, the epoch (version) of the cluster map with which the merge began. Otherwise undefined.
+   * If the partition is sealed (closed to requests before a merge), the epoch (version) of the cluster map with which
+   * the merge began. Otherwise undefined.
    */
   get sealed(): Epoch | undefined {
     return this.#state.sealed
@@ -292,7 +307,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * The newest applied value of a key, unless it has expired by the logged time.
+   * The newest applied value of a key. Undefined if the key is absent, or has expired as of the latest time recorded in
+   * the Raft log.
    * @throws {DiskError | DecodeError} if it cannot be read
    */
   read(bucket: Bucket, key: Uint8Array, database = 0): StoredValue | undefined {
@@ -306,13 +322,19 @@ export class KvMachine implements Machine {
     return this.#unlessExpired(stored)
   }
 
-  /** Like `read`, but does not load the bytes of a large or lost value. @throws {DiskError | DecodeError} */
+  /**
+   * Reads a key's metadata: like `read`, but does not load the bytes of a large or lost value.
+   * @throws {DiskError | DecodeError}
+   */
   head(bucket: Bucket, key: Uint8Array, database: number): StoredValue | undefined {
     const { record, text } = locateKey(this.counts, bucket, database, key)
     return this.#unlessExpired(this.peekRecord(bucket, record, text))
   }
 
-  /** Reads a record from the disk. A database in which many reads miss gets a Bloom filter. */
+  /**
+   * Reads a record from the disk. Misses are counted, so that a database with many reads of absent keys gets a Bloom
+   * filter.
+   */
   #load(bucket: Bucket, record: Uint8Array, text: string, read: typeof peekStored): StoredValue | undefined {
     const stored = read(this.#parts, bucket, record)
     if (stored === undefined) this.#parts.filters.countMiss(bucket, text, this.counts)
@@ -324,7 +346,7 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Reads a record, and keeps it in memory for the next reader, even if it is missing.
+   * Reads a record, and caches the result for later reads, even if the record does not exist.
    * @throws {DiskError | DecodeError}
    */
   readonly #readRecord = (
@@ -447,8 +469,9 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Applies an entry's commands one at a time, without the parts that a recovery has to skip. Each command is checked
-   * just before it is applied, because an earlier one may replace a lost value that it needs.
+   * Applies an entry's commands one at a time during a recovery from quorum loss, skipping the writes that need a value
+   * which is damaged beyond repair. Each command is checked just before it is applied, because an earlier one may have
+   * overwritten the damaged value.
    */
   #applyOneByOne(entry: CommandEntry): void {
     const { aheadMs = 0 } = entry
@@ -502,8 +525,9 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Executes a split, seal, unseal or merge. A command that does not match the partition's current buckets changes
-   * nothing, because two successive leaders might have proposed the same change.
+   * Executes a command that changes the partition's bucket range: a split, a merge, a seal (closing the partition
+   * before a merge) or an unseal. A command that does not match the partition's current buckets changes nothing,
+   * because two successive leaders might have proposed the same change.
    * @returns false if the command cannot be executed on this node: a merge lacks the neighbour's state, or a split
    * would create a partition that cannot have a replica here
    */
@@ -578,8 +602,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * The whole state, for reading, or to be handed to another partition in a recovery. The replica of this partition
-   * must then end.
+   * The partition's whole key-value state. Use it only for reading, or to hand it to another partition in a recovery.
+   * After such a handover, this partition's replica must be shut down.
    */
   get state(): KvState {
     return this.#state
@@ -613,7 +637,8 @@ export class KvMachine implements Machine {
     this.#skippedBuckets.clear()
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(states, last)) this.#changedSessions.add(peer)
-    // Clear the cache: it may hold stale values from an earlier local replica that had the added buckets.
+    // Clear the cache of values. Another replica on this node may have held the newly added buckets earlier, and left
+    // stale values of them there.
     this.#parts.writeBuffer.forget()
     this.#onSliceChanged()
   }
@@ -636,8 +661,9 @@ export class KvMachine implements Machine {
     // Store bulk writes (blocks) at once. They gain nothing by waiting, and storing many together would hold up clients
     // for longer.
     if (this.#unstoredBlocks.length > 0) return true
-    // Store session removals at once: `origins` has to list a removed session until its deletion is in a disk batch,
-    // and an incremental write-back (`freeze`) may be discarded before it gets there.
+    // Store at once after a split or merge, or if a peer's deduplication session was removed. `origins` has to list a
+    // removed session until its deletion is in a disk batch, and an incremental write-back (`freeze`) may be discarded
+    // before it gets that far.
     return this.#isReslicedUnstored || this.#forgottenSessions.size > 0
   }
 
@@ -658,7 +684,10 @@ export class KvMachine implements Machine {
     for (const operation of this.#takeMetadata(applied)) commit.add(operation)
   }
 
-  /** Encodes the changed sessions, and the record with the counts and the applied position. */
+  /**
+   * Returns the disk writes for the partition's metadata: the write deduplication sessions that have changed, and the
+   * record with the key counts and the applied log position.
+   */
   #takeMetadata(applied: AppliedPosition): DiskOperation[] {
     const sessions = [...this.#changedSessions].map((peer): DiskOperation => {
       const key = sessionKey(this.partition, peer)
@@ -680,7 +709,10 @@ export class KvMachine implements Machine {
     return [...sessions, { kind: 'put', key: replicaStateKey(this.partition), value }]
   }
 
-  /** Makes the next `store` write all sessions, because the record of one is damaged. */
+  /**
+   * Makes the next `store` write all deduplication sessions to disk again, because the record of one of them is
+   * damaged.
+   */
   storeSessionsAgain(): void {
     for (const peer of this.origins) this.#changedSessions.add(peer)
   }
@@ -712,7 +744,10 @@ export class KvMachine implements Machine {
     this.#changedSessions.clear()
   }
 
-  /** Deletes the records of absorbed partitions, in the same disk batch that stores the merged state. */
+  /**
+   * Deletes the on-disk metadata of the partitions that were merged into this one, in the same disk batch that stores
+   * the merged state.
+   */
   #forgetAbsorbed(): void {
     for (const right of this.#absorbed) this.#parts.neighbours.forget(right)
     this.#absorbed = []
@@ -756,8 +791,8 @@ export class KvMachine implements Machine {
     if (keepsState) return
     this.discard()
     this.#forgetAbsorbed() // the absorbed partitions have ended, even if the state that absorbed them is dropped here
-    // The old state and the snapshot begin with the same bucket. The empty state created here covers the buckets of
-    // both, as all must be cleared.
+    // The bucket ranges of the old state and of the snapshot begin with the same bucket. The empty state created here
+    // covers both ranges, because the data in all those buckets must be deleted.
     const { first, last } = this.slice.range
     this.#state = new KvState({
       revision: toRevision(0),
@@ -816,8 +851,8 @@ export class KvMachine implements Machine {
     this.shouldSkip = undefined
     this.#skippedBuckets.clear()
     this.#state = state
-    // Mark the sessions of both states as changed, so that `store` writes the new ones and deletes those that only the
-    // old state had.
+    // Mark the client sessions (deduplication state) of the old and the new partition state as changed, so that `store`
+    // writes the new ones and deletes those that only the old state had.
     for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)
     this.#parts.writeBuffer.replaceBuckets({ first, last: toBucket(Math.max(last, this.slice.range.last)) })
     this.#onSliceChanged()

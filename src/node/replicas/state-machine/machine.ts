@@ -40,8 +40,8 @@ export interface Machine {
    */
   readonly sliceVersion: number
   /**
-   * `dirtyCount`: the distinct records that have changed since the last `store` or `freeze`. `dirtyBytes`: the memory
-   * that they take.
+   * `dirtyCount`: how many distinct records have changed in memory and have not been passed on to the disk yet (by
+   * `store` or `freeze`). `dirtyBytes`: the memory that they take.
    */
   readonly dirtyCount: number
   readonly dirtyBytes: number
@@ -52,20 +52,26 @@ export interface Machine {
    * @throws {UndecodableEntry} before anything is changed
    */
   apply(entry: LogEntry): boolean
-  /** Whether changes that are applied but not stored have to be stored in this turn, by `store`. */
+  /**
+   * Whether the changes that are applied but not on disk yet must be written at once, by `store`, rather than later.
+   */
   isStoreUrgent(): boolean
   /**
-   * Like `store`, but the changes go into a disk batch only when the caller commits the result. The caller has to do
-   * that, or call `discard`, before the next `freeze` or `store`. Not allowed while `isStoreUrgent`.
+   * Sets aside all applied changes that are not on disk yet, as a `WriteBack`. Unlike with `store`, they go into a disk
+   * batch only when the caller commits that object. The caller has to do so, or call `discard`, before the next
+   * `freeze` or `store`. Not allowed while `isStoreUrgent`.
    */
   freeze?(applied: AppliedPosition): WriteBack
   /** Puts all changes since the last call into the next disk batch, with the log position that they reached. */
   store(applied: AppliedPosition): void
-  /** Drops all changes that are not stored, frozen ones too, because the state is abandoned, replaced or read again. */
+  /**
+   * Drops all changes that are not on disk yet, including those set aside (frozen) for a flush. Called when the
+   * replica's state is abandoned, replaced, or read from the disk again.
+   */
   discard(): void
   /**
-   * To be called after `discard`: returns to the state that was stored last.
-   * @returns its applied index
+   * Reloads the state machine's last stored state from the disk. To be called after `discard`.
+   * @returns the applied log index of that state
    * @throws {DiskError | DecodeError}
    */
   reread(): LogIndex
@@ -82,12 +88,15 @@ export interface Machine {
    */
   installRecord(key: Uint8Array, value: Uint8Array): void
   /**
-   * Prepares the new state after the last record. The old one does not change yet.
+   * Called after the last record of an incoming snapshot: validates the snapshot and builds the new state from it. The
+   * old state does not change yet.
    * @throws {DecodeError} if header and records disagree
    */
   checkInstall(header: SnapshotHeader): void
-  /** Replaces the old state with the one that was checked. The caller then calls `store`. */
+  /**
+   * Replaces the old state with the received snapshot that `checkInstall` has validated. The caller then calls `store`.
+   */
   finishInstall(): void
-  /** The snapshot was abandoned, and the old state stays. */
+  /** Called when the installation of a snapshot was abandoned, so that the old state stays in use. */
   endInstall(): void
 }

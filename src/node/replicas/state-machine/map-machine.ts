@@ -108,7 +108,10 @@ export class MapMachine implements Machine {
 
   discard(): void {}
 
-  /** Reads nothing: the map is always in memory, even if its record on the disk cannot be read. */
+  /**
+   * Returns the applied index without rereading the state from disk, because the cluster map is always in memory, even
+   * if its record on disk is unreadable.
+   */
   reread(): LogIndex {
     return this.#appliedIndex
   }

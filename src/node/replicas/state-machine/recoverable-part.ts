@@ -10,7 +10,8 @@ import { UnreadableRecord } from './stored-values.js'
 import { repeatableOf } from './write-needs.js'
 
 /**
- * The part of a state machine that `recoverablePart` needs during a quorum-loss recovery. `KvMachine` implements it.
+ * The members of a state machine that `recoverablePart` uses to decide how much of a logged write can still be applied
+ * during a recovery from quorum loss. `KvMachine` implements this interface.
  */
 export interface RecoveringMachine {
   readonly counts: PartitionCounters
@@ -22,17 +23,18 @@ export interface RecoveringMachine {
 }
 
 /**
- * Returns the part of a write that can be applied.
+ * During a recovery from quorum loss, returns the part of a logged write that can still be applied although records are
+ * damaged or missing.
  * @param skipped the buckets in which an entire write was skipped. This function adds to the set
- * @returns undefined if the write is skipped
+ * @returns undefined if the whole write is skipped
  */
 export function recoverablePart(
   write: LoggedWrite,
   machine: RecoveringMachine,
   skipped: Set<Bucket>
 ): LoggedWrite | undefined {
-  // Skip a program's effects if an earlier write to the bucket was skipped. They were computed for a state that the
-  // bucket will never have, so applying them would fabricate data.
+  // Skip the logged result of Redis commands (`effects`) if an earlier write to the bucket was skipped. The master
+  // computed that result from a state that the bucket will now never have, so applying it would fabricate data.
   if (write.op === 'effects')
     return skipped.has(write.effects.bucket) ? undefined : { ...write, effects: applicable(write.effects, machine) }
   const bucket = writeBucket(write, bucketOf)
@@ -49,8 +51,9 @@ export function recoverablePart(
 }
 
 /**
- * Returns a program's effects without its patches to lost records. The rest is kept, because later programs depend on
- * it. The records stay lost, as if they had been damaged after the program ran.
+ * Returns the logged changes of a program (a sequence of Redis commands), without the partial updates to records whose
+ * content is lost. The other changes are kept, because later programs depend on them. The lost records stay lost, as if
+ * they had been damaged after the program ran.
  */
 function applicable(effects: Effects, machine: RecoveringMachine): Effects {
   const { bucket, database } = effects
@@ -71,8 +74,8 @@ function applicable(effects: Effects, machine: RecoveringMachine): Effects {
     if (!written.has(text) && fits(record, patch)) written.add(text)
     return written.has(text)
   })
-  // Raise the revision if needed: after a skipped write, other writes that originally failed may have succeeded and
-  // used up revisions.
+  // The logged revision may be too low now. If the recovery has skipped an earlier write, other writes that originally
+  // failed may have succeeded and used up revisions.
   const revision = toRevision(Math.max(effects.result.revision, machine.revision + countRevisions(keys)))
   return {
     ...effects,

@@ -13,7 +13,10 @@ interface Source {
   readonly sides: BucketDoubleBuffer
 }
 
-/** One record of a state is damaged, or is a hole. Its bytes may come from another replica (`RecordRepairs`). */
+/**
+ * Thrown when one record of a replica is damaged, or is only a placeholder for a missing value. An intact copy may be
+ * fetched from another replica (`RecordRepairs`).
+ */
 export class UnreadableRecord extends DecodeError {
   readonly bucket: Bucket
   readonly key: Uint8Array
@@ -42,9 +45,9 @@ export function readStored({ disk, sides }: Source, bucket: Bucket, key: Uint8Ar
 }
 
 /**
- * Like `readStored`, but returns a large or lost value (a hole) as an `UnloadedValue`, without its bytes. Most writes
- * need only the size and revision of what they replace. The caller must not keep an `UnloadedValue`: it reads the
- * record on demand, and so is invalid once the record is overwritten.
+ * Reads a key's record, but returns a large value, or one that was lost to damage, as an `UnloadedValue` without its
+ * bytes. Most writes need only the size and revision of what they replace. The caller must not keep an `UnloadedValue`:
+ * it reads the record on demand, and so is invalid once the record is overwritten.
  */
 export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
   const { disk, sides } = source
@@ -63,7 +66,10 @@ export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): Sto
   }
 }
 
-/** Like `readStored`, but a damaged record with an intact header throws only when its value is accessed. */
+/**
+ * Reads a record from the disk, like `readStored`. But if the record is damaged and its header is intact, the error is
+ * deferred until the value is accessed.
+ */
 export function readOrPeekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
   try {
     return readStored(source, bucket, key)

@@ -32,8 +32,9 @@ export function encodeWrite(
 }
 
 /**
- * A partition's dirty records, frozen at one applied index. They can be encoded over several turns while later entries
- * are applied. Nothing reaches the disk before `commit`, which puts everything into one batch.
+ * A partition's dirty records, frozen at one applied index, on their way to the disk. They can be encoded over several
+ * iterations of the main loop while later entries are applied. Nothing reaches the disk before `commit`, which puts
+ * everything into one batch.
  */
 export class WriteBack {
   readonly #parts: WriteBackParts
@@ -41,7 +42,9 @@ export class WriteBack {
   #encoded: DiskOperation[] = []
   readonly #metadata: readonly DiskOperation[]
 
-  /** @param metadata the sessions, counts and applied index that belong to these writes */
+  /**
+   * @param metadata disk operations that store the deduplication sessions, key counts and applied index as of `writes`
+   */
   constructor(parts: WriteBackParts, writes: readonly UnflushedWrite[], metadata: readonly DiskOperation[] = []) {
     this.#parts = parts
     this.#writes = writes

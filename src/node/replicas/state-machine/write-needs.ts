@@ -20,7 +20,7 @@ export const repeatableOf = (write: LoggedWrite): RetryableWrite | undefined =>
 export const hasIdempotencyKey = (write: LoggedWrite): boolean =>
   write.op === 'transaction' && write.transaction.idempotencyKey !== undefined
 
-/** Whether a write's entry has to carry the time, even if nothing in the partition is going to expire yet. */
+/** Whether the write's log entry needs a timestamp, even if no key in the partition has an expiry yet. */
 export function needsTime(write: LoggedWrite): boolean {
   if (write.op !== 'transaction') return write.op === 'time' || (write.op === 'block' && hasSlot(write.block))
   return hasIdempotencyKey(write) || write.transaction.operations.some(hasExpiry)

@@ -65,7 +65,10 @@ export interface Connection {
    * either last changed. Unread bytes alone could stay constant for a slow reader of a stream.
    */
   unreadResponses: { readonly sizeBytes: number; readonly writtenBytes: number; readonly sinceMs: number } | undefined
-  /** A timer for each large response being sent, kept until the whole response has been passed to the kernel. */
+  /**
+   * A timeout for each large response that has not been passed to the kernel completely. If one fires, the socket is
+   * destroyed.
+   */
   readonly largeResponses: Set<NodeJS.Timeout>
   readonly order: PipelineSequencer
   /**

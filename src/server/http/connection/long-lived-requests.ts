@@ -8,7 +8,7 @@ import { type ResourceBudget, RESOURCES } from '../../../ports/index.js'
  */
 const CONNECTIONS_SHARE_MAX = 0.75
 
-/** The part of an exchange that `LongLivedRequestTracker` needs. */
+/** The part of an HTTP exchange (a request and its response) that `LongLivedRequestTracker` needs. */
 interface LongLivedRequest {
   readonly settled: boolean
   readonly principal: Principal

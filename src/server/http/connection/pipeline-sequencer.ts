@@ -14,9 +14,15 @@ export interface OrderedRequest {
    * for several.
    */
   key: Uint8Array | undefined
-  /** The request's deferred work. Set only while the request waits for earlier requests. */
+  /**
+   * The function that starts the request's processing. Set only while the request waits for earlier requests on its
+   * connection.
+   */
   waiting: (() => void) | undefined
-  /** The nearest earlier request that blocked this one when `PipelineSequencer` last checked. */
+  /**
+   * The nearest earlier request on the same connection that this request had to wait for, when `PipelineSequencer` last
+   * checked.
+   */
   blocker: OrderedRequest | undefined
   /** Whether the node may have begun to work on the request. */
   isBegun: boolean
@@ -64,7 +70,7 @@ export class PipelineSequencer {
     if (this.#waitingCount > 0 && this.#pending.at(-1) !== request) this.#beginOthers()
   }
 
-  /** Removes a request that is settled, and begins those that waited for it. */
+  /** Removes a request that has its response or was abandoned, and begins the pipelined requests that waited for it. */
   leave(request: OrderedRequest): void {
     if (this.#pending.at(-1) === request) this.#pending.pop()
     else {
@@ -99,13 +105,14 @@ export class PipelineSequencer {
 
   #mayBegin(request: OrderedRequest): boolean {
     const { blocker } = request
-    // As long as the blocker found by the last check still blocks this request, no other requests need to be compared.
+    // If the earlier request that blocked this one at the last check still does, there is no need to search the other
+    // pending requests.
     if (blocker !== undefined && !blocker.settled && mustWait(request, blocker)) return false
     request.blocker = undefined
     const place = this.#pending.lastIndexOf(request)
     if (place >= CONCURRENT_MAX) return false
-    // Searches backwards for an earlier request that blocks this one, because the newest probably completes last. With
-    // that request recorded as the blocker, the search rarely has to be repeated.
+    // Search backwards for an earlier request that this one must wait for, because the newest such request probably
+    // completes last. With that one recorded as `blocker`, the search rarely has to be repeated.
     for (let index = place - 1; index >= 0; index--) {
       const earlier = this.#pending[index]
       if (earlier === undefined || !mustWait(request, earlier)) continue

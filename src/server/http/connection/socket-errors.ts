@@ -126,7 +126,9 @@ const lastResponse = (status: number, json: string, moreLines = ''): string =>
   `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json\r\n` +
   `Content-Length: ${Buffer.byteLength(json)}\r\nCache-Control: no-store\r\n${moreLines}Connection: close\r\n\r\n${json}`
 
-/** The final response on an anonymous connection that is evicted. */
+/**
+ * The 429 response that is sent on an unauthenticated connection before the server closes it to make room for another.
+ */
 export const EVICTED = lastResponse(429, errorText(NO_CONNECTIONS_LEFT), 'Retry-After: 1\r\n')
 
 /**

@@ -26,7 +26,10 @@ export class ThrottledSocketStream extends Duplex {
   #finishWrite: Done | undefined
   #isSocketClosed = false
 
-  /** Takes a connection's socket over. @param unread the input that was read from it, but not processed */
+  /**
+   * Wraps the connection's socket, which from now on is read only through this stream.
+   * @param unread the input that was already read from the socket, but not processed
+   */
   constructor(connection: Connection, unread: Buffer, { slice }: ClientLimiter) {
     super({ decodeStrings: false })
     const { socket } = connection

@@ -10,7 +10,7 @@ import { validateCharset, formatOf, validateFormat } from '../request/media.js'
 import { RequestError, badRequest, quote } from '../request/request-error.js'
 import { type Fields, type Schema, timeout } from './schemas.js'
 
-/** What a handler gets for these fields. */
+/** The validated values that a route handler receives for the request fields declared in `Given`. */
 export type Input<Given extends Fields> = { readonly [Name in keyof Given]: v.InferOutput<Given[Name]> }
 
 /** Fields as the client has sent them: bytes from a query or a form, or anything from JSON. */
@@ -34,7 +34,7 @@ export class FieldReader<Given extends Fields> {
   /** For each list field, how many times it may occur in a form. */
   readonly #countsMax = new Map<string, number>()
 
-  /** @param inPath the name of the field that the route has in its path */
+  /** @param inPath the name of the field that comes from the URL path, not from the query or body */
   constructor(fields: Given, inPath?: string) {
     this.#fields = fields
     this.#inPath = inPath
@@ -67,9 +67,10 @@ export class FieldReader<Given extends Fields> {
   }
 
   /**
-   * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body
-   * would be dangerous: `member` defaults to this node, so a leave request that names another member in its body would
-   * make this node leave instead. The audit log gets the fields, even if they are rejected.
+   * Reads the fields of a request that changes the cluster, from the query and from a form or JSON body, because users
+   * try both. Ignoring the body would be dangerous: `member` defaults to this node, so a leave request that names
+   * another member in its body would make this node leave instead. The audit log gets the fields, even if they are
+   * rejected.
    */
   fromQueryAndBody(exchange: Exchange, use: (input: Input<Given>) => void): void {
     const inQuery = parseQuery(exchange.query, this.#inForm)

@@ -1,4 +1,7 @@
-/** A route is declared once. The router, the checks of its fields and the OpenAPI document all come from that. */
+/**
+ * Each HTTP route is declared once. The router, the validation of the route's fields and the OpenAPI document are all
+ * derived from that declaration.
+ */
 import type * as v from 'valibot'
 import { type KvErrorDetail, assert } from '../../../base/index.js'
 import { keyBodyBytesMax } from '../request/body.js'
@@ -16,7 +19,7 @@ export interface ResponseShape {
   readonly headers?: Fields
   /** The schema of the response body for each media type. */
   readonly content?: Fields
-  /** Like `content`, for a streamed response: by media type, the schema of each line or event. */
+  /** For a streamed response: the schema of each line or event, for each media type. */
   readonly items?: Fields
 }
 
@@ -146,7 +149,10 @@ export function changeRoute<Given extends Fields>({
   }
 }
 
-/** Rejects a body, because `curl -X DELETE … -d db=1` would otherwise delete in database 0. */
+/**
+ * Wraps a route's handler so that requests with a body are rejected. Otherwise `curl -X DELETE … -d db=1` would have
+ * its body ignored, and delete in database 0.
+ */
 export const withoutBody =
   (deleting: Serve): Serve =>
   (exchange) => {
@@ -181,8 +187,8 @@ export const changeResponses = (done: Fields): Route['responses'] => ({
 })
 
 /**
- * Returns the callback that responds to a request for a change. It sends `done` as JSON if the change is in effect, and
- * otherwise the error.
+ * Returns the callback that responds to a request to change the cluster. It sends `done` as JSON if the change is in
+ * effect, and otherwise the error.
  */
 export function respondToChange(exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
   return exchange.awaitResponse((failure: KvErrorDetail | undefined) => {

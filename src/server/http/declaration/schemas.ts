@@ -24,7 +24,7 @@ export function described<Given extends Schema>(schema: Given, description?: str
   return v.pipe(schema as Schema, v.metadata({ description, examples })) as Schema as Given
 }
 
-/** Lets a schema reject with "must be `expected`, found …" or "is absent; it must be `expected`". */
+/** Sets the error messages of a schema to "must be `expected`, found …" and "is absent; it must be `expected`". */
 export const expecting = <Given extends Schema>(schema: Given, expected: string): Given =>
   v.message(schema, ({ input }) => mustBe(expected, input))
 

@@ -64,7 +64,10 @@ export class FastPathConnection {
   #wasUnfinished = false
   /** Whether more input follows the request that is being handled. */
   #isFollowed = false
-  /** When the work began that is not yet charged to the clients' time slice, by `performance.now()`. */
+  /**
+   * The `performance.now()` time since which this connection's processing has not been counted. It counts against the
+   * time that client requests may take in one event loop turn.
+   */
   #sinceMs = 0
   #corked = false
   /**
@@ -153,8 +156,8 @@ export class FastPathConnection {
   readonly #onSlice = (): void => {
     if (!this.#paused || this.#socket.destroyed) return
     this.#resume()
-    // Makes the socket emit the input that `#pause` pushed back into it, synchronously, so that it is processed within
-    // this time slice.
+    // `#pause` pushed unprocessed input back into the socket. Make the socket emit it synchronously, so that it is
+    // processed within the CPU time that the scheduler has just granted to this connection.
     if (this.#socket.readableLength > 0 && !this.#socket.isPaused()) this.#socket.read()
   }
 
@@ -219,9 +222,9 @@ export class FastPathConnection {
   }
 
   /**
-   * Buffers an incomplete request until the rest arrives. Hands it to node:http instead if it cannot be buffered, or
-   * was already waited for once.
-   * @param sizeBytes the size of the whole request. Not positive unless its head is complete and supported
+   * Buffers an incomplete request (`begun`) until the rest arrives. Hands the connection to node:http instead if the
+   * request cannot be buffered, or is still incomplete after one such wait.
+   * @param sizeBytes the size of the whole request. Not positive unless its headers are complete and supported
    */
   #awaitRest(begun: Buffer, isSmall: boolean, sizeBytes: number): void {
     const budget = this.#front.largeRequestBudget

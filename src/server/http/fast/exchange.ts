@@ -54,8 +54,8 @@ export class FastPathExchange extends BaseExchange {
   }
 
   /**
-   * Calls `use` at once. The body has arrived in one or two reads or as a `LargeRequestBuffer`, so it is smaller than
-   * any route's limit.
+   * Calls `use` at once, because the body is already complete. The size limit is not checked: the fast parser only
+   * accepts bodies that are smaller than any route's limit (one or two socket reads, or a `LargeRequestBuffer`).
    */
   override withBody(_sizeBytesMax: number, use: (body: Buffer) => void): void {
     if (this.reserveBodyBytes(this.#body.length)) use(this.#body)

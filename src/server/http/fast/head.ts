@@ -24,7 +24,10 @@ export interface FastRoute {
   readonly hasBody: boolean
   /** The bytes that a request for this route begins with: its method and the fixed part of its URL. */
   readonly start: Buffer
-  /** Where the path ends, counted from the beginning of the request. For `KEY_PATH`, where the key begins. */
+  /**
+   * The offset within the HTTP request at which the URL's path ends. For a route whose path contains a key
+   * (`KEY_PATH`), the offset at which that key begins.
+   */
   readonly pathEnd: number
 }
 
@@ -65,7 +68,8 @@ const meanings = {
   accept: 'text',
   'accept-encoding': 'text',
   authorization: 'text',
-  // A request with one of these has come through a proxy. Envoy as a sidecar adds only `X-Forwarded-Proto`.
+  // A request with one of the following six headers has come through a proxy. Envoy as a sidecar adds only
+  // `X-Forwarded-Proto`.
   forwarded: 'proxy',
   via: 'proxy',
   'x-forwarded-for': 'proxy',
@@ -199,7 +203,10 @@ export class HeadReader {
     this.#sizeBytesMax = sizeBytesMax
   }
 
-  /** The value of a header in the last head, or undefined if the head does not have it. */
+  /**
+   * The value of a header in the most recently parsed request head, or undefined if that request does not have the
+   * header.
+   */
   header(name: HeaderName): string | undefined {
     const index = indexes[name]
     const end = this.#ends[index]!
@@ -299,7 +306,10 @@ export class HeadReader {
     return 'unfinished'
   }
 
-  /** Records a known header. Returns false if it makes the request `unsupported`. */
+  /**
+   * Records the position of a header's value if the header is among the `known` ones. Returns false if the fast parser
+   * cannot handle the request because of it.
+   */
   #note(known: readonly KnownHeader[], bytes: Buffer, nameStart: number, start: number, end: number): boolean {
     for (const { name, meaning, index } of known) {
       if (!isNameAt(bytes, nameStart, name)) continue

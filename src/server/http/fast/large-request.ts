@@ -3,8 +3,8 @@ import type { Semaphore } from '../../../base/index.js'
 /** Larger requests are left to node:http. Every route that is parsed here allows a body of this size. */
 const REQUEST_BYTES_MAX = 256 * 1024
 /**
- * A request that takes longer than this many ms to arrive is left to node:http, which can reject it by its head, and
- * has timeouts.
+ * The fast HTTP parser hands a request to node:http if it takes longer than this many ms to arrive. node:http can
+ * reject a request by its headers alone, and has timeouts.
  */
 const ARRIVAL_MS_MAX = 50
 

@@ -22,7 +22,10 @@ export class AccessControl implements Middleware {
   readonly #api: NodeApi
   readonly #requiredPermissionOf: (method: string, path: string) => RequiredPermission
   readonly #apis = new WeakMap<ClientUsage, WeakMap<Principal, NodeApi>>()
-  /** Caches the last guarded API, because consecutive requests usually have the same principal. */
+  /**
+   * The most recently used API wrapper, which checks one principal's permissions. Cached because consecutive requests
+   * usually have the same principal.
+   */
   #last: { readonly principal: Principal; readonly client: ClientUsage; readonly api: NodeApi } | undefined
 
   constructor(
@@ -50,8 +53,8 @@ export class AccessControl implements Middleware {
     request.principal = principal
     if (need === 'nothing') return undefined
     if (need === 'admin' && method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
-    // Administrators bypass rate limits on admin routes: they must be able to revoke a token even if other programs at
-    // their address have used up its rates.
+    // Administrators bypass rate limits on admin routes: they must be able to revoke a token even if other clients at
+    // the same IP address have exhausted that address's rate limit.
     const excess = request.countAgainstLimits(need !== 'admin' || !principal.isAdmin)
     if (excess !== undefined) return excess
     request.api = this.#apiOf(principal, request.client)

@@ -37,8 +37,8 @@ export class CorsGuard implements Middleware {
   onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     if (!isFromBrowser(request)) return undefined
     const origin = request.header('origin')
-    // `#checkUnlistedOrigin` checks `Host`. A request whose `Origin` is allowed may skip that check, because the browser sets
-    // `Origin` and no page can forge it.
+    // Only requests without an allowed `Origin` have their `Host` header checked (`#checkUnlistedOrigin`). The others
+    // may skip that check, because the browser sets `Origin` and no page can forge it.
     if (!this.#isAllowed(origin)) return this.#checkUnlistedOrigin(request, origin)
     if (origin !== undefined) this.#addCorsHeaders(request, origin)
     return undefined

@@ -14,7 +14,7 @@ export interface RequestInfo {
   readonly clientAddress: string | undefined
   /** The client's identity and permissions. `ANONYMOUS` until the request is admitted. */
   readonly principal: Principal
-  /** Describes the administrative action for the audit log. Undefined for all other requests. */
+  /** If the request is an administrative action: its description for the audit log. Otherwise undefined. */
   act: string | undefined
 }
 
@@ -54,7 +54,7 @@ export interface CompletedRequest extends RequestInfo {
   readonly client: ClientUsage
   /** The HTTP status of the response, or 499 if the client disconnected before the response. */
   readonly status: number
-  /** `done`, the code of the error, or `abandoned` if the request got no response from a route. */
+  /** `done` on success, the error code on failure, or `abandoned` if the request got no response from a route. */
   readonly outcome: string
   /** How many bytes of the request's body have been read. */
   readonly bodyBytes: number

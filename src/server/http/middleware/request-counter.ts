@@ -6,7 +6,10 @@ const none = (): RouteCounts => ({ '2xx': 0, '4xx': 0, '5xx': 0, responseBytes: 
 /** Counts the responses of each route by the class of their status, for `/status` and `/metrics`. */
 export class RequestCounter implements Middleware {
   readonly #byPath: ReadonlyMap<string, RouteCounts>
-  /** Malformed requests and unknown paths, counted together: a client could invent any number of paths. */
+  /**
+   * The counters for malformed requests and unknown paths. They share one entry, because a client could invent any
+   * number of paths.
+   */
   readonly #others = none()
 
   constructor(paths: Iterable<string>) {

@@ -81,7 +81,7 @@ export const subscribeRoutes: Route[] = [
 ]
 
 function begin(exchange: Exchange, { channel: channels = [], pattern: patterns = [] }: Input<typeof fields>): void {
-  // The names are copied, because a view would keep the whole form in memory.
+  // Copy the names: as views into the request's query string or body, they would keep all of it in memory.
   const topics = [
     ...channels.map((name): Topic => ({ kind: 'channel', name: new Uint8Array(name) })),
     ...patterns.map((name): Topic => ({ kind: 'pattern', name: new Uint8Array(name) }))
@@ -98,7 +98,8 @@ function begin(exchange: Exchange, { channel: channels = [], pattern: patterns =
 const chunks = new WeakMap<Publication, SharedChunk>()
 
 /**
- * Encodes the tail of a message's event, from the `channel` field on. It is cached, because all subscribers share it.
+ * Encodes the part of a published message's server-sent event that is the same for all subscribers: everything from the
+ * `channel` field on. The result is cached.
  */
 function encodePublication(publication: Publication): SharedChunk {
   const known = chunks.get(publication)
@@ -129,7 +130,10 @@ class SubscriptionStream implements Subscriber, StreamOwner {
    * response.
    */
   #stream: ResponseStream | undefined
-  /** The messages that came before the confirmation, or while the stream was full. They count as unread responses. */
+  /**
+   * The pub/sub messages that are not written yet: they arrived before the subscription was confirmed, or while the
+   * stream was full. They count towards the memory limit for unread responses.
+   */
   readonly #waiting = new Set<WaitingMessage>()
   #waitingBytes = 0
   /**

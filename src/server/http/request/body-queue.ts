@@ -18,7 +18,10 @@ const PERMIT_MS_MAX = 2000
  * no other request.
  */
 export const PROGRESS_BYTES_MIN = 16 * 1024
-/** An incomplete body loses its permit early if no more than `PROGRESS_BYTES_MIN` bytes arrive in this many ms. */
+/**
+ * A request body that is being read loses its permit (its share of the queue's size limit) early if no more than
+ * `PROGRESS_BYTES_MIN` bytes arrive in this many ms.
+ */
 const PROGRESS_MS = 250
 /** A body waits for at most this many ms. Its request is then rejected. */
 const WAIT_MS_MAX = 5000
@@ -65,13 +68,14 @@ export class BodyQueue {
   readonly #sizeBytesMax: number
   readonly #after: After
   /**
-   * Gives request bodies permission to be read. Each body that has a permit counts with its announced size, in bytes.
+   * A semaphore that limits which request bodies are being read. Each admitted body counts with its announced size, in
+   * bytes.
    */
   readonly #permits = new Semaphore((held, sizeBytes) => held === 0 || held + sizeBytes <= this.#sizeBytesMax)
 
   /**
-   * @param sizeBytesMax the maximum total size of the bodies that hold a permit (being read, or awaiting a response). A
-   * lone body can exceed it
+   * @param sizeBytesMax the maximum total size of the admitted request bodies: those being read or awaiting a response.
+   * A single body may exceed it if it is alone
    */
   constructor(sizeBytesMax: number, after = afterByTimer) {
     this.#sizeBytesMax = sizeBytesMax
@@ -111,7 +115,7 @@ export class BodyQueue {
     entry.body.resume()
   }
 
-  /** Revokes the permit after `leftMs`, or sooner if the body stops arriving. */
+  /** Revokes a request's permit to send its body after `leftMs`, or sooner if the body stops arriving. */
   #watch(entry: Entry, leftMs: number): void {
     const beforeBytes = entry.body.readBytes()
     entry.cancelTimer = this.#after(PROGRESS_MS, () => {

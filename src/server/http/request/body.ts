@@ -64,8 +64,8 @@ export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body
     }
     if (mayQueue && length + chunk.length > PROGRESS_BYTES_MIN) {
       mayQueue = false
-      // Large bodies may have to wait in a queue. The chunk is put back until this body's turn, so it does not count
-      // towards the total limit yet.
+      // Only a limited number of large bodies are read at once. If this one has to wait, put the chunk back into the
+      // stream, so that it does not count against the limit on buffered body bytes yet.
       if (exchange.queueBody()) return request.unshift(chunk)
     }
     if (!exchange.reserveBodyBytes(chunk.length)) return

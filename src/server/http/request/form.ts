@@ -32,7 +32,7 @@ for (let digit = 0; digit < 16; digit++) {
   hexDigits[text.toUpperCase().charCodeAt(0)] = digit
 }
 
-/** The fields that a form may have. */
+/** The field names that a URL-encoded form (a query string or a request body) may contain. */
 export interface FormFields {
   readonly names: readonly string[]
   readonly nameBytes: readonly Buffer[]
@@ -43,10 +43,10 @@ export function formFields(...names: string[]): FormFields {
 }
 
 /**
- * Returns the value of each of `fields`, by position. A value is undefined if the field is absent. Values without
- * escapes are views of `form`. The time is linear in the size of `form`.
- * @param takeRepeatable gets each field first. If it returns true, the field is left out of the result, and may come
- * again
+ * Parses a URL-encoded form. Returns the value of each of `fields`, in their order. A value is undefined if the field
+ * is absent. Values without escapes are views of `form`. The time is linear in the size of `form`.
+ * @param takeRepeatable is called first with each field. If it returns true, it has consumed the field, which is then
+ * left out of the result, and may occur more than once
  */
 export function parseForm(
   form: Buffer,

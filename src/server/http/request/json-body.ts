@@ -75,7 +75,11 @@ export function jsonValue({ value, encoding }: JsonFields): Buffer | RequestErro
   return bytes instanceof RequestError ? bytes : checkValue(bytes)
 }
 
-/** JSON has no byte strings, so clients send binary keys and values as base64, and say so in a second field. */
+/**
+ * Converts the JSON string `text` to bytes, decoding it as base64 if `encoding` is `base64`. JSON has no byte strings,
+ * so clients send binary keys and values that way. `field` and `encodingField` are the JSON field names, for error
+ * messages.
+ */
 export function encodedBytes(
   field: string,
   text: unknown,
@@ -118,7 +122,10 @@ export function checkObject(field: string, parsed: unknown, known: readonly stri
   return parsed as JsonFields
 }
 
-/** Whether at most `outsideBytesMax` bytes are outside the strings. Does not check the syntax. Linear time. */
+/**
+ * Whether at most `outsideBytesMax` bytes of the JSON text `body` lie outside its string literals. Does not check the
+ * syntax. Linear time.
+ */
 export function isMostlyStrings(body: Buffer, outsideBytesMax: number): boolean {
   if (body.length <= outsideBytesMax) return true
   let outside = 0

@@ -41,7 +41,7 @@ export function bodyFormat(
  */
 const DEFAULT_TYPES = ['', FORM, 'text/plain']
 
-/** Checks the headers for a route whose body has only one format. */
+/** Validates the `Content-Type` and `Content-Encoding` of a request to a route that accepts only one body format. */
 export function validateFormat(
   format: 'form' | 'json',
   contentType: string | undefined,
@@ -92,7 +92,10 @@ export function hasOtherCharset(parameters: readonly string[]): boolean {
   })
 }
 
-/** Like `bodyFormat`, for routes whose body has no value to store. Multipart is rejected. */
+/**
+ * Determines the format of a request's body from its headers. Unlike `bodyFormat`, it rejects multipart, which is only
+ * for routes whose body contains a value to store.
+ */
 export function formatOf(request: {
   header: (name: 'content-type' | 'content-encoding') => string | undefined
 }): Exclude<BodyFormat, 'multipart'> | RequestError {

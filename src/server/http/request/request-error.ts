@@ -1,8 +1,8 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 
 /**
- * Why a request is rejected. Parsers return a `RequestError` instead of their result. They do not throw, because invalid
- * input is not an exceptional case.
+ * Why a request is rejected. Parsers return a `RequestError` instead of their result. They do not throw, because
+ * invalid input is not an exceptional case.
  */
 export class RequestError {
   readonly detail: KvErrorDetail
@@ -15,7 +15,7 @@ export class RequestError {
 /** Maximum number of characters that an error message quotes from the client's text. */
 const QUOTED_LENGTH_MAX = 64
 
-/** Shortens a client's text for a message. */
+/** Truncates text from a client's request, so that it can be quoted in an error message. */
 export function quote(text: string): string {
   return text.length <= QUOTED_LENGTH_MAX ? text : `${text.slice(0, QUOTED_LENGTH_MAX)}…`
 }

@@ -113,7 +113,10 @@ export class JsonWriter {
     return this
   }
 
-  /** Like `ascii`, for text that is repeated many times in a large response. */
+  /**
+   * Writes a short pre-encoded ASCII text. This is faster than `ascii` for text that is repeated many times in a large
+   * response.
+   */
   literal({ length, first, second, third, fourth }: JsonLiteral): this {
     this.#reserve(LITERAL_BYTES_MAX)
     const view = this.#view ?? this.#newView()

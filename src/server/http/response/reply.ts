@@ -104,7 +104,10 @@ export const requestsOverloaded: KvErrorDetail = {
   retryAfterSeconds: 1
 }
 
-/** The error for when too many requests for reports are pending. */
+/**
+ * The error for when too many requests for reports on the cluster, such as the list of members or partitions, are
+ * pending.
+ */
 export const reportsOverloaded: KvErrorDetail = {
   code: 'overloaded',
   reason: 'too many report requests are in flight',

@@ -16,7 +16,10 @@ export class SharedChunk {
   /** The chunk's bytes. A small chunk is kept as a Latin-1 string, so that many chunks can be concatenated cheaply. */
   readonly content: string | Buffer
   #holderCount = 0
-  /** The client that is charged for the chunk while it is held: that of the first holder. */
+  /**
+   * The client whose quota is charged for this chunk while any response stream holds it: the client of the first stream
+   * that called `hold`.
+   */
   #client: ClientUsage | undefined
 
   constructor(bytes: Buffer) {

@@ -27,7 +27,10 @@ import { scrubRoutes } from './scrub.js'
 import { settingsRoutes } from './settings.js'
 import { statusRoutes } from './status.js'
 
-/** All routes. Reports require only `read`, which every token has for some key, so every token may see them. */
+/**
+ * All HTTP routes. Those that report on the cluster require only the permission `read`, which every token has for some
+ * key, so every token may use them.
+ */
 export const routes: readonly Route[] = [
   ...uiRoutes(() => paths),
   ...dataRoutes,

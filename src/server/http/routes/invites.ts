@@ -79,7 +79,7 @@ export const inviteRoutes = [
       exchange.api.changeAdmission({ kind: 'cancel-invites', reopens: !required }, { timeoutMs }, respond)
     }
   }),
-  // Revoking a node also places its replicas on other nodes.
+  // Revoking a node also moves its replicas to other nodes.
   changeRoute({
     id: 'revokeNode',
     endpoint: 'POST /v1/cluster/revoke',

@@ -88,7 +88,7 @@ export const memberRoutes: Route[] = [
     serve(exchange) {
       const { api } = exchange
       if (!hasQueryFlag(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
-      // Surveying the members takes a second if one does not respond.
+      // This queries every member for its status, and takes a second if one does not respond.
       exchange.report('surveyed members', () =>
         new Promise<readonly object[]>((resolve) => {
           api.surveyMembers(resolve)

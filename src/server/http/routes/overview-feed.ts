@@ -30,7 +30,10 @@ const SURVEY_MS_PER_MEMBER = 200
 const SURVEY_MS_PER_PARTITION = 10
 /** Other members are polled this often, in ms, while they may know of masters that this node does not. */
 const MASTERS_EVERY_MS = 1000
-/** In the first seconds of a failover, the state is read and other members are polled this often, in ms. */
+/**
+ * In the first seconds of a failover, this node's view of the cluster is reread and other members are polled this
+ * often, in ms.
+ */
 const FAILOVER_EVERY_MS = 50
 /** How often an election in progress is checked for being overdue, in ms. */
 const ELECTION_CHECK_MS = 250
@@ -53,7 +56,10 @@ export interface OverviewSnapshot {
  */
 export type OverviewReader = (snapshot: OverviewSnapshot | undefined, isSettled: boolean) => void
 
-/** Computes the overview once for all readers, and does nothing while there is none (`src/health/DESIGN.md`). */
+/**
+ * Computes the cluster's health overview once for all subscribed readers, and does nothing while there is no reader
+ * (`src/health/DESIGN.md`).
+ */
 export class OverviewFeed {
   readonly #api: NodeApi
   readonly #certificate: () => Facts['certificate']
@@ -113,7 +119,7 @@ class PeerPoller {
   }
 }
 
-/** Collects cluster state and evaluates it for as long as the feed has readers. */
+/** Collects the cluster's state and evaluates its health, for as long as any client is subscribed to the overview. */
 class ClusterObserver {
   readonly #api: NodeApi
   readonly #certificate: () => Facts['certificate']
@@ -189,7 +195,7 @@ class ClusterObserver {
       this.#schedulePoll(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * partitionCount)
       this.#pollPeers(state)
     } catch (error) {
-      // Only logged: a bug in a report must not stop a node that is serving keys.
+      // Only log the error: a bug in computing the overview must not stop a node that is serving keys.
       this.#log.error('the overview cannot be computed', {
         error: error instanceof Error ? error.stack : String(error)
       })
@@ -259,8 +265,8 @@ class ClusterObserver {
 
   #evaluate(known: ClusterState | undefined, nowMs: number): void {
     if (known !== this.#state) this.#factsJson = ''
-    // When the partition map has a new epoch, clearing `#newsJson` makes the other members' reports be applied again.
-    // Reports about partitions that the old map did not have were dropped the first time.
+    // If the cluster map has changed, apply the other members' reports again, by clearing their cached JSON
+    // (`#newsJson`). Reports about partitions that the old map did not have were dropped the first time.
     if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
     this.#state = known
     const state = known && this.#heard.complete(known)
@@ -268,8 +274,8 @@ class ClusterObserver {
     if (status === undefined) return this.#publish(undefined, true)
     const { overdue, isInProgress } = this.#elections.update(state, nowMs)
     this.#isElecting = isInProgress
-    // Only elections with a member down count as a failover. Partition splits cause elections too, but may last minutes
-    // and do not justify fast polling.
+    // Elections count as a failover only while a member is down. During a failover this feed polls faster. Partition
+    // splits cause elections too, but may last minutes and do not justify fast polling.
     this.#isFailover = isInProgress && state?.members.some(({ running }) => !running) === true
     this.#informants = state === undefined ? [] : selectMembersToQuery(state)
     const { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones = [] } = status

@@ -134,7 +134,7 @@ function respondOnce(exchange: Exchange, textOf: (snapshot: OverviewSnapshot) =>
 
 const events = new WeakMap<OverviewSnapshot, SharedChunk>()
 
-/** An overview snapshot as an event, encoded once for all streams. */
+/** Encodes a cluster overview as a server-sent event. The result is cached, so that all streams share it. */
 function eventOf(snapshot: OverviewSnapshot): SharedChunk {
   const event = events.get(snapshot) ?? new SharedChunk(Buffer.from(`data: ${snapshot.json}\n\n`))
   events.set(snapshot, event)

@@ -70,9 +70,9 @@ export function parseBatch(body: Buffer): Batch | RequestError {
 }
 
 /**
- * Parses a JSON object without rounding 64-bit increments (`by`). The caller must have checked it with
- * `isMostlyStrings`.
- * @param isRounded whether `JSON.parse` may have rounded a `by` in it
+ * Parses a JSON object without rounding the 64-bit integers in its `by` fields (the amounts of increments). The caller
+ * must have checked the body with `isMostlyStrings`.
+ * @param isRounded tells whether `JSON.parse` may have rounded a `by` in the parsed object
  */
 export function parseExactly(
   body: Buffer,
@@ -123,7 +123,10 @@ function rejectStructure(body: Buffer): RequestError {
 export const fieldOf = (parsed: unknown, name: string): unknown =>
   typeof parsed === 'object' && parsed !== null ? (parsed as JsonFields)[name] : undefined
 
-/** Whether `JSON.parse` may have rounded the `by` of an operation. */
+/**
+ * Whether `JSON.parse` may have rounded the `by` field (the amount of an increment) of an operation, because it is not
+ * a safe integer.
+ */
 export function hasRoundedInteger(parsed: unknown): boolean {
   const operations = fieldOf(parsed, 'operations')
   return (

@@ -234,7 +234,10 @@ export function writeCommitted(
   return json.ascii(']')
 }
 
-/** @param revision the transaction's revision */
+/**
+ * Writes the result of one operation of a transaction as JSON.
+ * @param revision the transaction's revision
+ */
 function writeResult(json: JsonWriter, index: number, result: OperationResult, revision: Revision): JsonWriter {
   switch (result.kind) {
     case 'value':

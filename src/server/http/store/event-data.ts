@@ -3,9 +3,9 @@ import { JsonWriter } from '../response/json-writer.js'
 import { SharedChunk } from '../response/response-stream.js'
 
 /**
- * The events that were encoded in this turn of the event loop, by their first change. The node gives all readers of a
- * transaction the same objects for its changes, in the same turn, so an event is encoded once however many readers it
- * has.
+ * Caches the server-sent events that were encoded in this iteration of the event loop, keyed by their first change
+ * object. The node gives all watchers of a transaction the same change objects in the same iteration, so an event is
+ * encoded once however many clients receive it.
  */
 const encoded = new Map<
   KeyChange | undefined,

@@ -21,8 +21,9 @@ const EXPIRY_BYTES = 26
 const KEPT_KEY_COUNT_MIN = 100
 const KEPT_PAGE_COUNT_MAX = 16
 /**
- * How many keys of the cached page are searched to find the next unchanged key after a change. Keys not found are
- * serialized again.
+ * A scan's page reuses the JSON of a cached page for each key that is the same in both. To find such a key, at most
+ * this many keys of the cached page are searched, starting after the last match. A key that is not found is serialized
+ * again.
  */
 const GAP_KEY_COUNT_MAX = 128
 
@@ -51,7 +52,7 @@ export function keyLines(keys: readonly ScannedKey[]): Buffer {
 interface WrittenPage {
   readonly keys: readonly ScannedKey[]
   readonly bytes: Buffer
-  /** Where each key's object begins in `bytes`, and where the list ends. */
+  /** The offset in `bytes` at which each key's JSON object begins, followed by the offset at which the list ends. */
   readonly starts: Uint32Array
 }
 
@@ -128,8 +129,8 @@ function writePage(
     const shift = json.size - from
     for (oldAt = first; at < keys.length && keys[at] === before.keys[oldAt];)
       starts[at++] = before.starts[oldAt++]! + shift
-    // Copies the cached JSON without its last byte, and appends a comma, because that byte may be the old page's
-    // closing bracket.
+    // Reuse the JSON of these keys from the cached page. Its last byte is replaced by a comma, because that byte may be
+    // the closing bracket of the cached list.
     json.copy(before.bytes.subarray(from, before.starts[oldAt]! - 1)).ascii(',')
   }
   starts[keys.length] = json.size

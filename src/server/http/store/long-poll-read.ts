@@ -13,8 +13,8 @@ const HALF_CLOSED_MS_MAX = 1000
 /** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
 const WATCH_AGAIN_MS = 250
 /**
- * A waiting read reads its key again this many ms after the key's expiry. The margin is needed because this node's
- * estimate of the time may be a little ahead of the master's clock.
+ * A long-polling read fetches its key again this many ms after the key's expiry time. The margin is needed because this
+ * node's estimate of the time may be a little ahead of the master's clock.
  */
 const EXPIRY_MARGIN_MS = 20
 
@@ -128,7 +128,10 @@ export class LongPollRead {
     )
   }
 
-  /** Schedules a read at the key's expiry. If the time estimate is wrong, the watch still reports the expiry. */
+  /**
+   * Schedules another read of the polled key for the time at which it expires. If this node's estimate of the time is
+   * wrong, the watch on the key still reports the expiry.
+   */
   #readAtExpiry(expiresAtMs = Infinity): void {
     clearTimeout(this.#expiryTimer)
     const { timeMs } = this.#exchange.shared.options

@@ -22,7 +22,10 @@ const NO_CHECKS: readonly Check[] = []
 
 export type ReadOptions = StoreOptions & Required<Pick<StoreOptions, 'consistency'>>
 
-/** Reads a key, on the node's fast path if possible. */
+/**
+ * Reads one key. Uses the cheaper `api.get` for an untraced read of a text key in database 0, and a transaction
+ * otherwise.
+ */
 export function readKey(
   api: NodeApi,
   database: number,

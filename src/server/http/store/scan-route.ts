@@ -19,7 +19,9 @@ import { keyLines } from './key-list.js'
 import { unlessOneKey } from './key-routes.js'
 import { consistency, db, entrySchema } from './schemas.js'
 
-/** The size of a page without `?limit=`, and of the pages that most streams are made of. */
+/**
+ * The number of keys in a page if `?limit=` is not given. Most streamed scans also read pages of this size internally.
+ */
 const LIMIT_DEFAULT = 1000
 /**
  * The error for a streamed scan over HTTP/1.0, which nginx speaks to upstreams by default. There, a response of unknown

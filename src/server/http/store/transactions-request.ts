@@ -50,8 +50,8 @@ export function parseTransactions(body: Buffer): TransactionBatchRequest | Reque
 }
 
 /**
- * Builds a transaction's idempotency key from the client's session id and the number of the idempotency slot that the
- * client has assigned to the transaction.
+ * Builds a transaction's idempotency key from the client's session id and a slot number. A client reuses a limited set
+ * of such keys, and assigns a free one to each transaction in flight.
  */
 export function slotKey(session: Buffer, slot: number): Buffer {
   const key = Buffer.allocUnsafe(session.length + 2)

@@ -133,7 +133,10 @@ class TransactionBatchRunner implements StreamOwner {
    */
   readonly #waiting: Array<{ readonly index: number; readonly transaction: Transaction }> = []
   #runningCount = 0
-  /** How many running transactions return values. `#window` is the limit. */
+  /**
+   * How many of the running transactions return values, which can make their results large. `#window` limits this
+   * number.
+   */
   #readingCount = 0
   #window = WINDOW.first
   /** For each transaction's index, whether its result line was written. */
@@ -280,7 +283,7 @@ class TransactionBatchRunner implements StreamOwner {
     return this.#lines.ascii('{"index":').integer(index).ascii(',')
   }
 
-  /** Sends the lines so far, as part of a stream. */
+  /** Sends the buffered result lines as the next chunk of a streamed response, which the first call starts. */
   #flush(): void {
     const { bytes } = this.#lines
     this.#lines = new JsonWriter()

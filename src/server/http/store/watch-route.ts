@@ -22,8 +22,9 @@ import { encodeChanges } from './event-data.js'
 import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
 
 /**
- * The size limit of a watch's form, about 3 MiB: enough for the most targets of the greatest length with every byte
- * escaped, and 64 KiB for the longest position and the other fields.
+ * The size limit of a watch request's URL-encoded parameters, about 3 MiB. That is enough for the maximum number of
+ * watched keys or prefixes, each of maximum length with every byte escaped, plus 64 KiB for the resume position and the
+ * other fields.
  */
 const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024
 /** The special `since` value that makes a watch begin with a `reset` event and the keys' current state. */
@@ -179,7 +180,10 @@ function parseTargets({
   return targets
 }
 
-/** One watch, from its request to its end. It does not keep the request, which would keep the whole form in memory. */
+/**
+ * Streams the events of one watch to an HTTP client. It keeps no reference to the parsed watch request, because that
+ * would keep the request's whole query string or body in memory.
+ */
 class WatchEventStream implements WatchReader, StreamOwner {
   readonly #exchange: Exchange
   /** The event stream, created at the first event. Until then, a failure is sent as an ordinary error response. */

@@ -4,7 +4,7 @@ import { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
 import type { Reply } from '../resp/outgoing.js'
 import type { Args, Context } from './command.js'
 
-/** An error shows this many bytes of an argument. */
+/** An error message quotes at most this many bytes of a command argument. */
 export const SHOWN_BYTES_MAX = 128
 
 export const truncateArg = (arg: Buffer | undefined): string => arg?.toString('latin1', 0, SHOWN_BYTES_MAX) ?? ''

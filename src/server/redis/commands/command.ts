@@ -16,13 +16,16 @@ export interface Context {
   readonly session: Session
   readonly server: ServerState
   /**
-   * Whether the command is part of a transaction, which has just been committed. The connection may have processed
-   * further commands since.
+   * Whether the command was queued in a `MULTI` transaction, which has just been committed. The connection may have
+   * processed further commands since.
    */
   readonly isQueued?: true
 }
 
-/** A command that executes exclusively: after all earlier ones of its connection, and before all later ones. */
+/**
+ * The context of a command that executes exclusively: after all earlier commands of its connection, and before all
+ * later ones.
+ */
 export interface ExclusiveContext extends Context {
   readonly store: RetryingStore
   /**
@@ -56,8 +59,8 @@ interface Description {
    */
   readonly keys?: readonly [first: number, last: number, step: number]
   /**
-   * Describes an administrative command for the audit log. The dispatcher logs rejections, and the command logs its
-   * outcome.
+   * Returns the text that describes an administrative command in the audit log. If the command is rejected, the
+   * dispatcher writes the audit entry. Otherwise the command itself writes it, with its outcome.
    */
   readonly act?: (args: Args, database: number) => string | undefined
 }

@@ -51,8 +51,8 @@ function authenticate(
 }
 
 /**
- * Whether a command tries to authenticate, however wrong its arguments are.
- * @param args undefined if they were not kept
+ * Whether a command tries to authenticate (`AUTH`, or `HELLO` with `AUTH`), even if its arguments are invalid.
+ * @param args undefined if the arguments were discarded; any `HELLO` then counts
  */
 export const isAuthCommand = (name: string, args: Args | undefined): boolean =>
   name === 'auth' || (name === 'hello' && (args?.some((arg) => word(arg) === 'auth') ?? true))

@@ -146,8 +146,8 @@ function allKeys(args: Args, command: ExclusiveContext): void {
         const rejection = command.reserve(found.add(more))
         if (rejection !== undefined) return command.done(rejection)
         if (command.listed !== undefined) expiries.push(...moreExpiries)
-        // If the client has disconnected, no further pages are read, unless the listing is for a script or transaction:
-        // that still runs, and must not get a partial listing.
+        // If the client has disconnected, stop reading pages of keys. The exception is a key listing for a script or
+        // transaction, because those run even without the client, and must not get a partial listing.
         const isNeeded = command.listed !== undefined || command.server.sessions.has(command.session)
         if (next !== undefined && isNeeded) return fetchPage(next)
         command.listed?.({ pattern: latin1(pattern), type: undefined, after: '', last: undefined, expiries })

@@ -1,4 +1,7 @@
-/** `INFO`: Redis' own sections, as far as they have a meaning here, and on request the metrics of `/metrics`. */
+/**
+ * The `INFO` command. It reports Redis' own sections, as far as they apply to GoKeyDB, and on request the metrics of
+ * `/metrics`.
+ */
 import { INFO_SECTIONS } from '../../metrics/index.js'
 import type { InfoSection, Readings } from '../../metrics/index.js'
 import { VerbatimReply } from '../resp/outgoing.js'

@@ -18,8 +18,8 @@ const NO_FUNCTIONS = 'UNSUPPORTED GoKeyDB has no functions; send the script with
 const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 
 /**
- * Builds the action for `EVAL`, `EVALSHA` or their `_RO` forms. Each becomes `EVALSHA` or `EVALSHA_RO`, so that the
- * text is sent only to a master that lacks it.
+ * Builds the action for `EVAL`, `EVALSHA` or their `_RO` forms. Each is sent to the master as `EVALSHA` or
+ * `EVALSHA_RO`, so that the script's text has to be sent only if the master lacks it.
  */
 export function scriptAction(row: Row, [first, ...args]: Args, { server, session }: Context): Action {
   const { principal, database } = session

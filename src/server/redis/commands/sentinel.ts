@@ -33,7 +33,8 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
     })
   const own = { ...addresses.own, peer: self?.peer ?? '' }
   const sentinels = reachable(ready).slice(0, SENTINEL_COUNT_MAX)
-  // Picks unreachable members in rotation. Any of them may be dead, so a client that retries gets another.
+  // Picks one of the members that this node cannot reach, round robin. Any of them may be dead, so a client that
+  // retries should be directed to a different one.
   const guess = (nodes: NamedNode[]): NamedNode | undefined => nodes[server.guessCount++ % nodes.length]
   const master = (): NamedNode | undefined =>
     place === 'unseen' ? guess(reachable(unseen)) : place === 'ready' ? (sentinels[0] ?? own) : own

@@ -22,8 +22,8 @@ const unchanged = (key: Uint8Array, read: OperationResult | undefined, since: Re
     : { kind: 'absent', key, since }
 
 /**
- * Implements `WATCH`. If it fails, the next `EXEC` fails too, because a pipelining client has sent that before it sees
- * the error.
+ * Implements `WATCH`. If it fails, the next `EXEC` fails too, because a pipelining client has already sent the `EXEC`
+ * when it sees the error.
  */
 function watch(args: Args, command: ExclusiveContext): void {
   const { session, store } = command

@@ -1,4 +1,4 @@
-/** A command on keys, ready for the store. `batch.ts` executes it. */
+/** Defines `Action`: a Redis command on keys, in the form in which `batch.ts` sends it to the store. */
 import { tagOf } from '../../../core/placement/index.js'
 import { givenValueBytes, wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, Operation, ProgramStep, ScriptPermissions, Words } from '../../../../protocols/kv/index.js'
@@ -12,7 +12,7 @@ import { latin1 } from '../resp/reply-writer.js'
 export type Plain = Operation & { readonly op: 'get' | 'set' | 'delete' }
 
 export interface Action {
-  /** All keys that the action may access, except those that a script computes itself. */
+  /** All keys that this Redis command may access, except those that a script computes itself. */
   readonly keys: readonly Uint8Array[]
   readonly isWrite: boolean
   readonly command: Words | Plain
@@ -30,7 +30,7 @@ export interface Action {
 }
 
 export interface FanOut {
-  /** The action for the key at this index in `keys`. */
+  /** Returns the single-key action that executes a multi-key command for its key at index `at`. */
   part(at: number): Action
   /**
    * Combines the replies of the per-key actions into the reply of the whole command.

@@ -1,4 +1,7 @@
-/** Executes jobs on keys of one bucket with one call of the store (`../DESIGN.md`, "From commands to programs"). */
+/**
+ * Executes a batch of Redis commands and transactions (jobs), whose keys are all in one bucket, with one call of the
+ * store (`../DESIGN.md`, "From commands to programs").
+ */
 import { keyText } from '../../../base/index.js'
 import { OK } from '../../../core/redis/index.js'
 import type { ErrorReply, Protocol } from '../../../core/redis/index.js'
@@ -17,21 +20,30 @@ import { isPlain, stepTag, wordsOf } from './action.js'
 import type { Action, Plain } from './action.js'
 import type { RetryingStore } from './retrying-store.js'
 
-/** One command, or all that an `EXEC` has queued. */
+/** A unit of work of a Redis connection: one command, or all commands of a `MULTI` … `EXEC` transaction. */
 export interface Job {
-  /** The store of the job's client. All jobs of a batch have the same store and the same protocol. */
+  /**
+   * The handle through which this command's client accesses the key-value store. All commands of a batch have the same
+   * handle and the same protocol version.
+   */
   readonly store: RetryingStore
   readonly protocol: Protocol
   readonly actions: readonly Action[]
-  /** The `WATCH` checks of an `EXEC`. Undefined for other jobs. An `EXEC` replies with one element per action. */
+  /**
+   * If this job is an `EXEC`: the checks that its `WATCH`ed keys are unchanged. Undefined for any other command. An
+   * `EXEC` replies with one element for each of `actions`.
+   */
   readonly watched: readonly StepCheck[] | undefined
-  /** The sequence number of the job's command within its connection. */
+  /** The sequence number of this job's Redis command among the commands of its client connection. */
   readonly order: number
-  /** When its command was read, by `performance.now()`. */
+  /** When this job's Redis command was read from the connection, by `performance.now()`. */
   readonly sinceMs: number
   /** If the job's script declares no keys: the first key that it accessed, which then determines the bucket. */
   foundKey?: Uint8Array | undefined
-  /** The replies to the commands that this node has run for the job's scripts. */
+  /**
+   * The replies to those commands in the job's Lua scripts that the client's node has to run itself, instead of the
+   * partition's master.
+   */
   replies?: ProgramStep['originReplies'] | undefined
   /** How often the key listings (`KEYS`, `SCAN`) in `replies` became stale and had to be run again. */
   relistCount?: number | undefined
@@ -44,8 +56,8 @@ export interface Job {
 
 export type Outcome =
   /**
-   * The replies to the first jobs of the batch, or to all. Any remaining jobs have changed nothing, and `stop` says
-   * why.
+   * The replies to the batch's commands, or only to the first few. Any remaining commands have changed nothing, and
+   * `stop` says why they did not run.
    */
   | {
       readonly kind: 'replies'
@@ -53,7 +65,7 @@ export type Outcome =
       readonly stop?: ProgramStop | undefined
       readonly hasOffers?: boolean
     }
-  /** The batch has changed nothing, and must be retried with only its first `count` jobs. */
+  /** The batch of Redis commands has changed nothing, and must be retried with only its first `count` commands. */
   | { readonly kind: 'fewer'; readonly count: number }
   | { readonly kind: 'failed'; readonly reply: ErrorReply }
 

@@ -5,10 +5,16 @@
 export class ClientDisconnectTracker {
   /** The client has closed or half-closed the connection. Its commands continue, but do not wait for a master. */
   hasLeft = false
-  /** The client has left, and a command has failed or taken long. No further write is sent to the store. */
+  /**
+   * Whether the client has disconnected, and one of its commands has since failed or been slow. Its remaining writes
+   * are then not sent to the store.
+   */
   isAbandoned = false
 
-  /** Records that a command has failed or is taking long. */
+  /**
+   * Called when a command has failed or is taking long. If the client has already closed the connection, no further
+   * writes are sent to the store.
+   */
   recordDelay(): void {
     this.isAbandoned = this.hasLeft
   }

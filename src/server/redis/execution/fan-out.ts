@@ -11,8 +11,8 @@ import type { Job } from './batch.js'
  */
 export interface CompositeJob extends Job {
   /**
-   * Charges one part of the reply to the reply budget.
-   * @returns the part, or an error if it does not fit
+   * Counts the reply for one key of a multi-key command against the memory limit for replies.
+   * @returns `part`, or an error reply if it does not fit
    */
   keep(part: Reply): Reply
 }

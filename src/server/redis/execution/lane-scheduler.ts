@@ -44,8 +44,8 @@ export class LaneScheduler implements LaneHost {
   }
 
   /**
-   * Queues a job, or fails it with an error. New lanes wait for `start`, so that commands that arrive together form one
-   * batch.
+   * Adds a command or transaction (a job) to the queue of its bucket (a lane), or fails it with an error. A new queue
+   * does not run before `start`, so that commands that arrive together form one batch.
    */
   add(database: number, job: CompositeJob): void {
     const action = job.watched === undefined ? job.actions[0]! : undefined
@@ -71,7 +71,10 @@ export class LaneScheduler implements LaneHost {
     this.#unstarted.push(lane)
   }
 
-  /** Records that a command on this key, run outside the lanes, has woken blocked commands. */
+  /**
+   * Records that a command on this key has woken blocked commands, such as `BLPOP`. For commands that bypass the
+   * per-bucket queues (lanes).
+   */
   recordWakeUp(database: number, key: Uint8Array | undefined): void {
     this.#offer(laneId(database, key))
   }
@@ -87,16 +90,17 @@ export class LaneScheduler implements LaneHost {
   }
 
   /**
-   * Whether pipelined `GET`s or `SET`s may take the fast path: nothing is in flight, and no blocked command was just
-   * woken.
+   * Whether this connection's pipelined `GET`s or `SET`s may bypass its command queues (the fast path). That requires
+   * that none of its commands is in flight, and that its last write has not just woken a blocked command.
    */
   get isIdle(): boolean {
     return this.#lanes.size === 0 && this.#burst === undefined && !this.#hasJustOffered
   }
 
   /**
-   * Begins plain `SET`s in database 0 as a `SetBurst`. Only while `isIdle`.
-   * @returns false if they have to go through lanes instead
+   * The fast path for pipelined plain `SET`s in database 0: starts them together as one `SetBurst`, bypassing the
+   * connection's command queues (lanes). May be called only while `isIdle`.
+   * @returns false if the commands have to be queued as usual instead
    */
   beginSets(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly CompositeJob[]): boolean {
     const buckets = this.#writes.admitsAll(keys.length) ? independentBuckets(keys) : undefined

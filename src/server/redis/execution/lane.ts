@@ -11,23 +11,23 @@ import type { Attempt, Job, Outcome } from './batch.js'
 import { fanOutJobs } from './fan-out.js'
 import type { CompositeJob } from './fan-out.js'
 
-/** The size in bytes beyond which no further job is added to a batch. */
+/** Once a batch of Redis commands has this many bytes, no further command or transaction is added to it. */
 const BATCH_BYTES_MAX = 256 * 1024
 /**
- * A batch mixes reads with writes only if at least this many jobs are available. Otherwise reads get their own batches,
- * so that their replies stay out of the Raft log.
+ * A batch mixes reads with writes only if at least this many jobs (commands or transactions) are ready to be sent.
+ * Otherwise reads get their own batches, so that their replies stay out of the Raft log.
  */
 const MIXED_COUNT_MIN = 8
 /** After a batch of reads whose replies total at most this many bytes, the next batch may hold more commands. */
 const SMALL_REPLIES_BYTES = 8 * 1024
 /**
- * The maximum number of cross-bucket commands, such as `SCAN`, that a job's scripts may call. Each one reruns the
- * scripts from the start.
+ * The maximum number of cross-bucket commands, such as `SCAN`, that the Lua scripts of one command or transaction may
+ * call. After each such call, the scripts are rerun from the start.
  */
 const SCRIPT_COMMAND_COUNT_MAX = 64
 /**
- * The most times that a job's key listings (`KEYS`, `SCAN`) are redone because they became stale: after a failover, a
- * clear, or very many writes.
+ * How often the `KEYS` or `SCAN` calls in one script or transaction may be rerun because their results became stale:
+ * after a failover, a flush of the database, or very many writes. After that, the client gets an error.
  */
 const RELIST_COUNT_MAX = 8
 const TOO_MANY_CHANGES = tryAgain(
@@ -42,7 +42,10 @@ export type CommandStop = ProgramStop & { readonly kind: 'command' }
 
 /** What a job (a queued command or transaction) needs from its client connection. */
 export interface JobHost {
-  /** The error for two keys of database 0 with different tags. */
+  /**
+   * Builds the `CROSSSLOT` error for two keys whose hash tags (`{…}`) differ. This restriction applies only to database
+   * 0.
+   */
   crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply
   /**
    * Runs a cross-bucket command, such as `SCAN`, that the job's script has stopped at. `done` gets the reply in RESP2,
@@ -55,12 +58,13 @@ export interface JobHost {
 export interface LaneHost {
   readonly jobHost: JobHost
   /**
-   * Whether the lane must wait before it runs these jobs as its next batch. If so, the host calls `lane.resume` later.
+   * Whether `lane` (a queue of one connection's commands) must wait before it runs these commands (`jobs`) as its next
+   * batch. If so, the implementer calls `lane.resume` later.
    */
   holdsBack(lane: CommandLane, jobs: readonly CompositeJob[]): boolean
   /**
-   * Whether the lane's next batch must be ordered after the blocking commands, such as `BLPOP`, that this connection's
-   * earlier writes have unblocked (`ProgramRequest.isOrdered`).
+   * Whether the next batch of this per-bucket command queue (lane) must run after the blocking commands, such as
+   * `BLPOP`, that this connection's earlier writes have unblocked (`ProgramRequest.isOrdered`).
    */
   takesOrder(lane: CommandLane): boolean
   /**
@@ -69,7 +73,10 @@ export interface LaneHost {
    * @param order the sequence number of the command
    */
   keeps(lane: CommandLane, order: number, replyBytes: number): boolean
-  /** Called when one attempt to execute a batch of the lane's commands has ended. */
+  /**
+   * Called when one attempt to execute a batch of commands from `lane` (a connection's command queue for one bucket)
+   * has ended.
+   */
   onAttemptEnded(lane: CommandLane, attempt: Attempt): void
   /** Called when a lane (a per-bucket command queue) has no jobs left. The lane is not used again. */
   onLaneEmpty(lane: CommandLane): void
@@ -86,12 +93,15 @@ export class CommandLane {
   readonly #host: LaneHost
   #jobs: CompositeJob[]
   /**
-   * The most jobs that the next batch may have. The limit shrinks after a batch fails or stops early. It doubles after
-   * a successful batch that was full or read few bytes.
+   * The most commands or transactions (jobs) that the next batch may have. The limit shrinks after a batch fails or
+   * stops early. It doubles after a successful batch that was full or read few bytes.
    */
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
 
-  /** Creates a lane with its first job. The lane does nothing until `resume` is called. */
+  /**
+   * Creates a lane (a queue of one connection's commands that have to run in order) with its first command. Nothing
+   * runs until `resume` is called.
+   */
   constructor(host: LaneHost, database: number, id: number, first: CompositeJob) {
     this.#host = host
     this.database = database
@@ -169,8 +179,8 @@ export class CommandLane {
   }
 
   /**
-   * Gives each job its reply. Each read is checked against the reply budget separately, because the budget may admit a
-   * reply that can be sent at once, but not later ones that must be buffered.
+   * Gives each command or transaction in a batch its reply. The replies of reads are checked against the memory budget
+   * for replies one by one: it may admit a reply that can be sent at once, but not later ones that must be buffered.
    */
   #deliverReplies(jobs: readonly CompositeJob[], { replies, stop }: Outcome & { readonly kind: 'replies' }): void {
     const canBePutOff = !jobs.some(isWrite)
@@ -195,8 +205,8 @@ export class CommandLane {
   }
 
   /**
-   * Handles a batch that stopped early at `job`, for example because its script accessed an undeclared key or needs a
-   * cross-bucket command.
+   * Handles a batch of Redis commands whose execution stopped early at `job`, for example because the job's Lua script
+   * accessed an undeclared key, or called a command that spans several buckets.
    */
   #onProgramStopped(job: CompositeJob, stop: ProgramStop): void {
     const { jobHost } = this.#host
@@ -215,8 +225,8 @@ export class CommandLane {
     const listingCount = job.actions.filter(({ command }) => !isPlain(command) && isListing(command[0])).length
     if (replies.length === SCRIPT_COMMAND_COUNT_MAX + listingCount) return this.resumeAfter(TOO_MANY_SCRIPT_COMMANDS, 1)
     jobHost.runScriptCommand(job, this.database, stop, (result) => {
-      // A transient error fails the whole job, and is not passed to the script. Such an error promises that nothing
-      // changed, which would be false if the script rethrew it after writing.
+      // A transient error fails the client's whole command or transaction, and is not passed to the script. Such an
+      // error promises that nothing changed, which would be false if the script rethrew it after writing.
       const given = programReply(result.reply)
       if (isError(given) && isTransient(given)) return this.resumeAfter(given, 1)
       job.replies = [...replies, result]

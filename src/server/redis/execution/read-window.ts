@@ -4,7 +4,10 @@ import type { Attempt } from './batch.js'
 
 /** The limit on the estimated total reply bytes of one connection's reads in flight. */
 const WINDOW_BYTES = 4 * 1024 * 1024
-/** The assumed size of a reply until the first read completes. It lets 16 reads begin at once. */
+/**
+ * The assumed size of each reply until a connection's first read completes. With this size, 16 reads may be in flight
+ * within the connection's limit on reply bytes (`WINDOW_BYTES`).
+ */
 const FIRST_GUESS_BYTES = WINDOW_BYTES / 16
 
 /**
@@ -18,7 +21,10 @@ export class ReadWindow {
   #guessBytes = FIRST_GUESS_BYTES
   readonly #window = new Semaphore(() => this.#inFlight.size * this.#guessBytes < WINDOW_BYTES)
 
-  /** Whether the read may begin. If so, `ended` must follow. If not, the reader is resumed later, and retries. */
+  /**
+   * Whether the read may begin now, within the limit on reads in flight. If true, the caller must call `ended` after
+   * the read. If false, `reader` is resumed later and must try again.
+   */
   tryEnter(reader: Waiter): boolean {
     if (this.#window.fits(0)) this.#inFlight.add(reader)
     else this.#window.acquire(0, reader)
@@ -36,7 +42,10 @@ export class ReadWindow {
     this.#window.wake()
   }
 
-  /** Resets the size estimate when the connection is idle, because its next pipeline may read other values. */
+  /**
+   * Resets the estimated size of a read's reply to its initial value. Called when the connection is idle, because its
+   * next pipeline may read other values.
+   */
   forget(): void {
     this.#guessBytes = FIRST_GUESS_BYTES
   }

@@ -9,8 +9,8 @@ const ALLOWANCE_BYTES = 16 * 1024
  */
 const SMALL_REPLY_BYTES = 256
 /**
- * While replies use less than this share of the reply budget, any read may proceed. From there up to `OLDEST_SHARE`,
- * only the oldest read of each connection may, and only if its client has read all earlier replies.
+ * While buffered replies use less than this fraction of their memory budget, any read may proceed. From there up to
+ * `OLDEST_SHARE`, only the oldest read of each connection may, and only if its client has read all earlier replies.
  */
 const ANY_SHARE = 1 / 2
 const OLDEST_SHARE = 3 / 4
@@ -73,7 +73,10 @@ export class ReplyBudget {
     return this.#waiting.length > 0
   }
 
-  /** Whether the budget has room for `bytes` more of the reply to the command with sequence number `order`. */
+  /**
+   * Whether the memory budget for unsent replies has room for another `bytes` bytes of the reply to the command with
+   * sequence number `order`.
+   */
   admits(order: number, bytes: number): boolean {
     const { held: heldBytes, max: bytesMax } = this.#shared
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
@@ -88,7 +91,10 @@ export class ReplyBudget {
     )
   }
 
-  /** Whether this many more bytes fit under the hard limit, which applies to a read that cannot be postponed. */
+  /**
+   * Whether a reply of `bytes` can be kept within the hard memory limit for replies. That limit applies to a read that
+   * cannot be discarded and retried later.
+   */
   canKeep(bytes: number): boolean {
     return (
       bytes <= SMALL_REPLY_BYTES ||
@@ -99,8 +105,8 @@ export class ReplyBudget {
   }
 
   /**
-   * Whether a reply is too large ever to fit the budget, so that a retry is pointless. The threshold is below the
-   * limit, because other connections nearly always use part of the budget.
+   * Whether a reply is too large ever to fit the memory budget for replies, so that a retry is pointless. The threshold
+   * is below the budget's limit, because other connections nearly always use part of the budget.
    */
   isTooLarge(heldBytes: number): boolean {
     return heldBytes >= OLDEST_SHARE * this.#shared.max
@@ -113,8 +119,8 @@ export class ReplyBudget {
   }
 
   /**
-   * Parks a read until the budget has room for its reply of `bytes`. Once resumed, `waiter` must call `onAttemptEnded`
-   * after its read.
+   * Suspends a read until the memory budget for replies has room for its reply of `bytes`. Once resumed, `waiter` must
+   * call `onAttemptEnded` after its read.
    */
   wait(order: number, bytes: number, waiter: Waiter): void {
     if (this.#waiting.push({ order, bytes, waiter, sinceMs: performance.now() }) === 1) this.#replies.changed()

@@ -147,8 +147,8 @@ export class RetryingStore {
       const nowMs = performance.now()
       const waitedMs = nowMs - (rejectedAtMs ?? nowMs)
       if (waitedMs >= this.timeoutMs || this.presence.isAbandoned) return callback(given)
-      // The remaining timeout, in whole-second steps, because the gateway keeps a deadline list for each distinct
-      // timeout.
+      // The remaining timeout. It shrinks only in steps of a second, because the node keeps a separate list of
+      // deadlines for each distinct timeout value.
       const timeoutMs = this.timeoutMs - 1000 * Math.floor(waitedMs / 1000)
       setTimeout(
         () => {
@@ -163,8 +163,8 @@ export class RetryingStore {
 const isFailed = (reply: { readonly kind: string }): reply is Failed => reply.kind === 'failed'
 
 /**
- * Fails a write whose client has left. Calls back asynchronously, or a lane with many such writes would recurse for
- * each.
+ * Fails a write whose client has disconnected. Calls back asynchronously, because the callback starts the next queued
+ * write, and a long queue of such writes would overflow the stack.
  */
 function drop(callback: (reply: Failed) => void): void {
   setImmediate(callback, { kind: 'failed', detail: CLIENT_LEFT })

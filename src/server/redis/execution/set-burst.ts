@@ -23,7 +23,8 @@ export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefine
     if (!isTextKey(key)) return undefined
     const bucket = bucketOf(key)
     const other = buckets.indexOf(bucket)
-    // A third key in one bucket is rare. Bailing out then avoids comparing all pairs of keys.
+    // Give up if two keys share a hash tag, or three share a bucket. The latter is rare, and ruling it out means that
+    // each key has to be compared with at most one other.
     if (other >= 0 && (buckets.includes(bucket, other + 1) || shareTag(key, keys[other]!))) return undefined
     buckets.push(bucket)
   }
@@ -40,12 +41,13 @@ export class SetBurst {
   readonly #buckets: number[]
   readonly #ended: (failure: ErrorReply | undefined) => void
   #openCount: number
-  /** The queues (lanes) of later commands that wait for one of this burst's `SET`s, by bucket. */
+  /** By bucket, the queues of later commands that wait for one of this object's pipelined `SET`s to finish. */
   #waiting: Map<CommandLane['id'], CommandLane> | undefined
   #failure: ErrorReply | undefined
 
   /**
-   * @param buckets the result of `independentBuckets`, with at least one bucket. The list is modified
+   * @param buckets the hash bucket of each `SET`'s key, as `independentBuckets` returns them. Must not be empty. This
+   * object modifies the list
    * @param ended is called once all `SET`s have their replies. If any failed, it gets one of the errors, preferably a
    * transient one
    */

@@ -15,7 +15,10 @@ import type { Job, Outcome } from './batch.js'
  * keys.
  */
 const COST_MIN = 128
-/** For the write limit, this many bytes of values count as one unit of cost, the same as one key. */
+/**
+ * The limit on writes in flight is measured in units of cost. Each written key costs one unit, and so does this many
+ * bytes of values.
+ */
 const BYTES_PER_COST = 16 * 1024
 /**
  * The target latency of a write is `TIMEOUT_SHARE` of the timeout, but at most this many ms. It must stay below one
@@ -27,12 +30,15 @@ const TIMEOUT_SHARE = 1 / 10
 /** A write that is in flight. */
 export interface Write {
   readonly cost: number
-  /** The total cost of the writes in flight when this one began, including its own. */
+  /** The total cost (roughly, the number of keys) of the writes in flight when this one began, including its own. */
   readonly totalCost: number
   readonly beganMs: number
 }
 
-/** The adaptive limit on writes in flight for all connections of a node. Times are those of one monotonic clock. */
+/**
+ * The adaptive limit on writes in flight for all connections of a node. All times passed to it must come from the same
+ * monotonic clock.
+ */
 export class WriteBudget {
   /** How many connections have writes in flight. */
   writerCount = 0
@@ -59,7 +65,7 @@ export class WriteBudget {
   }
 
   begin(cost: number, nowMs: number): Write {
-    // The limit is reset after an idle period, because the cluster may have become slower.
+    // Reset the adaptive limit on writes in flight after an idle period, because the cluster may have become slower.
     if (this.#cost === 0 && nowMs - this.#lastEndMs > this.#targetMs) this.#costMax = COST_MIN
     this.#cost += cost
     return { cost, totalCost: this.#cost, beganMs: nowMs }
@@ -97,7 +103,9 @@ export class WriteWindow {
     this.#budget = budget
   }
 
-  /** Whether a write may begin now. If not, the writer is resumed later, and retries. */
+  /**
+   * Whether the limit on writes in flight lets another write begin now. If not, `writer` is resumed later, and retries.
+   */
   admits(writer: Waiter): boolean {
     const isOpen = this.#window.fits(0)
     if (!isOpen) this.#window.acquire(0, writer)
@@ -109,7 +117,7 @@ export class WriteWindow {
     return this.#budget.admits(count - 1, count - 1)
   }
 
-  /** Counts the writer's batch as in flight. The caller must call `ended` afterwards. */
+  /** Counts a connection's batch of write commands (`jobs`) as in flight. The caller must call `ended` afterwards. */
   begin(writer: Waiter, jobs: readonly Job[]): void {
     this.#inFlight.set(writer, this.open(costOf(jobs)))
   }
@@ -133,8 +141,8 @@ export class WriteWindow {
   }
 
   /**
-   * Completes a write. A failure starts all waiting writes at once, so that without a quorum they time out together
-   * instead of in successive groups.
+   * Removes a completed write from the writes in flight. If it has failed, all waiting writes start at once, so that
+   * without a quorum they time out together instead of in successive groups.
    */
   close(write: Write, hasReply: boolean, failure: ErrorReply | undefined): void {
     if (this.#window.held === write.cost) this.#budget.writerCount--

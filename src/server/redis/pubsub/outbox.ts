@@ -3,7 +3,10 @@ import type { Socket } from 'node:net'
 import type { Authenticator } from '../../access/index.js'
 import type { Part } from './encoding.js'
 
-/** An outbox with this many bytes is written without waiting for the end of the event loop's pass. */
+/**
+ * Once a subscriber's outbox holds this many bytes, it is written to the socket at once, instead of at the end of the
+ * event loop iteration.
+ */
 const BATCH_BYTES_MAX = 128 * 1024
 /** The memory overhead of a queued socket write. */
 const WRITE_BYTES = 300
@@ -106,7 +109,7 @@ export class OutboxManager {
 
 /** Buffers the messages for one subscriber. Each is written in full, so none is interleaved with a reply. */
 export class SubscriberOutbox {
-  /** The bytes of messages that are held back, or in the socket's buffer. */
+  /** The bytes of this subscriber's messages that are still queued, here or in the socket's buffer. */
   unsentBytes = 0
   readonly #socket: Socket
   readonly #all: OutboxManager
@@ -116,7 +119,10 @@ export class SubscriberOutbox {
   #isDue = false
   /** The writes that are held back. Defined only between `hold` and `release`. */
   #held: Unsent[] | undefined
-  /** Since when `checkBacklog` has seen this outbox above the soft limit. */
+  /**
+   * The time since which this subscriber's unsent messages have exceeded the soft limit of its output buffer, as seen
+   * by `checkBacklog`. Infinity if they do not.
+   */
   #behindSinceMs = Infinity
 
   constructor(socket: Socket, all: OutboxManager) {
@@ -143,7 +149,7 @@ export class SubscriberOutbox {
     this.send()
   }
 
-  /** Writes the messages that were added. */
+  /** Writes the buffered pub/sub messages to the subscriber's socket. */
   send(): void {
     const parts = this.#parts
     if (parts.length === 0) return
@@ -159,7 +165,7 @@ export class SubscriberOutbox {
     this.#all.enforceLimit()
   }
 
-  /** Keeps messages back until `release`. */
+  /** Queues this subscriber's messages instead of writing them to its socket, until `release` is called. */
   hold(): void {
     this.#held ??= []
   }
@@ -194,7 +200,8 @@ export class SubscriberOutbox {
     if (sign > 0) this.#unsent.add(unsent)
     else this.#unsent.delete(unsent)
     this.unsentBytes += sign * chunk.length
-    // With TLS, the chunk is charged again for each socket, which keeps its own encrypted copy.
+    // Subscribers share a chunk, so it counts only once towards the memory limit. With TLS it counts again for each
+    // socket, which keeps its own encrypted copy.
     this.#all.count(chunk, WRITE_BYTES + ('encrypted' in this.#socket ? chunk.length : 0), sign)
     if (this.unsentBytes <= SOFT_SHARE * this.#all.bytesMax) this.#behindSinceMs = Infinity
     if (this.#unsent.size > 0) this.#all.behind.add(this)

@@ -7,7 +7,10 @@ import type { Reply } from '../resp/outgoing.js'
 import type { ServerState, Unpublished } from '../server-state.js'
 import type { Session } from '../session.js'
 
-/** A committed message that the node rejects as overloaded is retried at this interval, in ms. */
+/**
+ * If the node is too overloaded to publish a message of a committed script or transaction, publishing is retried at
+ * this interval, in ms.
+ */
 const RETRY_MS = 20
 /** What a waiting message takes in memory besides its bytes. */
 const MESSAGE_OVERHEAD_BYTES = 300
@@ -49,7 +52,10 @@ export class Publisher {
   readonly #session: Session
   readonly #replies: ReplyQueue
   readonly #waiting: Waiting[] = []
-  /** Commands up to this sequence number may publish: the earlier commands that they wait for have their replies. */
+  /**
+   * The connection's commands up to this sequence number may publish their messages, because all earlier commands that
+   * they must wait for have their replies.
+   */
   #readyOrder = -1
   /** The `PUBLISH` commands in flight. */
   #begunCount = 0
@@ -69,8 +75,9 @@ export class Publisher {
   }
 
   /**
-   * Publishes the messages of a committed command, even if its client has left, and then calls `done`. Until then they
-   * are charged to the reply budget, which throttles the connection's further scripts.
+   * Publishes the pub/sub messages that a script or transaction produced, now that it has committed, and then calls
+   * `done`. They are published even if the client has left. Until then they are charged to the reply budget, which
+   * throttles the connection's further scripts.
    */
   addCommitted(pending: PendingCommand, messages: readonly CommittedMessage[], done: () => void): void {
     if (messages.length === 0) return done()

@@ -16,8 +16,8 @@ interface Owner {
 }
 
 /**
- * The reply interface of a subscribe or unsubscribe command, which runs with no other command of its connection in
- * flight.
+ * The callbacks through which a subscribe or unsubscribe command replies. Such a command runs while no other command of
+ * its connection is in flight.
  */
 interface ReplyingCommand {
   reserve(bytes: number): ErrorReply | undefined
@@ -71,9 +71,9 @@ export class SubscriptionManager implements Subscriber {
   }
 
   /**
-   * Called when this subscriber has missed messages. Disconnects the client, which is Redis' only way to report that,
-   * but only if the cause is on this node. If another node's failure disconnected subscribers too, all subscribers of
-   * the cluster would also miss the messages of the healthy nodes.
+   * Called when this subscriber may have missed messages. Redis can report that only by disconnecting the client. This
+   * is done only if the cause is on this node. Otherwise one node's failure would disconnect every subscriber in the
+   * cluster, and they would miss the healthy nodes' messages too.
    */
   gap(cause: GapCause): void {
     if (cause === 'local') this.ended()
@@ -119,14 +119,20 @@ export class SubscriptionManager implements Subscriber {
     })
   }
 
-  /** To be called when the replies that were ready have been written. */
+  /**
+   * To be called after replies were written to the socket. If the confirmation of a `SUBSCRIBE` was among them, the
+   * messages that were held back until then are released.
+   */
   onRepliesWritten(): void {
     if (this.#unconfirmed?.hasReply !== true) return
     this.#unconfirmed = undefined
     this.outbox.release()
   }
 
-  /** To be called after an `AUTH`. The connection stays only if its new permissions cover all its topics. */
+  /**
+   * To be called after an `AUTH`. Closes the connection unless its new permissions cover all channels and patterns to
+   * which it is subscribed.
+   */
   onPermissionsChanged(): void {
     if (this.isEmpty) return
     for (const kind of Object.keys(this.names) as TopicKind[])
@@ -143,7 +149,7 @@ export class SubscriptionManager implements Subscriber {
     this.#pubsub.unsubscribe(this, 'all')
   }
 
-  /** Like `clear`, but permanent: a `SUBSCRIBE` that still waits for its turn does nothing. */
+  /** Ends all subscriptions for good, without a reply. A `SUBSCRIBE` that is still queued will do nothing. */
   close(): void {
     this.#isClosed = true
     this.clear()

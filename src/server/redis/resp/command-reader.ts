@@ -117,7 +117,7 @@ export class CommandReader {
     return this.#missingCount > 0 || this.#missingBytes > 0 || this.#line !== ''
   }
 
-  /** Whether the last call of `next` stopped because it was told to wait for capacity. */
+  /** Whether the last call of `next` stopped because the command has to wait for room in the memory budget. */
   get awaitsBudget(): boolean {
     return this.#awaitsBudget
   }
@@ -269,8 +269,8 @@ export class CommandReader {
   }
 
   #checkLimits(argumentBytes: number, commandBytes: number): ReturnType<CommandBudget> {
-    // A command's name is kept even beyond the budget. Otherwise `EXEC` and `DISCARD` could be skipped, and the
-    // connection would stay in its transaction.
+    // A command's name is kept even if the memory budget for commands is exhausted. Otherwise `EXEC` and `DISCARD`
+    // could be skipped, and the connection would stay in its transaction.
     if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined
     if (argumentBytes > VALUE_BYTES_MAX) return 'argument_too_large'
     return this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX

@@ -55,7 +55,7 @@ export function replyBytes(reply: Reply): number {
   return bytes
 }
 
-/** Converts one of `ProgramOutput.replies` to a `Reply`. */
+/** Converts a RESP-encoded reply from the store (an element of `ProgramOutput.replies`) to a `Reply`. */
 export const programReply = (text: string): Reply =>
   text.startsWith('-') ? errorReply(text.slice(1, -2)) : new EncodedReply(text)
 

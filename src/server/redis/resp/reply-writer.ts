@@ -72,7 +72,7 @@ export class ReplyWriter {
   }
 }
 
-/** A reply in RESP2, with one character for each byte. */
+/** Encodes a reply in RESP2, as a Latin-1 string (one character per byte). */
 export function encodedText(reply: Reply): string {
   const writer = new ReplyWriter()
   writer.add(reply, 2)

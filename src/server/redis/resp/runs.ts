@@ -1,6 +1,6 @@
 /**
- * Runs of plain `GET`s or `SET`s are the commonest pipelines. These functions parse one, and encode the replies to
- * `GET`s, without an object for each command.
+ * The commonest pipelines are sequences (runs) of plain `GET`s or `SET`s. These functions parse such a sequence, and
+ * encode the replies to `GET`s, without allocating an object for each command.
  */
 import { viewOf } from '../../../base/index.js'
 import type { Protocol } from '../../../core/redis/index.js'
@@ -19,7 +19,8 @@ const CASE_BITS = GET_HEAD.map((byte) => (byte >= 0x61 ? 0x20 : 0))
  */
 const RUN_VALUE_BYTES_MAX = 4096
 /**
- * Scan results in place of an offset: `OTHER` if the input does not match, `INCOMPLETE` if it ends too early to tell.
+ * Sentinel values that the matching functions in this file return instead of an offset: `OTHER` if the input does not
+ * match, `INCOMPLETE` if it ends too early to tell.
  */
 const [OTHER, INCOMPLETE] = [-1, -2]
 
@@ -111,7 +112,10 @@ export function scanSets(
   return undefined
 }
 
-/** The encoded size of the `GET` replies for these values. Infinity if any key was not read. */
+/**
+ * The encoded size of the `GET` replies for these values. Infinity if a value is undefined, which means that the fast
+ * read path could not read its key.
+ */
 export function encodedSize(values: readonly NearbyValue[], protocol: Protocol): number {
   let size = 0
   for (const found of values) {
@@ -121,7 +125,10 @@ export function encodedSize(values: readonly NearbyValue[], protocol: Protocol):
   return size
 }
 
-/** @param size what `encodedSize` has returned, which must be finite */
+/**
+ * Encodes the values as consecutive RESP replies in one buffer: a bulk string for each, or null for a missing key.
+ * @param size what `encodedSize` has returned, which must be finite
+ */
 export function encodeValues(values: readonly NearbyValue[], protocol: Protocol, size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size)
   let at = 0

@@ -41,8 +41,8 @@ export class NodeAddressResolver {
     // Strips the `::ffff:` prefix that IPv4 addresses have on a port bound to `::`, and a link-local address's zone,
     // which names this machine's interface.
     const ip = (socket.localAddress ?? '').replace(/^::ffff:(?=\d+\.)|%.*/g, '')
-    // If the certificate lacks this IP address, the announced host is preferred, because the client checks the
-    // certificate against the host that it is given.
+    // If this node's TLS certificate does not list the socket's local IP address, report the node's announced host
+    // instead, because the client checks the certificate against the host that it is given.
     const isUncertified = socket instanceof TLSSocket && ip !== '' && !isInCertificate(socket, ip)
     const host = isUncertified && self !== undefined ? announced(self)?.host : undefined
     const isUsable = host !== undefined && (isLoopbackHost(ip) || !isLoopbackHost(host))

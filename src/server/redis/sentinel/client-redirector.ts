@@ -68,8 +68,8 @@ export class ClientRedirector {
         count: this.#connections.size
       })
     }
-    // If the only members that clients can move to are unreachable from this node (`unseen`), those may be down. Busy
-    // connections are then kept until their commands begin to time out.
+    // Clients are being moved to other members. If this node cannot reach any of those members (`unseen`), they may be
+    // down. Busy connections are then kept until their commands begin to time out.
     const overdueMs = performance.now() - this.#move.sinceMs - (place === 'unseen' ? options.timeoutMs : 0)
     for (const connection of this.#remaining())
       if (overdueMs >= 0 || connection.isIdle || connection.isBlocked)

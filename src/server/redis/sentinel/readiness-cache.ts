@@ -62,7 +62,7 @@ export function computeReadiness(
 
 interface Survey {
   readonly ended: Promise<void>
-  /** Resolves when the poll of the members has ended, or after `SURVEY_WAIT_MS` if that is sooner. */
+  /** Resolves when the survey of the members' readiness has ended, or after `SURVEY_WAIT_MS` if that is sooner. */
   readonly waited: Promise<void>
 }
 

@@ -42,8 +42,9 @@ function normalizeScan(reply: string, [name = '', , cursor]: Words): string {
 }
 
 /**
- * Reduces a random sample to its deterministic properties: its shape, that it is drawn from the listing, and that a
- * positive count yields no duplicates.
+ * Normalizes the reply to a command that returns random elements, such as `SRANDMEMBER`, so that two servers can be
+ * compared. Keeps only the reply's shape, whether all elements occur in `listing` (the whole collection), and whether a
+ * positive count yielded duplicates.
  */
 function normalizeSample(reply: string, words: Words, listing: string): string {
   const isPaired = words.length === 4

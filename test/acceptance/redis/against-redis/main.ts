@@ -19,14 +19,17 @@ import { CollectionCommandGenerator } from './random-collections.js'
 import type { Elements } from './random-collections.js'
 
 /**
- * Rounds cycle through these kinds. Their count is prime, so each kind is combined with every protocol, database and
- * node.
+ * The kinds of generated data, through which the test's rounds of random commands cycle. The list's length is prime, so
+ * each kind is combined with every protocol, database and node.
  */
 const KINDS: ReadonlyArray<Elements | 'strings'> = [
   ...Array.from({ length: 22 }, () => ['strings', 'short', 'any', 'integers'] as const).flat(),
   'many'
 ]
-/** This many rounds run at once, each in a database of its own, so that they share the waits for the disks. */
+/**
+ * How many sequences of random commands (rounds) run concurrently, each in a database of its own. Running them together
+ * overlaps their waits for the disks.
+ */
 const DATABASE_COUNT = 8
 /** The batches per round, and the commands per batch. After each batch, the whole state is compared. */
 const BATCH = { count: 3, commandCount: 400 } as const
@@ -63,8 +66,8 @@ function generateRound(number: number): Round {
 }
 
 /**
- * Sends a round's commands to a server, and returns the raw replies. One round in 101 is sent command by command, and
- * the others as pipelines.
+ * Sends the commands of one random test case (`Round`) to a server, and returns the raw replies. One case in 101 is
+ * sent command by command, and the others as pipelines.
  */
 async function collectReplies(port: number, number: number, { batches }: Round): Promise<string[]> {
   const [client, protocol] = [new RespClient(port), 2 + (Math.floor(number / DATABASE_COUNT) % 2)]

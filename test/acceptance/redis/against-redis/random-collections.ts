@@ -61,7 +61,8 @@ export class CollectionCommandGenerator {
   batch(count: number): Words[] {
     const commands: Words[] = []
     if (this.#elements === 'many') {
-      // Delete some keys, because those that hold the wrong type would stay small.
+      // Delete some keys now and then. Otherwise a key that holds the wrong type would reject the commands below, and
+      // stay small.
       commands.push(['DEL', ...this.#times(4, () => this.#pick(TYPED_KEYS))])
       for (const template of ADDING)
         for (let left = template.startsWith('X') ? 600 : 30; left > 0; left--) commands.push(...this.#expand(template))
@@ -176,7 +177,10 @@ export class CollectionCommandGenerator {
     return `${Math.max(0, this.#lastId - age)}${this.#pick(['', '-0', '-0', '-1'])}`
   }
 
-  /** Drops, adds or replaces a word, unless that would turn another argument into a key. */
+  /**
+   * Corrupts a Redis command by dropping, adding or replacing arguments. Returns it unchanged if the change would turn
+   * a non-key argument into a key.
+   */
   #mutate(words: Words): Words {
     const [name = '', ...args] = words
     const odd = this.#pick(this.#oneIn(3) ? INT64_EDGES : ODD_WORDS)

@@ -116,7 +116,7 @@ export const EXACT = [
   'INCRBYFLOAT key nan',
   'HINCRBYFLOAT hash float fraction',
   'HSET hash float fraction',
-  // Lexicographic ranges need equal scores.
+  // Give all members the same score, because `ZRANGEBYLEX` and similar commands are only defined for equal scores.
   'ZADD words 0,member*',
   'ZADD words 0,member*',
   // List the whole collection before each random sample, so that the comparison knows what can be drawn.
@@ -127,9 +127,9 @@ export const EXACT = [
   'XADD scratch * member value ; XADD scratch MAXLEN ~ 5 * member value ; XLEN scratch ; DEL scratch',
   'XSETID stream nextId|id ENTRIESADDED count MAXDELETEDID,id?',
   'XTRIM stream MAXLEN ~ 100000 LIMIT,count?',
-  // The first two commands work around a bug: Redis' SORT fails after it has met a number out of range, even in an
-  // earlier command or as it converts a sorted set, until it reads a valid score. ALPHA is used only with STORE,
-  // because only then does Redis order texts by their bytes.
+  // The first two commands of this template work around a Redis bug. Once Redis has parsed an out-of-range number, in
+  // an earlier command or while converting a sorted set, SORT fails until Redis has parsed a valid score. ALPHA is used
+  // only with STORE, because only then does Redis order texts by their bytes.
   'SORT list|set|zset BY nosort LIMIT 0 0 ; ZADD scratch XX 1 a ; SORT|SORT_RO it ASC|DESC? LIMIT,count,position? GET,#|GET,lookup|GET,lookup,GET,#?',
   'SORT list|set|zset BY nosort LIMIT 0 0 ; ZADD scratch XX 1 a ; SORT it BY,lookup|ALPHA DESC? LIMIT,count,position? GET,lookup? STORE list',
   'SORT list|set|zset BY nosort DESC? LIMIT,count,position? STORE list'

@@ -8,7 +8,10 @@ import { formatConfiguration, formatMessage, formatPersist, formatPositions, for
 export class TraceRecorder {
   /** While set, messages, persists and applied entries are not recorded. */
   isQuiet = false
-  /** A Raft message is dropped if its line contains all the words of one filter. */
+  /**
+   * Filters for dropping Raft messages. A message is dropped if its description in the trace contains all the words of
+   * any one filter.
+   */
   dropFilters: Array<readonly string[]> = []
   readonly #cluster: SimulatedRaftCluster
   readonly #lines: Array<{ readonly node: VirtualRaftNode; readonly receivers: string[]; readonly text: string }> = []

@@ -51,7 +51,10 @@ function* executeBlocks(path: string, text: string): Generator<TraceBlock> {
 export const regenerateTrace = (path: string, text: string): string =>
   `${Array.from(executeBlocks(path, text), ({ actual }) => actual).join('\n\n')}\n`
 
-/** Throws at the first block whose output differs, with the file, the first differing line and a diff. */
+/**
+ * Runs the commands in a Raft trace file. Throws at the first one whose output differs from the recorded output, with
+ * the file, the first differing line and a diff.
+ */
 export function checkTrace(path: string, text: string): void {
   for (const { lineNumber, expected, actual } of executeBlocks(path, text)) {
     if (actual === expected) continue

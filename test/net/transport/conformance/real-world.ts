@@ -15,7 +15,10 @@ interface Process {
   readonly wire: FaultyLinkProxy
 }
 
-/** Peer discovery starts early, and the timeouts are so long that a busy machine causes no failure. */
+/**
+ * Transport timings for the tests: peer discovery starts early, and the timeouts are so long that a busy machine causes
+ * no failure.
+ */
 const LIMITS = {
   discoveryDelayMs: 100,
   discoveryRetryMs: 250,

@@ -65,7 +65,8 @@ export class VirtualTransportWorld implements TransportWorld {
   async until(what: string, condition: () => boolean): Promise<void> {
     const endUs = this.#events.nowUs + LIMIT_US
     while (!condition()) {
-      // waits for the promises of snapshot streams, which take no virtual time
+      // Snapshot streams use real promises, which take no virtual time. Let them settle before the next simulated
+      // event.
       while (this.#network.unsettledCount > 0) await nextTurn()
       if (!this.#events.step(endUs)) throw new Error(`never: ${what}`)
     }

@@ -33,8 +33,8 @@ interface Target {
 }
 
 /**
- * Starts a node and creates tokens while it trusts its machine. Then restarts it so that it requires a token from every
- * client.
+ * Starts a node that lets local clients in without a token, and creates tokens. Then restarts it so that it requires a
+ * token from every client.
  */
 async function start(environment: Readonly<Record<string, string>> = {}): Promise<Target> {
   const directory = temporaryDirectory()
@@ -95,8 +95,8 @@ async function sendRaw(to: number | Socket, bytes: string): Promise<RawResponse>
 }
 
 /**
- * Checks that new connections with a token are served, with each protocol, and the data and tokens are as `start` has
- * left them.
+ * Checks that the server is unharmed: new connections with a token are served, with each protocol, and the data and
+ * tokens are still as the helper `start` set them up.
  */
 async function expectServed({ port, tokens }: Target): Promise<void> {
   for (const open of [

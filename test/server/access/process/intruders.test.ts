@@ -96,8 +96,8 @@ async function expectUnchanged({ urls, tokens }: Target): Promise<void> {
 }
 
 /**
- * Builds a batch request for `BEYOND_WEB` below. That list has requests that an administrator may make but the token
- * `web` may not; a leading `*` means that the token `reader` may.
+ * Builds a `POST /v1/batch` request for the list `BEYOND_WEB` below. That list holds requests that an administrator may
+ * make, but the access token named `web` may not. A leading `*` marks those that the token `reader` may make.
  */
 const batchOf = (batch: object): string => `POST /v1/batch ${JSON.stringify(batch)}`
 const BEYOND_WEB = [
