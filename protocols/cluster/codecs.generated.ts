@@ -107,6 +107,7 @@ import type {
   MapMembership,
   MapPlacement,
   MapRaise,
+  MapRecordUntagged,
   MapRecovery,
   MapReplacement,
   MapRequest,
@@ -1551,6 +1552,7 @@ export function writeClusterMap(writer: Writer, value: ClusterMap): void {
     writeMapAdmission(writer, message.admission)
     writer.end(begun17)
   }
+  if (message.hasUntaggedTransactions !== undefined) writer.bool(18, message.hasUntaggedTransactions)
 }
 
 export function readClusterMap(reader: Reader): ClusterMap | undefined {
@@ -1573,6 +1575,7 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
   let tokens: MapToken[] | undefined
   let revokedEpoch: Epoch | undefined
   let admission: MapAdmission | undefined
+  let hasUntaggedTransactions: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -1671,6 +1674,13 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
       case 17:
         admission = readMapAdmission(reader.message())
         break
+      case 18: {
+        const item = reader.bool()
+        if (item) {
+          hasUntaggedTransactions = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -1697,6 +1707,7 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
   if (tokens !== undefined) encoded.tokens = tokens
   if (revokedEpoch !== undefined) encoded.revokedEpoch = revokedEpoch
   if (admission !== undefined) encoded.admission = admission
+  if (hasUntaggedTransactions !== undefined) encoded.hasUntaggedTransactions = hasUntaggedTransactions
   const message = clusterMapConversion.fromEncoded(encoded)
   if (message === undefined) return undefined
   throwIfInvalid(validateClusterMap(message))
@@ -2484,6 +2495,7 @@ export function writeMapScaling(writer: Writer, message: MapScaling): void {
     writeConfiguredPlacement(writer, message.placement)
     writer.end(begun4)
   }
+  if (message.isAutomatic !== undefined) writer.bool(5, message.isAutomatic)
 }
 
 export function readMapScaling(reader: Reader): MapScaling {
@@ -2492,6 +2504,7 @@ export function readMapScaling(reader: Reader): MapScaling {
   let stepCount = 0
   let sizeBytes = 0
   let placement: ConfiguredPlacement | undefined
+  let isAutomatic: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -2509,6 +2522,13 @@ export function readMapScaling(reader: Reader): MapScaling {
       case 4:
         placement = readConfiguredPlacement(reader.message())
         break
+      case 5: {
+        const item = reader.bool()
+        if (item) {
+          isAutomatic = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -2516,7 +2536,8 @@ export function readMapScaling(reader: Reader): MapScaling {
     seen = markSeen(seen, field)
   }
   requireFields('map scaling', seen, 0b1110)
-  const message: MapScaling = { kind: 'scale', partitionCount, stepCount, sizeBytes, placement }
+  const message: Mutable<MapScaling> = { kind: 'scale', partitionCount, stepCount, sizeBytes, placement }
+  if (isAutomatic !== undefined) message.isAutomatic = isAutomatic
   return message
 }
 
@@ -3107,6 +3128,22 @@ export function readMapReplacement(reader: Reader): MapReplacement {
 
 export const mapReplacementCodec = messageCodec('map replacement', writeMapReplacement, readMapReplacement)
 
+export function writeMapRecordUntagged(_writer: Writer, _message: MapRecordUntagged): void {}
+
+export function readMapRecordUntagged(reader: Reader): MapRecordUntagged {
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      default:
+        reader.skip()
+        continue
+    }
+  }
+  const message: MapRecordUntagged = { kind: 'record-untagged' }
+  return message
+}
+
+export const mapRecordUntaggedCodec = messageCodec('map record untagged', writeMapRecordUntagged, readMapRecordUntagged)
+
 const fieldByMapCommandKind = {
   bind: 1,
   admit: 2,
@@ -3131,7 +3168,8 @@ const fieldByMapCommandKind = {
   'cancel-invites': 21,
   'revoke-node': 22,
   zone: 24,
-  replace: 25
+  replace: 25,
+  'record-untagged': 26
 }
 const mapCommandDecoders: FrameCodec<MapCommand>['decoders'] = [
   undefined,
@@ -3180,7 +3218,8 @@ const mapCommandDecoders: FrameCodec<MapCommand>['decoders'] = [
   readMapRevokeNode,
   undefined,
   readMapZones,
-  readMapReplacement
+  readMapReplacement,
+  readMapRecordUntagged
 ]
 
 export function writeMapCommand(writer: Writer, message: MapCommand): void {
@@ -3329,6 +3368,12 @@ export function writeMapCommand(writer: Writer, message: MapCommand): void {
       writer.end(begun25)
       break
     }
+    case 'record-untagged': {
+      const begun26 = writer.begin(26)
+      writeMapRecordUntagged(writer, message)
+      writer.end(begun26)
+      break
+    }
   }
 }
 
@@ -3434,6 +3479,10 @@ export const mapCommandCodec = {
         }
         case 'replace': {
           writeMapReplacement(writer, message)
+          break
+        }
+        case 'record-untagged': {
+          writeMapRecordUntagged(writer, message)
           break
         }
       }

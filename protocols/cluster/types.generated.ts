@@ -467,6 +467,11 @@ export interface ClusterMap {
   readonly revokedEpoch?: Epoch
   /** The invites and the revoked nodes. Absent until the first invite or revocation of a node. */
   readonly admission?: MapAdmission
+  /**
+   * Set before the first transaction runs whose keys have no common hash tag, and never cleared. Such transactions work
+   * only while the cluster has one partition. Only from `CLUSTER_VERSION_ATOMIC_PARTITIONS` on.
+   */
+  readonly hasUntaggedTransactions?: true
 }
 
 /** `ClusterMap` as it is sent. */
@@ -488,6 +493,7 @@ export interface EncodedClusterMap {
   readonly tokens?: readonly MapToken[]
   readonly revokedEpoch?: Epoch
   readonly admission?: MapAdmission
+  readonly hasUntaggedTransactions?: true
 }
 
 /** Requests that the coordinator admit the sender as a member with this name. */
@@ -640,6 +646,8 @@ export interface MapScaling {
   readonly sizeBytes: number
   /** Without it, replicas are placed as before. */
   readonly placement: ConfiguredPlacement | undefined
+  /** Set if the coordinator begins the plan by itself, because members have joined. */
+  readonly isAutomatic?: true
 }
 
 /** Cancels and reverts the plan that began with `epoch`, or the current plan if `epoch` is undefined. */
@@ -779,6 +787,11 @@ export interface MapReplacement {
   readonly by?: MemberId
 }
 
+/** Sets `ClusterMap.hasUntaggedTransactions`. */
+export interface MapRecordUntagged {
+  readonly kind: 'record-untagged'
+}
+
 /**
  * A change of the map, one log entry of the system partition. In a log, an unknown kind is an error, because a replica
  * must understand its whole log.
@@ -821,6 +834,7 @@ export type MapCommand =
   | MapRevokeNode
   | MapZones
   | MapReplacement
+  | MapRecordUntagged
 
 /** Forwards a map change that a client requested to the coordinator. */
 export interface ChangeRequest {

@@ -105,7 +105,7 @@ export const INTEGER_MAX = 2n ** 63n - 1n
  * The cluster version that this release knows. A release that adds a command takes the next cluster version, and uses
  * the command only once its cluster has reached it (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
  */
-export const CLUSTER_VERSION_KNOWN = 2
+export const CLUSTER_VERSION_KNOWN = 3
 /**
  * The first cluster version in which log entries may contain `Patch.overwrites` (changes of single bytes in a stored
  * record).
@@ -113,3 +113,8 @@ export const CLUSTER_VERSION_KNOWN = 2
 export const CLUSTER_VERSION_OVERWRITES = 2
 /** The first cluster version in which a node may batch several calls into one program (`Program.callLengths`). */
 export const CLUSTER_VERSION_BATCHES = 2
+/**
+ * The first cluster version in which a transaction may span the buckets of a cluster's only partition, and in which the
+ * number of partitions may be automatic.
+ */
+export const CLUSTER_VERSION_ATOMIC_PARTITIONS = 3

@@ -221,6 +221,8 @@ function describeMapCommand(command: MapCommand): string {
       return `cancel the plan${command.epoch === undefined ? '' : ` of epoch ${command.epoch}`}`
     case 'raise':
       return `raise the cluster version to ${command.clusterVersion}`
+    case 'record-untagged':
+      return 'record the use of untagged transactions'
     case 'add-token':
       return `add the token ${command.token.name} as of epoch ${command.epoch}`
     case 'revoke-token':

@@ -69,7 +69,8 @@ export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi
       return found === undefined ? rejectApiCall(call, STARTING) : invokeCall(found, call)
     }),
     ...reportMethods(() => driver() ?? STARTING),
-    // Calls the driver directly, for speed: every request with a token reads the access list.
-    accessList: () => driver()?.accessList()
+    // These two reports call the driver directly, for speed: they are read on the path of requests.
+    accessList: () => driver()?.accessList(),
+    isSinglePartition: () => driver()?.isSinglePartition() ?? false
   }
 }

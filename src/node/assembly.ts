@@ -19,6 +19,7 @@ import { ReplicaTransferProgress } from './status/transfer-progress.js'
 import { IntegrityReporter } from './status/integrity-reporter.js'
 import { Rebalancer } from './coordinator/rebalancer.js'
 import { ReplicaDirectory } from './coordinator/replica-directory.js'
+import type { UntaggedTransactionGate } from './coordinator/untagged-transaction-gate.js'
 import type { SurveySource } from './status/survey.js'
 import { MemberSurveyor } from './status/survey.js'
 import { KeyJournal } from './replicas/state-machine/key-journal.js'
@@ -119,6 +120,7 @@ export class NodeParts implements StoreContext {
   readonly scrubber: Scrubber
   readonly scrubRuns: ScrubRunService
   readonly rebalancer: Rebalancer
+  readonly untagged: UntaggedTransactionGate
   readonly surveys: MemberSurveyor
   readonly activity: ActivitySurvey
   readonly clientSurvey: ClientSurvey
@@ -224,6 +226,7 @@ export class NodeParts implements StoreContext {
     this.rebalancer = new Rebalancer(this, this.calls, verified, rebalancerRandom, (isWanted, callback) =>
       this.surveys.request('liveness', turn.nowMs, ({ conditions }) => callback(conditions), isWanted)
     )
+    this.untagged = this.rebalancer.untagged
     this.surveys = new MemberSurveyor(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
     this.clientSurvey = new ClientSurvey(this, this.calls, ports.namedClients)

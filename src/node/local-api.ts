@@ -86,6 +86,9 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     cancelPlan: ([options], callback, nowMs) => {
       this.parts.rebalancer.client.cancelPlan(options, nowMs, callback)
     },
+    recordUntagged: ([{ timeoutMs }], callback) => {
+      this.parts.untagged.open(timeoutMs, callback)
+    },
     changeTokens: ([change, options], callback) => {
       changeTokens(this.#changing, change, options, callback)
     },
@@ -232,6 +235,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   accessList(): AccessList | undefined {
     return this.parts.cluster.map
+  }
+
+  isSinglePartition(): boolean {
+    return this.parts.untagged.isSinglePartition
   }
 
   status(): StatusReport {

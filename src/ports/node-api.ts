@@ -490,6 +490,8 @@ export type MapChange = { readonly epoch: number } &
     | { readonly kind: 'recover'; readonly lost: readonly string[] }
     /** The cluster version rose. */
     | { readonly kind: 'raise'; readonly clusterVersion: number }
+    /** The first transaction on keys without a common hash tag was about to run. */
+    | { readonly kind: 'record-untagged' }
     /** A token was added or revoked. `token` is its name. */
     | { readonly kind: 'add-token' | 'revoke-token'; readonly token: string }
     | { readonly kind: 'add-invite' }
@@ -609,6 +611,14 @@ export const CALLS = {
   /** Cancels the current plan and reverts what it has done. */
   cancelPlan: change<[options: CallOptions]>({ permission: 'admin' }),
   /**
+   * Records in the cluster map that transactions on keys without a common hash tag are in use, as the first such
+   * transaction does. For restoring a backup. The response is `partitioned` if they cannot work in this cluster.
+   */
+  recordUntagged: call<[options: CallOptions], 'open' | 'partitioned' | KvErrorDetail>({
+    permission: 'admin',
+    rejection: (detail) => detail
+  }),
+  /**
    * Adds or revokes a client's token. Completes like `changeMember`, and the other nodes follow as they get the map. A
    * revocation completes only once every partition has confirmed it, or else with `revocation_unconfirmed`.
    */
@@ -676,6 +686,11 @@ export const REPORTS = {
    * node does not belong to a cluster yet.
    */
   accessList: report<AccessList | undefined>({ permission: 'admin', rejection: () => undefined }),
+  /**
+   * Whether the cluster has one partition, so that any keys of a database may be used together. Cheap enough for every
+   * request. False while the node is starting, and below `CLUSTER_VERSION_ATOMIC_PARTITIONS`.
+   */
+  isSinglePartition: report<boolean>({ permission: 'none', rejection: () => false }),
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
   map: report<MapReport | undefined>({ permission: 'none', rejection: () => undefined }),
   /** The state of this node, or undefined while it is still starting. */

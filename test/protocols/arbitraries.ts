@@ -689,6 +689,7 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
       ...rest,
       ...shared,
       ...(clusterVersion > 1 ? { clusterVersion } : {}),
+      ...(clusterVersion > 2 ? { hasUntaggedTransactions: true as const } : {}),
       ...(token === null ? {} : { tokens: [token], revokedEpoch: rest.epoch }),
       ...(admission === null ? {} : { admission })
     }))
@@ -730,7 +731,8 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
       partitionCount,
       stepCount: count,
       sizeBytes: count,
-      placement: fc.option(placement, { nil: undefined })
+      placement: fc.option(placement, { nil: undefined }),
+      isAutomatic: fc.constant(true as const)
     },
     { requiredKeys: ['kind', 'partitionCount', 'stepCount', 'sizeBytes', 'placement'] }
   ),
@@ -744,6 +746,7 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
     { requiredKeys: ['kind', 'epoch', 'reason'] }
   ),
   fc.record({ kind: fc.constant('raise' as const), clusterVersion: count, epoch }),
+  fc.record({ kind: fc.constant('record-untagged' as const) }),
   fc.record({ kind: fc.constant('add-token' as const), token: mapToken, epoch }),
   mapToken.map(({ name, hash }) => ({ kind: 'revoke-token' as const, name, hash })),
   fc.record(

@@ -25,6 +25,7 @@ import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember
 import { applyCancel, applyFinish, applyScale } from './plan-commands.js'
 import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './slice-commands.js'
 import { applyAddToken, applyRevokeToken } from './token-commands.js'
+import { applyRecordUntagged } from './untagged-transactions.js'
 import { applyZone } from './zones.js'
 
 const NAME_LENGTH_MAX = 64
@@ -80,6 +81,8 @@ export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
       return applyRecover(map, command)
     case 'raise':
       return applyRaise(map, command.clusterVersion, command.epoch)
+    case 'record-untagged':
+      return applyRecordUntagged(map)
     case 'add-token':
       return applyAddToken(map, command)
     case 'revoke-token':

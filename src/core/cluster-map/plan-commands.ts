@@ -65,6 +65,8 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
   }
   if (isSameShape(from, shape))
     return members.length === map.members.length ? unchanged(map) : changed(map, { members, memberIdMax })
+  if (command.isAutomatic === true && map.partitions.length === 1 && map.hasUntaggedTransactions === true)
+    return reject(map, 'outdated', 'the cluster does not split by itself once untagged transactions have been used')
   const replicaCount = shape.replicaCount
   const holders = members.filter(({ leaving }) => !leaving).length
   if (replicaCount > holders && replicaCount !== map.replicaCount)

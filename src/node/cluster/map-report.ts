@@ -111,6 +111,7 @@ export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): Ma
     case 'revoke-token':
       return { epoch, kind: command.kind, token: command.name }
     case 'add-invite':
+    case 'record-untagged':
       return { epoch, kind: command.kind }
     case 'cancel-invites':
       return { epoch, kind: command.kind, reopens: command.reopens }

@@ -27,8 +27,8 @@ const FORGET_MS = 10_000
 const UNDECIDABLE_MS = 3000
 
 /**
- * Changes that clients may request. Members may also request that a node is admitted, and that their own zones change.
- * All other changes are made by the coordinator itself.
+ * Changes that a node may request for its clients. Members may also request that a node is admitted, and that their own
+ * zones change. All other changes are made by the coordinator itself.
  */
 const REQUESTABLE: ReadonlyArray<MapCommand['kind']> = [
   'leave',
@@ -40,7 +40,8 @@ const REQUESTABLE: ReadonlyArray<MapCommand['kind']> = [
   'revoke-token',
   'add-invite',
   'cancel-invites',
-  'revoke-node'
+  'revoke-node',
+  'record-untagged'
 ]
 
 export type Rejected = Extract<ChangeOutcome, { readonly kind: 'rejected' }>

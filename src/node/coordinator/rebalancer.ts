@@ -24,6 +24,7 @@ import { QuorumRecovery } from './recovery.js'
 import { ReplicaRemovalGuard } from './replica-removal-guard.js'
 import { SettingsService } from './settings-service.js'
 import type { NeededZones } from './tolerance.js'
+import { UntaggedTransactionGate } from './untagged-transaction-gate.js'
 
 /**
  * Moves replicas to where they should be, and lets members leave. `Coordinator` decides on the desired placement,
@@ -41,6 +42,7 @@ export class Rebalancer {
   readonly reports: PlacementReporter
   /** Queries the coordinator about the cluster's settings. */
   readonly settings: CoordinatorRpc<'settings'>
+  readonly untagged: UntaggedTransactionGate
   readonly #settingsService: SettingsService
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
@@ -114,6 +116,7 @@ export class Rebalancer {
     this.#tolerance = new FailureToleranceCache(this.#plans)
     this.#file = new ConfigEditProposer(node, this.settings)
     this.#zoneUpdater = new ZoneUpdater(node, this.#changes)
+    this.untagged = new UntaggedTransactionGate(node, this.#changes)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
   }
 
@@ -168,7 +171,8 @@ export class Rebalancer {
     return {
       clusterChanges: this.#changes.count,
       planRequests: this.#plans.count,
-      settingsRequests: this.settings.count
+      settingsRequests: this.settings.count,
+      untaggedTransactions: this.untagged.waitingCount
     }
   }
 
@@ -180,6 +184,7 @@ export class Rebalancer {
       this.#tolerance.nextDeadlineMs,
       this.#file.nextDeadlineMs,
       this.#zoneUpdater.nextDeadlineMs,
+      this.untagged.nextDeadlineMs,
       this.#settingsService.nextDeadlineMs,
       this.#clusterVersionRaiser.nextDeadlineMs
     )
@@ -204,6 +209,7 @@ export class Rebalancer {
     this.#coordinator.tick(nowMs)
     this.#file.tick(nowMs)
     this.#zoneUpdater.tick(map, nowMs)
+    this.untagged.tick(nowMs)
     this.#joinPoller.tick(nowMs)
     this.#tolerance.tick(nowMs)
   }

@@ -8,6 +8,7 @@ import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/index.js'
 import type { Failed, Requester, StoreOptions } from '../../ports/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
+import type { UntaggedGate } from '../context/untagged-gate.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { DeferredResponseQueue } from '../requests/deferred-response-queue.js'
 import type { Gateway } from '../requests/gateway.js'
@@ -20,6 +21,7 @@ export interface StoreContext extends ClusterContext {
   readonly responses: DeferredResponseQueue
   readonly scanCursors: ScanCursorTable
   readonly listings: ListingScheduler
+  readonly untagged: UntaggedGate
 }
 
 /** Returns the error for a call to a node without a cluster map, or undefined if there is a map. */

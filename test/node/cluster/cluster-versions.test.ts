@@ -136,7 +136,7 @@ suite('the cluster version in an upgrade', ({ test }) => {
     world.crash('b')
     world.node('b').knownClusterVersion = 1
     world.start('b')
-    expect.match(world.node('b').fatal ?? '', /is at cluster version 2, and this release knows only 1/)
+    expect.match(world.node('b').fatal ?? '', `is at cluster version ${KNOWN}, and this release knows only 1`)
   })
 
   test('waits for an absent member, until it is removed', async () => {

@@ -168,6 +168,14 @@ export class FakeNode implements NodeApi {
     callback(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
 
+  recordUntagged(_options: unknown, callback: (outcome: 'partitioned' | KvErrorDetail) => void): void {
+    callback(this.mode.kind === 'fails' ? this.mode.detail : 'partitioned')
+  }
+
+  isSinglePartition(): boolean {
+    return false
+  }
+
   accessList(): AccessList {
     return { members: [] }
   }

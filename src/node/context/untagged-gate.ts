@@ -1,0 +1,24 @@
+import type { KvErrorDetail } from '../../base/index.js'
+
+/** Whether an untagged transaction may run (`open`), needs a tag (`partitioned`), or fails without any effect. */
+export type GateOutcome = 'open' | 'partitioned' | KvErrorDetail
+
+/**
+ * Decides whether untagged transactions (those whose keys have no common hash tag) may run. `UntaggedTransactionGate`
+ * implements this interface.
+ */
+export interface UntaggedGate {
+  /** Whether this node's map has one partition, at a cluster version in which transactions may span its buckets. */
+  readonly isSinglePartition: boolean
+  /**
+   * Whether an untagged transaction may run without a call of `open`. False until earlier callers have been called
+   * back, so that a later transaction cannot overtake theirs.
+   */
+  readonly isOpen: boolean
+  /**
+   * Has the use of untagged transactions recorded in the cluster map, if necessary. To be called within a turn.
+   * @param callback called once, within a turn, possibly before `open` returns. Callers that get `open` or
+   * `partitioned` are called back in the order of their calls.
+   */
+  open(timeoutMs: number, callback: (outcome: GateOutcome) => void): void
+}
