@@ -2,6 +2,7 @@
 import type {
   AwaitedKey,
   BlockMode,
+  BucketEffects,
   ChangeKind,
   ChangeSpan,
   CheckKind,
@@ -77,7 +78,7 @@ import type {
   Words,
   WriteRequest
 } from './types.generated.js'
-import { BATCH_CALL_COUNT_MAX, effectsBytes, programBytes, wordsBytes } from './programs.js'
+import { BATCH_CALL_COUNT_MAX, bucketEffectsBytes, effectsBytes, programBytes, wordsBytes } from './programs.js'
 import { BLOCKS_BODY_BYTES_MAX, blockSizeGuess, buildBlock } from './blocks.js'
 import { BUCKET_COUNT, DecodeError, assert } from '../types/index.js'
 import type { Block } from './blocks.js'
@@ -1407,6 +1408,14 @@ export function writeOriginReply(writer: Writer, message: OriginReply): void {
   if (message.scope !== undefined && message.scope.last !== undefined) writeByteString(writer, 6, message.scope.last)
   if (message.scope !== undefined && message.scope.type !== undefined) writeByteString(writer, 7, message.scope.type)
   if (message.scope !== undefined) for (const item of message.scope.expiries) writer.uint(8, item)
+  if (message.scope !== undefined && message.scope.firstBucket !== undefined) {
+    assert(message.scope.firstBucket <= 1023, 'bucket out of range')
+    writer.uint(9, message.scope.firstBucket)
+  }
+  if (message.scope !== undefined && message.scope.lastBucket !== undefined) {
+    assert(message.scope.lastBucket <= 1023, 'bucket out of range')
+    writer.uint(10, message.scope.lastBucket)
+  }
 }
 
 export function readOriginReply(reader: Reader): OriginReply {
@@ -1419,6 +1428,8 @@ export function readOriginReply(reader: Reader): OriginReply {
   let last: string | undefined
   let type: string | undefined
   const expiries: number[] = []
+  let firstBucket: Bucket | undefined
+  let lastBucket: Bucket | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -1445,6 +1456,18 @@ export function readOriginReply(reader: Reader): OriginReply {
       case 8:
         expiries.push(reader.uint())
         continue
+      case 9: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        firstBucket = item
+        break
+      }
+      case 10: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        lastBucket = item
+        break
+      }
       default:
         throw new DecodeError(`unknown field ${field} in origin reply`)
     }
@@ -1452,9 +1475,9 @@ export function readOriginReply(reader: Reader): OriginReply {
   }
   requireFields('origin reply', seen, 0b110)
   let scopeGroup: ListingScope | undefined
-  if ((seen & 0b11111000) !== 0) {
+  if ((seen & 0b11011111000) !== 0) {
     requireFields('origin reply', seen, 0b111000)
-    const item: ListingScope = { mark, pattern, after, last, type, expiries }
+    const item: ListingScope = { mark, pattern, after, last, type, expiries, firstBucket, lastBucket }
     scopeGroup = item
   }
   const message: OriginReply = { command, reply, scope: scopeGroup }
@@ -1482,6 +1505,7 @@ export function writeProgramStep(writer: Writer, message: ProgramStep): void {
     writer.end(begun5)
   }
   if (message.checks.some(hasSince)) for (const item of message.checks.map(encodeSince)) writer.uint(6, item)
+  if (message.allowsAnyKey !== undefined) writer.bool(7, message.allowsAnyKey)
 }
 
 export function readProgramStep(reader: Reader): ProgramStep {
@@ -1492,6 +1516,7 @@ export function readProgramStep(reader: Reader): ProgramStep {
   let tag: string | undefined
   const originReplies: OriginReply[] = []
   let checkedSince: number[] | undefined
+  let allowsAnyKey: boolean | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -1513,12 +1538,15 @@ export function readProgramStep(reader: Reader): ProgramStep {
         checkedSince ??= []
         checkedSince.push(reader.uint())
         continue
+      case 7:
+        allowsAnyKey = reader.bool()
+        break
       default:
         throw new DecodeError(`unknown field ${field} in program step`)
     }
     seen = markSeen(seen, field)
   }
-  const message = buildStep(commands, checks, isTransaction, tag, originReplies, checkedSince)
+  const message = buildStep(commands, checks, isTransaction, tag, originReplies, checkedSince, allowsAnyKey)
   return message
 }
 
@@ -1928,6 +1956,53 @@ export function readStoreResult(reader: Reader): StoreResult {
 
 export const storeResultCodec = messageCodec('store result', writeStoreResult, readStoreResult)
 
+export function writeBucketEffects(writer: Writer, message: BucketEffects): void {
+  assert(message.bucket <= 1023, 'bucket out of range')
+  writer.uint(1, message.bucket)
+  for (const item of message.trees) {
+    const begun2 = writer.begin(2, treeEffectSizeGuess(item))
+    writeTreeEffect(writer, item)
+    writer.end(begun2)
+  }
+  if (message.treeBytes !== 0) writer.uint(3, message.treeBytes)
+  if (message.garbageCount !== 0) writer.uint(4, message.garbageCount)
+}
+
+export function readBucketEffects(reader: Reader): BucketEffects {
+  let seen = 0
+  let bucket = 0 as Bucket
+  const trees: TreeEffect[] = []
+  let treeBytes = 0
+  let garbageCount = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        bucket = item
+        break
+      }
+      case 2:
+        trees.push(readTreeEffect(reader.message()))
+        continue
+      case 3:
+        treeBytes = reader.uint()
+        break
+      case 4:
+        garbageCount = reader.uint()
+        break
+      default:
+        throw new DecodeError(`unknown field ${field} in bucket effects`)
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('bucket effects', seen, 0b10)
+  const message: BucketEffects = { bucket, trees, treeBytes, garbageCount }
+  return message
+}
+
+export const bucketEffectsCodec = messageCodec('bucket effects', writeBucketEffects, readBucketEffects)
+
 export function writeEffects(writer: Writer, message: Effects): void {
   assert(message.bucket <= 1023, 'bucket out of range')
   writer.uint(1, message.bucket)
@@ -1953,6 +2028,11 @@ export function writeEffects(writer: Writer, message: Effects): void {
     writer.bytes(9, message.slot.name)
   }
   if (message.slot !== undefined) writer.bytes(10, message.slot.value)
+  for (const item of message.otherBuckets) {
+    const begun11 = writer.begin(11, bucketEffectsBytes(item))
+    writeBucketEffects(writer, item)
+    writer.end(begun11)
+  }
 }
 
 export function readEffects(reader: Reader): Effects {
@@ -1967,6 +2047,7 @@ export function readEffects(reader: Reader): Effects {
   let result!: StoreResult
   let slot: Uint8Array | undefined
   let slotValue: Uint8Array | undefined
+  const otherBuckets: BucketEffects[] = []
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -2002,6 +2083,9 @@ export function readEffects(reader: Reader): Effects {
       case 10:
         slotValue = reader.bytes()
         break
+      case 11:
+        otherBuckets.push(readBucketEffects(reader.message()))
+        continue
       default:
         throw new DecodeError(`unknown field ${field} in effects`)
     }
@@ -2018,7 +2102,8 @@ export function readEffects(reader: Reader): Effects {
     received,
     result,
     slot,
-    slotValue
+    slotValue,
+    otherBuckets
   )
   return message
 }

@@ -37,7 +37,7 @@ const numberByOperation = {
 const operationByNumber = namesByNumber<OperationResult['kind']>(numberByOperation)
 const reasonByNumber: InvalidReason[] = []
 for (const [reason, { number }] of Object.entries(INVALID_REASONS)) reasonByNumber[number] = reason as InvalidReason
-const numberByRejection = { idempotency_key_reused: 1, idempotency_full: 2, superseded: 3 } as const
+const numberByRejection = { idempotency_key_reused: 1, idempotency_full: 2, superseded: 3, keys_apart: 4 } as const
 const rejectionByNumber = namesByNumber(numberByRejection)
 
 /** The total size in bytes of the values that a result contains. */

@@ -44,8 +44,12 @@ export type TransactionResult =
    * - `idempotency_full`: the partition has no capacity for more idempotency keys.
    * - `superseded`: the idempotency key was since used with a higher sequence number. An earlier attempt of this
    * transaction may have been applied.
+   * - `keys_apart`: the keys lie in several buckets, and the partition does not have all buckets.
    */
-  | { readonly kind: 'rejected'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' | 'superseded' }
+  | {
+      readonly kind: 'rejected'
+      readonly reason: 'idempotency_key_reused' | 'idempotency_full' | 'superseded' | 'keys_apart'
+    }
 
 export interface ProgramResult {
   readonly kind: 'program'

@@ -247,6 +247,9 @@ export interface ListingScope {
   readonly type: string | undefined
   /** For each listed key: its expiry in logged time (ms), or 0 for none. */
   readonly expiries: readonly number[]
+  /** Only in database 0, which is listed bucket by bucket: the buckets in which `after` and `last` bound the range. */
+  readonly firstBucket: Bucket | undefined
+  readonly lastBucket: Bucket | undefined
 }
 
 /** Steps on keys of one bucket and database. They run in order, without interleaving. */
@@ -326,6 +329,16 @@ export interface Patch {
 export interface TreeEffect {
   readonly id: Uint8Array
   readonly patch: Patch | undefined
+}
+
+/** A program's changes to the records of collections in one bucket. */
+export interface BucketEffects {
+  readonly bucket: Bucket
+  readonly trees: readonly TreeEffect[]
+  /** The total bytes of the database's tree records in this bucket, after the program has run. */
+  readonly treeBytes: number
+  /** The number of records on the bucket's garbage stack, after the program has run. */
+  readonly garbageCount: number
 }
 
 export interface WriteRequest {

@@ -238,7 +238,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   }
 
   isSinglePartition(): boolean {
-    return this.parts.untagged.isSinglePartition
+    return this.parts.untagged.isSinglePartition || this.parts.cluster.map === undefined
   }
 
   status(): StatusReport {

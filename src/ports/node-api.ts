@@ -688,9 +688,10 @@ export const REPORTS = {
   accessList: report<AccessList | undefined>({ permission: 'admin', rejection: () => undefined }),
   /**
    * Whether the cluster has one partition, so that any keys of a database may be used together. Cheap enough for every
-   * request. False while the node is starting, and below `CLUSTER_VERSION_ATOMIC_PARTITIONS`.
+   * request. False below `CLUSTER_VERSION_ATOMIC_PARTITIONS`. True while the node has no map, so that a front end
+   * rejects nothing that may work.
    */
-  isSinglePartition: report<boolean>({ permission: 'none', rejection: () => false }),
+  isSinglePartition: report<boolean>({ permission: 'none', rejection: () => true }),
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
   map: report<MapReport | undefined>({ permission: 'none', rejection: () => undefined }),
   /** The state of this node, or undefined while it is still starting. */

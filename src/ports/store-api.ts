@@ -43,6 +43,11 @@ export interface StoreOptions extends CallOptions {
    * if the key is missing.
    */
   readonly allowsFastPath?: boolean
+  /**
+   * Only for `transact`: the operations are separate commands of a pipeline, and the caller divides them after
+   * `keys_apart`. So they do not count as an untagged transaction, which would keep the cluster from splitting.
+   */
+  readonly isDivisible?: boolean
 }
 
 /**
@@ -98,8 +103,8 @@ export type BlockResponse =
   | Failed
 
 /**
- * A program: Redis commands that run atomically (`protocols/kv/programs.ts`). In database 0, the hash tags of all steps
- * must have the same bucket.
+ * Redis commands (`protocols/kv/programs.ts`). In database 0, the tags of all steps should have the same bucket, unless
+ * the cluster has one partition: the program stops before a step of another partition.
  */
 export interface ProgramRequest extends Pick<
   Program,
@@ -118,6 +123,11 @@ export interface ProgramRequest extends Pick<
    * treated that way.
    */
   readonly hasMessages?: boolean
+  /**
+   * Set if a step in database 0 names keys with different tags, and lacks `allowsAnyKey`. With several partitions, the
+   * program stops at that step's second tag.
+   */
+  readonly hasUntaggedKeys?: boolean
 }
 
 /**
@@ -131,7 +141,7 @@ export type ProgramResponse =
 /**
  * One blocking command. `keys`, `type` and `waitMs` come from the command table (`Command.blocking` of src/core/redis).
  */
-export interface BlockingRequest extends Pick<Program, 'database' | 'protocol'> {
+export interface BlockingRequest extends Pick<ProgramRequest, 'database' | 'protocol' | 'hasUntaggedKeys'> {
   readonly step: ProgramStep
   readonly keys: readonly ByteString[]
   readonly type: CollectionType
@@ -199,6 +209,12 @@ export interface ScannedKey {
   readonly expiresAtMs?: number
 }
 
+/** The start of a page of a scan: after this key of a bucket, or at the bucket's beginning if `after` is undefined. */
+export interface ScanBound {
+  readonly bucket: Bucket
+  readonly after: Uint8Array | undefined
+}
+
 /**
  * One page of a scan, or a failure. `cursor` is safe in a URL. It is undefined if this is the last page. With values, a
  * page ends before a key whose value is lost. The next one fails with `value_lost`, whose `cursor` leads past that key.
@@ -208,11 +224,8 @@ export type ScanResponse =
       readonly kind: 'page'
       readonly keys: readonly ScannedKey[]
       readonly cursor: string | undefined
-      /**
-       * Only with numeric cursors: the exclusive start keys of this page and of the next. Undefined for a page that
-       * starts at the beginning of a bucket.
-       */
-      readonly bounds?: readonly [after: Uint8Array | undefined, nextAfter: Uint8Array | undefined]
+      /** Only with numeric cursors: where this page and the next one begin. The last page has no second bound. */
+      readonly bounds?: readonly [start: ScanBound, next: ScanBound | undefined]
     }
   | Failed
 

@@ -103,7 +103,9 @@ const scope = record({
   after: text,
   last: maybe(text),
   type: maybe(text),
-  expiries: few(timeMs)
+  expiries: few(timeMs),
+  firstBucket: maybe(anyBucket),
+  lastBucket: maybe(anyBucket)
 })
 
 export const program: fc.Arbitrary<Program> = record(
@@ -115,17 +117,21 @@ export const program: fc.Arbitrary<Program> = record(
       fc
         .boolean()
         .chain((isTransaction) =>
-          record({
-            commands: isTransaction ? few(words) : fc.tuple(words),
-            isTransaction: constant(isTransaction),
-            checks: few(
-              fc
-                .tuple(check, maybe(fc.nat()))
-                .map(([each, since]) => (since === undefined ? each : { ...each, since: toRevision(since) }))
-            ),
-            tag: maybe(text),
-            originReplies: few(record({ command: words, reply: text, scope: maybe(scope) }))
-          })
+          record(
+            {
+              commands: isTransaction ? few(words) : fc.tuple(words),
+              isTransaction: constant(isTransaction),
+              checks: few(
+                fc
+                  .tuple(check, maybe(fc.nat()))
+                  .map(([each, since]) => (since === undefined ? each : { ...each, since: toRevision(since) }))
+              ),
+              tag: maybe(text),
+              originReplies: few(record({ command: words, reply: text, scope: maybe(scope) })),
+              allowsAnyKey: fc.boolean()
+            },
+            'allowsAnyKey'
+          )
         )
     ),
     scripts: few(record({ sum: text, text: maybe(text) })),
@@ -153,6 +159,8 @@ const revisionOffsets = fc
   .uniqueArray(fc.nat(127), { minLength: 1 })
   .map((all) => Buffer.from(all.sort((a, b) => b - a)))
 
+const trees = few(record({ id: anyKey.map((id) => id.subarray(0, 10)), patch }))
+
 export const effects: fc.Arbitrary<Effects> = record(
   {
     bucket: anyBucket,
@@ -167,7 +175,8 @@ export const effects: fc.Arbitrary<Effects> = record(
         revisionOffsets: maybe(revisionOffsets)
       })
     ),
-    trees: few(record({ id: anyKey.map((id) => id.subarray(0, 10)), patch })),
+    trees,
+    otherBuckets: few(record({ bucket: anyBucket, trees, treeBytes: revision, garbageCount: revision })),
     treeBytes: revision,
     garbageCount: revision,
     received: few(revision),

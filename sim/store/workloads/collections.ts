@@ -2,6 +2,7 @@
  * The workload `collections`: clients send programs (batches of Redis commands), scripts and blocking commands for a
  * few keys of all types, and overwrite those keys with plain sets and deletes.
  */
+import { toBucket } from '../../../src/base/index.js'
 import type { CollectionType, Operation, ProgramStep, Words } from '../../../protocols/kv/index.js'
 import { encodeReply, hasWrites } from '../../../src/core/redis/index.js'
 import type { ClearRequest } from '../../../src/ports/index.js'
@@ -198,7 +199,16 @@ export class CollectionWorkload extends SimulatedClient {
         if (page?.kind !== 'page' || page.cursor !== undefined) return
         const found = page.keys.filter(({ key }) => LISTED_KEYS.includes(textOf(key)))
         const expiries = found.map(({ expiresAtMs = 0 }) => expiresAtMs)
-        const scope = { mark, pattern: LIST_KEYS[1], type: undefined, after: '', last: undefined, expiries }
+        const scope = {
+          mark,
+          pattern: LIST_KEYS[1],
+          type: undefined,
+          after: '',
+          last: undefined,
+          expiries,
+          firstBucket: space.database === 0 ? toBucket(0) : undefined,
+          lastBucket: undefined
+        }
         const reply = encodeReply(
           found.map(({ key }) => textOf(key)),
           2

@@ -9,6 +9,7 @@ import {
 } from '../../../protocols/kv/index.js'
 import type {
   Block,
+  BucketEffects,
   CommandResult,
   Effects,
   LoggedWrite,
@@ -32,6 +33,7 @@ import { hasExpired, locateKey, EntryWriteSet, valueBytesOf } from './entry-writ
 import type { KeyLocation } from './entry-write-set.js'
 import type { Tombstones } from './tombstones.js'
 import type { KvChange, KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
+import type { BucketOf } from './write-bucket.js'
 
 const NO_KEY = new Uint8Array(0)
 /**
@@ -63,6 +65,7 @@ export interface EntryOptions {
   readonly sizeOf: SizeReader
   readonly patchableSizeOf: SizeReader
   readonly tombstones: Tombstones
+  readonly bucketOf: BucketOf
 }
 
 /**
@@ -151,7 +154,8 @@ export class EntryApplier {
    * Applies the logged writes of a program (Redis commands that ran on the master). The master computed them against
    * exactly this state. They already include the freeing of the B+trees of collections that were replaced.
    */
-  #applyEffects({ bucket, database, keys, trees, treeBytes, garbageCount, result, slot }: Effects): StoreResult {
+  #applyEffects(effects: Effects): StoreResult {
+    const { bucket, database, keys, otherBuckets, result, slot } = effects
     const { revision } = result
     if (revision < this.revision + countRevisions(keys))
       throw new DecodeError("a program's effects were made for an earlier state: the replica state is damaged")
@@ -160,8 +164,9 @@ export class EntryApplier {
     const changes: KvChange[] | undefined = this.changes && []
     for (const { key, patch, typeTag, expiresAtMs, keepsRevision, revisionOffsets = UNBATCHED } of keys) {
       const keyRevision = toRevision(revision - revisionOffsets[revisionOffsets.length - 1]!)
-      const place = locateKey(this.#counts, bucket, database, key)
-      const stored = this.#records.read(bucket, place.record, place.text)
+      const keyBucket = otherBuckets.length === 0 ? bucket : this.#options.bucketOf(key)
+      const place = locateKey(this.#counts, keyBucket, database, key)
+      const stored = this.#records.read(keyBucket, place.record, place.text)
       const kept = keepsRevision ? stored?.revision : undefined
       const after = patch && storedValue(applyPatch(stored, patch), kept ?? keyRevision, expiresAtMs, typeTag)
       if (after === undefined) deletions.add(database, key, keyRevision)
@@ -173,10 +178,15 @@ export class EntryApplier {
       this.#records.replace(place, stored, after)
     }
     for (const change of changes?.sort((a, b) => a.revision - b.revision) ?? []) this.changes?.push(change)
-    for (const { id, patch } of trees) this.#records.patchTree(bucket, database, id, patch, revision)
-    this.#counts.countTrees({ bucket, database, treeBytes, garbageCount })
+    this.#patchTrees(database, effects)
+    for (const part of otherBuckets) this.#patchTrees(database, part)
     if (slot !== undefined) this.#fillSlot(bucket, idempotencyRecordKey(0, slot.name, true), slot.value)
     return result
+  }
+
+  #patchTrees(database: number, { bucket, trees, treeBytes, garbageCount }: BucketEffects): void {
+    for (const { id, patch } of trees) this.#records.patchTree(bucket, database, id, patch, this.revision)
+    this.#counts.countTrees({ bucket, database, treeBytes, garbageCount })
   }
 
   /**
@@ -198,6 +208,8 @@ export class EntryApplier {
     if (reused === undefined && idempotencyBytes >= idempotencyBytesMax)
       return { kind: 'rejected', reason: 'idempotency_full' }
     const result = this.#transact(transaction, bucket)
+    // `keys_apart` is not stored, so that a retry can succeed once the partitions have been merged.
+    if (result.kind === 'rejected') return result
     const mayGrow = reused === undefined || idempotencyBytes < SLOT_GROWTH_SHARE * idempotencyBytesMax
     const first = {
       value: encodeFirstResult(transaction, result, mayGrow ? Infinity : valueBytesOf(reused)),
@@ -261,6 +273,7 @@ export class EntryApplier {
     const { result, keys } = new TransactionEvaluation(transaction, {
       counts,
       bucket,
+      bucketOf: this.#options.bucketOf,
       read: this.#records.read,
       revision: this.revision,
       timeMs: counts.timeMs,

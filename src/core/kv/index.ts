@@ -50,5 +50,5 @@ export {
   type StoredValue,
   type ValueReader
 } from './types.js'
-export { transactionBucket, writeBucket } from './write-bucket.js'
+export { spansBuckets, transactionBucket, writeBucket } from './write-bucket.js'
 export { KeyBloomFilter } from './key-bloom-filter.js'

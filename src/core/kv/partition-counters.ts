@@ -149,6 +149,11 @@ export class PartitionCounters {
     })
   }
 
+  /** Whether this is the cluster's only partition. Only then may a transaction or program span buckets. */
+  get hasAllBuckets(): boolean {
+    return this.first === 0 && this.last === BUCKET_COUNT - 1
+  }
+
   holds(bucket: Bucket): boolean {
     return bucket >= this.first && bucket < this.first + this.#keyCounts.length
   }

@@ -14,11 +14,15 @@ import type { PartitionCounters } from './partition-counters.js'
 import { hasExpired, locateKey, UnloadedValue, valueBytesOf } from './entry-write-set.js'
 import type { KeyLocation } from './entry-write-set.js'
 import type { StoredValue, ValueReader } from './types.js'
+import { spansBuckets } from './write-bucket.js'
+import type { BucketOf } from './write-bucket.js'
 
 /** The state against which a transaction is evaluated. */
 export interface EvaluationContext {
   readonly counts: PartitionCounters
+  /** The transaction's routing bucket. */
   readonly bucket: Bucket
+  readonly bucketOf: BucketOf
   readonly read: ValueReader
   /** The partition's newest revision. If the transaction changes a key, it uses the next one. */
   readonly revision: Revision
@@ -109,6 +113,8 @@ class TouchedKey implements KeyEditor {
   }
 }
 
+const KEYS_APART: TransactionResult = { kind: 'rejected', reason: 'keys_apart' }
+
 const nextRevision = ({ revision }: EvaluationContext): Revision => (revision + 1) as Revision
 
 /** Evaluates one transaction without changing anything. The caller writes `keys` if the transaction is committed. */
@@ -116,6 +122,7 @@ export class TransactionEvaluation {
   readonly result: TransactionResult
   readonly #situation: EvaluationContext
   readonly #database: number
+  readonly #spansBuckets: boolean
   readonly #keys = new Map<string, TouchedKey>()
   readonly #totals: Totals = { touchedBytes: 0, returnedBytes: 0, rewrittenBytes: 0 }
 
@@ -123,7 +130,8 @@ export class TransactionEvaluation {
   constructor(transaction: Transaction, situation: EvaluationContext) {
     this.#situation = situation
     this.#database = transaction.database
-    this.result = this.#evaluate(transaction)
+    this.#spansBuckets = spansBuckets(transaction, situation.bucket, situation.bucketOf)
+    this.result = this.#spansBuckets && !situation.counts.hasAllBuckets ? KEYS_APART : this.#evaluate(transaction)
   }
 
   /** The keys that the transaction has checked, read or written, in order of first access. */
@@ -149,7 +157,8 @@ export class TransactionEvaluation {
   }
 
   #touch(key: Uint8Array): TouchedKey {
-    const { counts, bucket, read } = this.#situation
+    const { counts, bucketOf, read } = this.#situation
+    const bucket = this.#spansBuckets ? bucketOf(key) : this.#situation.bucket
     const place = locateKey(counts, bucket, this.#database, key)
     let touched = this.#keys.get(place.text)
     if (touched === undefined) {

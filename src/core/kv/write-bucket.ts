@@ -6,23 +6,30 @@ import type { LoggedWrite, Transaction } from '../../../protocols/kv/index.js'
 export type BucketOf = (key: Uint8Array, database?: number) => Bucket
 
 /**
- * The bucket that holds all of a transaction's keys. Undefined if the keys lie in several buckets, or if there are no
- * keys.
+ * A transaction's routing bucket: that of its first check, or else of its first operation. It holds the transaction's
+ * idempotency record, so clients that manage idempotency slots must choose alike. Undefined if there are no keys.
  */
 export function transactionBucket(
   { database, checks, operations }: Transaction,
   bucketOf: BucketOf
 ): Bucket | undefined {
   const first = checks[0] ?? operations[0]
-  if (first === undefined) return undefined
-  const bucket = bucketOf(first.key, database)
-  if (database !== 0) return bucket
-  for (const check of checks) if (check !== first && bucketOf(check.key) !== bucket) return undefined
-  for (const operation of operations) if (operation !== first && bucketOf(operation.key) !== bucket) return undefined
-  return bucket
+  return first && bucketOf(first.key, database)
 }
 
-/** The bucket by which a write is routed to its partition. Undefined if a transaction's keys span several buckets. */
+/** Whether a transaction has a key outside its routing bucket, `bucket`. */
+export function spansBuckets(
+  { database, checks, operations }: Transaction,
+  bucket: Bucket,
+  bucketOf: BucketOf
+): boolean {
+  if (database !== 0 || checks.length + operations.length === 1) return false
+  for (const { key } of checks) if (bucketOf(key) !== bucket) return true
+  for (const { key } of operations) if (bucketOf(key) !== bucket) return true
+  return false
+}
+
+/** The bucket by which a write is routed to its partition. Undefined for a transaction without keys. */
 export function writeBucket(write: LoggedWrite, bucketOf: BucketOf): Bucket | undefined {
   switch (write.op) {
     case 'set':

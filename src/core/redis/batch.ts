@@ -40,6 +40,7 @@ export function runBatch(
 ): { readonly output: ProgramOutput; readonly changes: Changes } | 'disk-full' {
   const { bucket, database, protocol, scripts, callLengths = [] } = batch
   const merger = new ChangeMerger()
+  keys.beginProgram(conditions.revision, bucket) // the effects name this bucket even if no call runs
   const replies: ByteString[] = []
   const workMax = keys.work.spent + PROGRAM_BUDGET.work
   let { revision } = conditions
@@ -47,7 +48,7 @@ export function runBatch(
   const revisions = callLengths.map((length) => {
     const steps = batch.steps.slice(end, (end += length))
     if (length === 0 || merger.bytes + replyBytes >= conditions.bytesMax || keys.work.spent >= workMax) return undefined
-    keys.beginProgram(revision)
+    keys.beginProgram(revision, bucket)
     const result = runCall({ bucket, database, protocol, steps, scripts }, keys, host, conditions)
     if (result === 'disk-full') diskFullStepCount += length
     if (typeof result === 'string' || replyBytes + wordsBytes(result) > PROGRAM_BUDGET.bytes) {

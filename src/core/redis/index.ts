@@ -1,5 +1,5 @@
 /**
- * Runs Redis commands, transactions and scripts on the keys of one bucket, and returns their replies and changes. A
+ * Runs Redis commands, transactions and scripts on the keys of one partition, and returns their replies and changes. A
  * program is a sequence of steps, and a step is one command or one `MULTI`.
  */
 export { runBatch } from './batch.js'
@@ -15,5 +15,5 @@ export { hasWrites, keysOfCommand, LOGGED_READ_BYTES_MAX, runProgram, type Condi
 export type { ScriptCall, ScriptEngine } from './scripts.js'
 export { bytesOf } from './storage/byte-strings.js'
 export { Keyspace, type Changes } from './storage/keyspace.js'
-export type { ProgramClock, Source, SourceRecord, TreeRecord } from './storage/source.js'
+export type { ProgramClock, Source, SourceRecord, TreeRecord, TreeSource } from './storage/source.js'
 export { STEP_WORK_MAX, WorkMeter } from './work-meter.js'

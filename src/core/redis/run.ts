@@ -28,6 +28,7 @@ import {
 } from './errors.js'
 import { encodeReply, errorReply, isError, NO_ARRAY } from './reply.js'
 import type { Reply } from './reply.js'
+import { ANY_TAG } from './storage/keyspace.js'
 import type { Keyspace, StepCost } from './storage/keyspace.js'
 import { COST } from './work-meter.js'
 
@@ -124,6 +125,9 @@ export function runProgram(
   for (const step of program.steps) {
     if (bytes >= PROGRAM_BUDGET.bytes || work.spent - spentBefore >= PROGRAM_BUDGET.work)
       return output({ kind: 'full' })
+    // A program may have steps for several buckets, if its origin has not heard of a split yet.
+    if (!keys.isComplete && step.tag !== undefined && keys.bucketOf(step.tag) !== program.bucket)
+      return output({ kind: 'full' })
     const { protocol } = program
     const mayBlock = program.ticket !== undefined && !step.isTransaction
     const context: Context = {
@@ -139,7 +143,7 @@ export function runProgram(
       commands: PROGRAM_COMMANDS,
       run: runCommand
     }
-    keys.beginStep(step.tag)
+    keys.beginStep(step.allowsAnyKey === true && keys.isComplete ? ANY_TAG : step.tag)
     work.beginStep()
     try {
       const reply = encodeReply(runStep(context), protocol)

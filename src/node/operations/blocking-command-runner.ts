@@ -1,11 +1,11 @@
 import type { Bucket, KvErrorDetail, Revision } from '../../base/index.js'
-import { bytesOf, encodeReply, NO_ARRAY } from '../../core/redis/index.js'
+import { bytesOf, encodeReply, keysOfCommand, NO_ARRAY } from '../../core/redis/index.js'
 import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
-import type { ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
-import { validateKey } from '../../ports/index.js'
+import type { ByteString, ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
+import { readableKey, validateKey } from '../../ports/index.js'
 import type { BlockingRequest, Failed, ProgramResponse, StoreOptions } from '../../ports/index.js'
 import type { ClientRequest } from '../requests/client-request.js'
-import { failure } from './bucket-requests.js'
+import { failure, openUntaggedGate } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { stepBucket } from './program-dispatcher.js'
 import type { ProgramDispatcher } from './program-dispatcher.js'
@@ -24,6 +24,11 @@ const TOO_SLOW: KvErrorDetail = { code: 'read_timeout', reason: "the master's of
  * iterations, and one with unread data reports its close only at the second poll.
  */
 const CLAIM_DELAY_TURNS = 2
+
+const keysApart = (first: ByteString, second: ByteString): KvErrorDetail => ({
+  code: 'keys_apart',
+  keys: [readableKey(bytesOf(first)), readableKey(bytesOf(second))]
+})
 
 /** One blocking command, from its arrival to its response. */
 interface BlockedCommand {
@@ -90,8 +95,18 @@ export class BlockingCommandRunner {
       lateSinceMs: undefined
     }
     this.#all.set(request, blocked)
+    if (request.hasUntaggedKeys !== true) return this.#start(blocked)
+    const fail = (response: Failed): void => this.#end(blocked, response)
+    openUntaggedGate(this.#node, options, fail, (isOpen) => {
+      if (blocked.isCancelled) fail(failure(STOPPED))
+      else if (isOpen) this.#start(blocked)
+      else fail(failure(keysApart(request.keys[0]!, keysOfCommand(step.commands[0]!).at(-1)!)))
+    })
+  }
+
+  #start(blocked: BlockedCommand): void {
     // A stream read runs once first, to find the position after which it waits.
-    if (request.type === 'stream') this.#try(blocked)
+    if (blocked.request.type === 'stream') this.#try(blocked)
     else this.#wait(blocked)
   }
 
@@ -203,6 +218,8 @@ export class BlockingCommandRunner {
     const { database, protocol } = request
     const onResult = (response: ProgramResponse): void => {
       if (response.kind === 'failed') return this.#fail(blocked, response)
+      if (response.stop?.kind === 'key')
+        return this.#fail(blocked, failure(keysApart(request.keys[0]!, response.stop.words[0]!)))
       if (response.stop?.kind === 'offer') return this.#acceptRenewedOffer(blocked)
       if (response.stop?.kind !== 'blocked') return this.#end(blocked, response)
       blocked.lateSinceMs = undefined

@@ -15,6 +15,8 @@ import type { Gateway } from '../requests/gateway.js'
 import type { ListingScheduler } from './scans/listing-scheduler.js'
 import type { ScanCursorTable } from './scans/scan-cursor-table.js'
 
+const TIMEOUT_STEP_MS = 100
+
 /** The context in which clients' calls are executed. */
 export interface StoreContext extends ClusterContext {
   readonly gateway: Gateway
@@ -29,6 +31,25 @@ export const checkMapKnown = ({ map }: ClusterView): KvErrorDetail | undefined =
   map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
+
+/**
+ * Waits until the cluster map records that untagged transactions are in use, so that no automatic split can follow.
+ * @param proceed gets false if the cluster has several partitions, and the options with the rest of their timeout
+ */
+export function openUntaggedGate(
+  { untagged, turn }: StoreContext,
+  options: StoreOptions,
+  fail: (response: Failed) => void,
+  proceed: (isOpen: boolean, remaining: StoreOptions) => void
+): void {
+  const beganMs = turn.nowMs
+  untagged.open(options.timeoutMs, (outcome) => {
+    if (typeof outcome !== 'string') return fail(failure(outcome))
+    // The timeout falls in steps, because the gateway keeps a deadline list for each distinct timeout.
+    const waitedMs = TIMEOUT_STEP_MS * Math.floor((turn.nowMs - beganMs) / TIMEOUT_STEP_MS)
+    proceed(outcome === 'open', { ...options, timeoutMs: Math.max(1, options.timeoutMs - waitedMs) })
+  })
+}
 
 /** Checks a prefix or a bound, which unlike a key may be empty. */
 export function validateBound(field: string, key: Uint8Array | undefined): KvErrorDetail | undefined {

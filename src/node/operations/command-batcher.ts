@@ -1,4 +1,4 @@
-import { BUCKET_COUNT, outcomeByCode, toRevision } from '../../base/index.js'
+import { outcomeByCode, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { BATCH_CALL_COUNT_MAX, programBytes, SKIPPED_CALL } from '../../../protocols/kv/index.js'
 import type { Program, ProgramStep } from '../../../protocols/kv/index.js'
@@ -41,7 +41,10 @@ interface Call {
   readonly request: ClientRequest
 }
 
-/** Calls that can be batched together: they have the same bucket, database, protocol and timeout. */
+/**
+ * Calls that can be batched together: they have the same database, protocol and timeout. With several partitions, they
+ * also have the same bucket.
+ */
 interface Queue {
   readonly id: string
   readonly calls: Call[]
@@ -159,7 +162,7 @@ export class CommandBatcher {
   }
 
   #openQueue({ bucket, database, protocol }: Program, { timeoutMs }: StoreOptions): Queue {
-    const id = `${database * BUCKET_COUNT + bucket} ${protocol} ${timeoutMs}`
+    const id = `${database} ${this.#node.untagged.isSinglePartition ? 'all' : bucket} ${protocol} ${timeoutMs}`
     let queue = this.#queues.get(id)
     if (queue === undefined) {
       queue = { id, calls: [], round: { inFlightCount: 0, peakCount: 0 }, activeMs: 0, sinceMs: 0, expectedCount: 0 }

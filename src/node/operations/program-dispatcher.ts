@@ -14,7 +14,7 @@ import type { Program, ProgramStep, StoreResult } from '../../../protocols/kv/in
 import { validateDatabase } from '../../ports/index.js'
 import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../ports/index.js'
 import type { CommandResponse } from '../requests/client-request.js'
-import { failure, checkMapKnown } from './bucket-requests.js'
+import { failure, checkMapKnown, openUntaggedGate } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from './transact.js'
@@ -39,10 +39,7 @@ interface KeptOutput {
   readonly bytes: number
 }
 
-/**
- * The hash bucket of the keys that one step of a program (one command or `MULTI` transaction) accesses. A step without
- * keys can run in any bucket.
- */
+/** A step's routing bucket: that of its first key. A step without keys can run anywhere. */
 export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>
   bucketOf(bytesOf(step?.tag ?? ''), database)
 
@@ -83,9 +80,39 @@ export class ProgramDispatcher {
     callback: (response: ProgramResponse) => void,
     ticket?: number
   ): void {
-    const { database, protocol, steps, scripts = [], permissions, replyBytesMax } = request
-    const error = validateDatabase(database) ?? checkMapKnown(this.#node.cluster)
+    const node = this.#node
+    const error = validateDatabase(request.database) ?? checkMapKnown(node.cluster)
     if (error !== undefined) return callback(failure(error))
+    if (request.database !== 0) return this.#dispatch(request, request.steps, options, callback, ticket)
+    if (node.untagged.isOpen) return this.#dispatch(request, request.steps.map(allowAnyKey), options, callback, ticket)
+    if (!node.untagged.isSinglePartition)
+      return this.#dispatch(request, requireTags(request.steps), options, callback, ticket)
+    const openAndRun = (): void =>
+      openUntaggedGate(node, options, callback, (isOpen, remaining) =>
+        this.#dispatch(request, isOpen ? request.steps.map(allowAnyKey) : request.steps, remaining, callback, ticket)
+      )
+    if (request.hasUntaggedKeys === true) return openAndRun()
+    // A script's undeclared keys are only known once it has stopped at one.
+    const onResponse = (response: ProgramResponse): void => {
+      if (response.kind === 'failed' || response.stop?.kind !== 'key' || !node.untagged.isSinglePartition)
+        return callback(response)
+      const { tag, allowsAnyKey } = request.steps[response.replies.length]!
+      if (tag === undefined || allowsAnyKey === true) callback(response)
+      else if (response.replies.length === 0) openAndRun()
+      else callback({ ...response, stop: { kind: 'full' } })
+    }
+    this.#dispatch(request, request.steps, options, onResponse, ticket)
+  }
+
+  /** @param steps replace those of `request` */
+  #dispatch(
+    request: ProgramRequest,
+    steps: readonly ProgramStep[],
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void,
+    ticket: number | undefined
+  ): void {
+    const { database, protocol, scripts = [], permissions, replyBytesMax } = request
     const full: Program = {
       bucket: stepBucket(database, steps[0]),
       database,
@@ -194,6 +221,25 @@ export class ProgramDispatcher {
     const program = { ...ownProgram(bucket, 0), received }
     gateway.command(bucket, { op: 'program', program }, { timeoutMs: OWN_TIMEOUT_MS }, () => {}, turn.nowMs)
   }
+}
+
+/** Copies a step without a spread, which costs several µs if a field is added. */
+const allowAnyKey = ({ commands, isTransaction, checks, tag, originReplies }: ProgramStep): ProgramStep => ({
+  commands,
+  isTransaction,
+  checks,
+  tag,
+  originReplies,
+  allowsAnyKey: true
+})
+
+/**
+ * Removes `allowsAnyKey`, which older releases cannot decode. The caller may have set it before this node had a map.
+ */
+function requireTags(steps: readonly ProgramStep[]): readonly ProgramStep[] {
+  return steps.some(({ allowsAnyKey }) => allowsAnyKey)
+    ? steps.map((step) => ({ ...step, allowsAnyKey: undefined }))
+    : steps
 }
 
 function validateSize(program: Program): KvErrorDetail | undefined {

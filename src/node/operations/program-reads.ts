@@ -3,10 +3,12 @@
  * timed out.
  */
 import { toRevision } from '../../base/index.js'
+import { bucketOf } from '../../core/placement/index.js'
 import { Keyspace, runProgram, WorkMeter } from '../../core/redis/index.js'
 import type { Host } from '../../core/redis/index.js'
 import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
+import { isApart } from '../replicas/proposals/blocked-command-table.js'
 import { failed } from '../replicas/proposals/pending-request.js'
 import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-request.js'
 import { ProgramStateReader } from '../replicas/proposals/program-state-reader.js'
@@ -39,9 +41,9 @@ export function readProgram(
     if (expiresAtMs > passedMs) firstExpiryMs = Math.min(expiresAtMs, firstExpiryMs ?? Infinity)
     return expiresAtMs <= passedMs
   }
-  const source = new ProgramStateReader(machine, program.bucket, program.database)
+  const source = new ProgramStateReader(machine, program.database)
   const keys = new Keyspace(source, { hasPassed, timeMs: () => timeMs, aheadMs: 0 }, new WorkMeter())
-  keys.beginProgram(machine.revision)
+  keys.beginProgram(machine.revision, program.bucket)
   const output = encodeProgramOutput(
     runProgram(program, keys, host, { isLogged: false, freeSpace: 'ample' }) as ProgramOutput
   )
@@ -57,7 +59,10 @@ export function readProgram(
  * the query's keys exists with a revision above `after`.
  * @throws {DiskError | DecodeError}
  */
-export function endWait({ machine }: RequestQueue, work: PendingRead, { database, keys, after }: WaitQuery): void {
-  const isReady = keys.some(({ key }) => (machine.head(work.bucket, key, database)?.revision ?? -1) > (after ?? -1))
+export function endWait({ machine }: RequestQueue, work: PendingRead, query: WaitQuery): void {
+  const { database, keys, after = -1 } = query
+  const isReady =
+    isApart(machine, work.bucket, query) ||
+    keys.some(({ key }) => (machine.head(bucketOf(key, database), key, database)?.revision ?? -1) > after)
   work.settle({ kind: 'query', result: { kind: 'wait', isReady }, ageMsMax: 0 })
 }

@@ -48,7 +48,7 @@ export class ScanExecutor {
             kind: 'page',
             keys: page.keys,
             cursor: page.next && cursorOf(page.next),
-            ...(hasNumericCursor && { bounds: [place.after, page.next?.after] })
+            ...(hasNumericCursor && { bounds: [place, page.next] })
           })
         const { key } = page.keys[Math.max(0, lostAt - 1)]!
         const next = cursorOf({ bucket: bucketOf(key, request.database), after: key })

@@ -1,15 +1,15 @@
 import { toRevision } from '../../base/index.js'
-import type { KvErrorDetail } from '../../base/index.js'
-import { transactionBucket } from '../../core/kv/index.js'
+import type { Bucket, KvErrorDetail } from '../../base/index.js'
+import { spansBuckets, transactionBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { isReadOnly } from '../../../protocols/kv/index.js'
+import { CLUSTER_VERSION_ATOMIC_PARTITIONS, isReadOnly } from '../../../protocols/kv/index.js'
 import type { OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { isTextKey, readableKey, validateTransaction } from '../../ports/index.js'
 import type { Failed, KvResponse, StoreOptions, TransactionResponse } from '../../ports/index.js'
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
 import type { StoreContext } from './bucket-requests.js'
-import { checkMapKnown } from './bucket-requests.js'
+import { checkMapKnown, failure, openUntaggedGate } from './bucket-requests.js'
 
 /**
  * The retry delay to tell a client if a partition has no space left to record its idempotency key. Space is freed
@@ -59,20 +59,38 @@ const toCommitted = (response: Exclude<KvResponse, Failed>): TransactionResponse
 export function transact(
   node: StoreContext,
   transaction: Transaction,
+  options: StoreOptions,
+  callback: (response: TransactionResponse) => void
+): void {
+  const { cluster, untagged } = node
+  const error = validateTransaction(transaction) ?? checkMapKnown(cluster)
+  if (error !== undefined) return callback(failure(error))
+  const bucket = transactionBucket(transaction, bucketOf)!
+  const isDivisible = options.isDivisible === true
+  if ((isDivisible ? untagged.isSinglePartition : untagged.isOpen) || !spansBuckets(transaction, bucket, bucketOf))
+    return send(node, transaction, bucket, options, callback)
+  if (isDivisible) return callback(failure(keysApart(transaction)))
+  openUntaggedGate(node, options, callback, (isOpen, remaining) => {
+    // With an idempotency key, this may be the retry of a write that was committed before a split. Only the partition
+    // of its routing bucket knows that.
+    const mayBeRetry =
+      transaction.idempotencyKey !== undefined && cluster.clusterVersion >= CLUSTER_VERSION_ATOMIC_PARTITIONS
+    if (isOpen || mayBeRetry) send(node, transaction, bucket, remaining, callback)
+    else callback(failure(keysApart(transaction)))
+  })
+}
+
+function send(
+  node: StoreContext,
+  transaction: Transaction,
+  bucket: Bucket,
   given: StoreOptions,
   callback: (response: TransactionResponse) => void
 ): void {
   const {
-    cluster,
     gateway,
     turn: { nowMs }
   } = node
-  const error = validateTransaction(transaction) ?? checkMapKnown(cluster)
-  const bucket = error === undefined ? transactionBucket(transaction, bucketOf) : undefined
-  if (bucket === undefined) {
-    callback({ kind: 'failed', detail: error ?? keysApart(transaction) })
-    return
-  }
   const options: RequestOptions =
     given.onTrace === undefined ? given : { ...given, tracer: new RequestTracer(node, given.onTrace) }
   if (isReadOnly(transaction)) {
@@ -81,7 +99,7 @@ export function transact(
       { kind: 'transaction', transaction },
       options,
       (found) => {
-        callback(found.kind === 'failed' ? found : toResponse(found.result.result, found.ageMsMax))
+        callback(found.kind === 'failed' ? found : toResponse(transaction, found.result.result, found.ageMsMax))
       },
       nowMs
     )
@@ -91,14 +109,15 @@ export function transact(
       { op: 'transaction', transaction },
       options,
       (done) => {
-        callback(done.kind === 'failed' ? done : toResponse(done.result, 0))
+        callback(done.kind === 'failed' ? done : toResponse(transaction, done.result, 0))
       },
       nowMs
     )
   }
 }
 
-function toResponse(result: StoreResult, ageMsMax: number): TransactionResponse {
+function toResponse(transaction: Transaction, result: StoreResult, ageMsMax: number): TransactionResponse {
+  if (result.kind === 'rejected' && result.reason === 'keys_apart') return failure(keysApart(transaction))
   switch (result.kind) {
     case 'committed':
       return { kind: 'committed', revision: result.revision, results: result.results, ageMsMax }

@@ -200,8 +200,8 @@ export class PeerRequestHandler {
 }
 
 /**
- * The bucket that a request is about. Undefined for a transaction that no correct node sends: its keys are in different
- * buckets, or it is a query but writes.
+ * The bucket that a request is routed by. Undefined for a transaction that no correct node sends: it has no keys, or it
+ * is a query but writes.
  */
 function requestBucket(request: KvRequestMessage): Bucket | undefined {
   if (request.op === 'get') return bucketOf(request.key)

@@ -63,7 +63,17 @@ suite('collections in files', ({ test }) => {
     expect.equal(readProgram(new Reader(sent.finish())).block, block)
     const result = { kind: 'program', revision: toRevision(1), output: undefined, hasOffers: false } as const
     const slot = { name, value: keys }
-    writeEffects(logged, { ...place, keys: [], trees: [], treeBytes: 0, garbageCount: 0, received: [], result, slot })
+    writeEffects(logged, {
+      ...place,
+      keys: [],
+      trees: [],
+      treeBytes: 0,
+      garbageCount: 0,
+      otherBuckets: [],
+      received: [],
+      result,
+      slot
+    })
     expect.equal(readEffects(new Reader(logged.finish())).slot, slot)
   })
 

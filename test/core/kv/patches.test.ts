@@ -15,7 +15,7 @@ const splice = (keptStart: number, text: string, keptEnd: number): Patch => ({ k
 function entryOf(patches: ReadonlyArray<Patch | undefined>, revision: number): CommandEntry {
   const result = { kind: 'program', revision: toRevision(revision), output: undefined, hasOffers: false } as const
   const trees = patches.map((patch) => ({ id: ID, patch }))
-  const rest = { keys: [], treeBytes: 0, garbageCount: 0, received: [] }
+  const rest = { keys: [], treeBytes: 0, garbageCount: 0, otherBuckets: [], received: [] }
   const effects = { bucket: BUCKET, database: DATABASE, trees, result, ...rest }
   return { origins: [from([{ sequence: revision, write: { op: 'effects', effects } }])] }
 }

@@ -191,8 +191,8 @@ suite('a transaction', ({ test }) => {
     expect.equal([store.records.size, store.state.counts.sizeBytes], [0, 0])
   })
 
-  test('whose keys lie in two buckets is not applied', () => {
-    expect.is(new InMemoryPartition().run([set('a', ''), set('x', '')]), 'misrouted')
+  test('whose keys lie in two buckets is rejected by a partition that does not have all buckets', () => {
+    expect.is(new InMemoryPartition().run([set('a', ''), set('x', '')]), 'rejected keys_apart')
   })
 
   test('that is logged again gets its first result, also a conflict, and also from a session that was stored', () => {

@@ -1,9 +1,10 @@
 import { treeRecordBytes } from '../../../protocols/kv/index.js'
 import type { KeyEffect, Patch, ProgramOutput, Words } from '../../../protocols/kv/index.js'
 import { keyText, Prng, toBucket, toRevision } from '../../../src/base/index.js'
+import type { Bucket } from '../../../src/base/index.js'
 import { applyPatch } from '../../../src/core/kv/patches.js'
 import { bytesOf, hasWrites, Keyspace, runProgram, WorkMeter } from '../../../src/core/redis/index.js'
-import type { Protocol, Source, SourceRecord } from '../../../src/core/redis/index.js'
+import type { Protocol, Source, SourceRecord, TreeSource } from '../../../src/core/redis/index.js'
 import { expect } from '../../harness.js'
 
 /** An in-memory store of records. It applies the changes that Redis commands produce, as a replica does. */
@@ -25,6 +26,9 @@ export class MemoryRecordStore implements Source {
   key = (key: string): SourceRecord | undefined => this.#read(this.keys, key)
   treeRecord = (id: string): SourceRecord | undefined => this.#read(this.trees, id)
   tombstone = (): number => 0
+  readonly isComplete = true
+  bucketOf = (): Bucket => toBucket(0)
+  treesOf = (): TreeSource => this
   hasTag = (): boolean => true
 
   get keyCount(): number {
@@ -58,7 +62,7 @@ export class MemoryRecordStore implements Source {
       this.mayOverwrite
     )
     this.readCount = 0
-    keys.beginProgram(this.#revision)
+    keys.beginProgram(this.#revision, toBucket(0))
     keys.beginStep(undefined)
     program(keys)
     keys.endCommand()

@@ -37,6 +37,7 @@ suite('the recoverable part of a batch', ({ test }) => {
       trees: [],
       treeBytes: 0,
       garbageCount: 0,
+      otherBuckets: [],
       received: [],
       result
     }

@@ -59,8 +59,6 @@ suite('transactions in a cluster', ({ test }) => {
       })
     }
     expect.is(commitIndexes(world), before)
-    const apart = await transact(world, 'a', [set('{x}1', ''), set('{x}2', ''), set('{y}3', '')])
-    expect.equal(apart, { kind: 'failed', detail: { code: 'keys_apart', keys: ['"{x}1"', '"{y}3"'] } })
   })
 
   for (const [what, checks, operations] of [

@@ -18,7 +18,10 @@ const NAMES: Readonly<Record<string, string>> = {
   'give a count that begins at the nearer end, or keep such elements in a sorted set, which needs no search': 'lrem',
   'keep such elements in a sorted set, which needs no search': 'linsert',
   'keep the elements in a sorted set, which is always in order': 'sort sort_ro',
-  'copy it in parts with a scan or ranges, or move it with RENAME, which costs the same at any size': 'copy',
+  'copy it in parts with a scan or ranges, or RENAME it to a key with the same {tag}, which costs the same at any size':
+    'copy',
+  'give both names the same {tag}, or use a database above 0, where RENAME costs the same at any size':
+    'rename renamenx',
   'compare shorter values': 'lcs'
 }
 

@@ -50,15 +50,8 @@ function copy(from: ByteString, args: Args, { keys, program }: Context): Reply {
       "CROSSSLOT Keys in request don't hash to the same slot: no command is atomic over two databases; read the key, SELECT, and write it"
     )
   if (from === to) throw new CommandError('ERR source and destination objects are the same')
-  const entry = keys.find(from)
-  if (entry === undefined || (!replaces && keys.find(to) !== undefined)) return 0
-  const { type, content, expiresAtMs } = entry
-  if (type === 'string') keys.setString(to, content.text(keys.work), expiresAtMs)
-  else {
-    keys.delete(to)
-    keys.openOrCreate(to, type).copyFrom(keys.openOrCreate(from, type))
-    keys.setExpiry(to, expiresAtMs)
-  }
+  if (keys.find(from) === undefined || (!replaces && keys.find(to) !== undefined)) return 0
+  keys.copy(from, to)
   return 1
 }
 

@@ -19,21 +19,17 @@ const COMMAND_BYTES_MAX = 16_384
 
 type Page = readonly [cursor: ByteString, keys: Words]
 
-/**
- * Whether a command lists keys. Such a command is executed by the node that the client is connected to, not by the
- * master. It is still allowed inside a transaction if the database is not 0.
- */
+/** Whether a command lists keys. Such a command is atomic in a transaction if one partition has the whole database. */
 export const isListing = (name: string | undefined): boolean => name === 'keys' || name === 'scan'
 
 /**
- * Returns the reply to a command such as `KEYS` inside a script or transaction. The master cannot compute that reply,
- * so the node that received the command from the client (the origin) does, and attaches it to `context.step`. In a
- * database other than 0, a reply that lists or counts keys is corrected for the writes made since then.
- * @throws {StepInterruption} if no usable reply is attached. The origin then executes the command, and sends the script
- * or transaction again
+ * Returns the reply to a command that is delegated to the origin (the node that sent the program). If the partition has
+ * the whole database, a reply about keys is updated for writes made since.
+ * @throws {StepInterruption} if the step has no usable reply. The origin then executes the command, and sends the step
+ * again
  */
 export function runAtOrigin(words: Words, context: Context): Reply {
-  const { keys, step, program } = context
+  const { keys, step } = context
   const [name] = words
   if (wordsBytes(words) > COMMAND_BYTES_MAX)
     return errorReply(`LIMIT in a script, '${name}' may have at most ${COMMAND_BYTES_MAX} bytes of arguments`)
@@ -41,7 +37,7 @@ export function runAtOrigin(words: Words, context: Context): Reply {
   if (known === undefined) throw requestReply(words, context)
   keys.work.spend(COST.command + COST.item * step.originReplies.length + COST.byte * known.reply.length)
   const reply = decodeReply(known.reply)
-  if (program.database === 0 || isError(reply)) return reply
+  if (!keys.isComplete || isError(reply)) return reply
   if (name === 'dbsize') return keys.countKeys()
   if (name === 'randomkey') return typeof reply === 'string' && keys.peek(reply) ? reply : pickKey(context)
   if (known.scope === undefined) return reply
@@ -54,7 +50,7 @@ export const isSameCommand = (left: Words, right: Words): boolean =>
   left.length === right.length && left.every((word, at) => word === right[at])
 
 function requestReply(words: Words, { host, keys, program: { database } }: Context): StepInterruption {
-  const mark = database > 0 && isListing(words[0]) ? host.journal?.mark(database, keys.generation) : undefined
+  const mark = keys.isComplete && isListing(words[0]) ? host.journal?.mark(database, keys.generation) : undefined
   return new StepInterruption({ kind: 'command', words, mark })
 }
 
@@ -64,12 +60,14 @@ function requestReply(words: Words, { host, keys, program: { database } }: Conte
  */
 function correctListing(words: Words, listed: Words, scope: ListingScope, context: Context): Words {
   const { host, keys, program } = context
-  const { mark, pattern, type, after, last, expiries } = scope
+  const { mark, pattern, type, expiries } = scope
+  // An origin of an older release does not say which buckets it has listed.
+  if (program.database === 0 && scope.firstBucket === undefined) return listed
   const applied = host.journal?.keysSince(program.database, keys.generation, mark)
   if (applied === undefined) throw requestReply(words, context)
   const written = [...applied, ...keys.writtenKeys]
   keys.work.spend(COST.item * (written.length + listed.length))
-  const changed = new Set(written.filter((key) => key > after && (last === undefined || key <= last)))
+  const changed = new Set(written.filter((key) => covers(scope, keys.bucketOf(key), key)))
   const found = listed.filter((key, at) => {
     const expiresAtMs = expiries[at] ?? 0
     return !changed.has(key) && (expiresAtMs === 0 || !keys.clock.hasPassed(expiresAtMs))
@@ -82,10 +80,16 @@ function correctListing(words: Words, listed: Words, scope: ListingScope, contex
   return changed.size === 0 ? found : found.sort()
 }
 
-/**
- * Picks a random key for `RANDOMKEY` by running `SCAN`. This is the fallback if the node that the client is connected
- * to has suggested no key, or a key that no longer exists.
- */
+/** Whether a key lies in a listing's range. Listings are ordered by bucket, and then by key. */
+function covers(scope: ListingScope, bucket: number, key: ByteString): boolean {
+  const { after, last, firstBucket = bucket, lastBucket = bucket } = scope
+  return (
+    (bucket === firstBucket ? key > after : bucket > firstBucket) &&
+    (last === undefined || (bucket === lastBucket ? key <= last : bucket < lastBucket))
+  )
+}
+
+/** Picks a key for `RANDOMKEY` by scanning, if the client's node found none, or one that no longer exists. */
 function pickKey(context: Context): Reply {
   for (let cursor = '0'; ;) {
     const page = runAtOrigin(['scan', cursor, 'count', '1000'], context)

@@ -1,14 +1,12 @@
-/**
- * Compares the old and new versions of the records that Redis commands have changed, and builds the changes (effects)
- * that go into the Raft log.
- */
+/** Turns the old and new versions of records into the effects that are logged. */
+import type { Bucket } from '../../../base/index.js'
 import {
   GARBAGE_ID_BYTES,
   PROGRAM_PART_OVERHEAD_BYTES,
   STRING_TAG,
   VALUE_TYPES
 } from '../../../../protocols/kv/index.js'
-import type { ByteString, Effects, KeyEffect, TreeEffect, ValueType } from '../../../../protocols/kv/index.js'
+import type { ByteString, KeyEffect, TreeEffect, ValueType } from '../../../../protocols/kv/index.js'
 import { bytesOf } from './byte-strings.js'
 import type { RecordContent } from './record-content.js'
 
@@ -85,7 +83,7 @@ export class ChangeMerger {
   bytes = 0
   readonly #keys: KeyChange[] = []
   readonly #lastByKey = new Map<ByteString, KeyChange>()
-  readonly #trees = new Map<ByteString, Change<RecordContent>>()
+  readonly #trees = new Map<Bucket, Map<ByteString, Change<RecordContent>>>()
 
   addKey(key: ByteString, before: Entry | undefined, after: Entry | undefined, revision: number): void {
     const last = this.#lastByKey.get(key)
@@ -102,14 +100,17 @@ export class ChangeMerger {
     this.#lastByKey.set(key, change)
   }
 
-  readonly addTreeRecord = (
+  addTreeRecord(
+    bucket: Bucket,
     id: ByteString,
     before: RecordContent | undefined,
     after: RecordContent | undefined
-  ): void => {
-    const last = this.#trees.get(id)
+  ): void {
+    let changes = this.#trees.get(bucket)
+    if (changes === undefined) this.#trees.set(bucket, (changes = new Map()))
+    const last = changes.get(id)
     this.bytes += (after?.length ?? 0) + (last ? -(last.after?.length ?? 0) : PROGRAM_PART_OVERHEAD_BYTES.effect)
-    if (last === undefined) this.#trees.set(id, { before, after })
+    if (last === undefined) changes.set(id, { before, after })
     else last.after = after
   }
 
@@ -117,12 +118,16 @@ export class ChangeMerger {
    * Builds the log entry's effects from the merged changes.
    * @param revision the partition's newest revision after the batch
    */
-  buildEffects(revision: number): Pick<Effects, 'keys' | 'trees'> {
+  buildEffects(revision: number): { keys: KeyEffect[]; trees: Map<Bucket, TreeEffect[]> } {
     const keys = this.#keys.map(({ key, before, after, revisions }) =>
       keyEffect(key, before, after, Buffer.from(revisions.map((each) => revision - each)))
     )
-    const trees: TreeEffect[] = []
-    for (const [id, { before, after }] of this.#trees) if (before !== after) trees.push(treeEffect(id, before, after))
+    const trees = new Map<Bucket, TreeEffect[]>()
+    for (const [bucket, changes] of this.#trees) {
+      const effects: TreeEffect[] = []
+      for (const [id, { before, after }] of changes) if (before !== after) effects.push(treeEffect(id, before, after))
+      trees.set(bucket, effects)
+    }
     return { keys, trees }
   }
 }

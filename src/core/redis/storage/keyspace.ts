@@ -1,3 +1,5 @@
+import { keyText, toBucket } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
 import {
   changesBytes,
   HAS_TREE_RECORDS,
@@ -8,7 +10,16 @@ import {
   typeOfTag,
   VALUE_SIZE_BYTES_MAX
 } from '../../../../protocols/kv/index.js'
-import type { ByteString, CollectionType, Effects, Expiry, ValueType } from '../../../../protocols/kv/index.js'
+import type {
+  BucketEffects,
+  ByteString,
+  CollectionType,
+  Effects,
+  Expiry,
+  KeyEffect,
+  TreeEffect,
+  ValueType
+} from '../../../../protocols/kv/index.js'
 import { CommandError, StepInterruption, WRONG_TYPE } from '../errors.js'
 import { COST } from '../work-meter.js'
 import type { WorkMeter } from '../work-meter.js'
@@ -22,10 +33,7 @@ import { TreeRecordStore } from './tree-record-store.js'
 import type { TreeTotals } from './tree-record-store.js'
 import { UndoableRecordMap } from './undoable-record-map.js'
 
-/**
- * A command or `MULTI` may normally access only keys with one hash tag. Passing this symbol as the tag allows any key.
- * For callers that know that the keys lie in this bucket.
- */
+/** Passed in place of a step's hash tag to allow any key, when the partition is known to have all of them. */
 export const ANY_TAG = Symbol('any tag')
 
 /** How much a step (one command or `MULTI`) has written, and whether it has added or removed data. */
@@ -46,21 +54,29 @@ export interface StepCost {
   readonly hasAdded: boolean
 }
 
-/** The changes that a program (a sequence of Redis commands) has made, and the partition's newest revision after it. */
-export type Changes = Pick<Effects, 'keys' | 'trees' | 'treeBytes' | 'garbageCount'> & { readonly revision: number }
+/** The changes that a program has made, and the partition's newest revision after it. */
+export type Changes = Pick<Effects, keyof BucketEffects | 'keys' | 'otherBuckets'> & { readonly revision: number }
+
+/** A bucket's tree records, and their totals before a step or a program, which an undo restores. */
+interface TreeSavepoint {
+  readonly trees: TreeRecordStore
+  readonly totals: TreeTotals
+}
+
+const NO_BUCKETS: readonly BucketEffects[] = []
 
 /**
- * One database in one bucket, as programs (sequences of Redis commands) see and change it. Writes are only buffered:
- * `takeChanges` returns them for the Raft log, and later programs already see them. Methods that take a key throw a
- * `CommandError` if the key is too long or empty, and a `StepInterruption` if it is not colocated with the other keys
- * of the current step (one command or `MULTI`).
+ * One database in one partition, as programs see and change it. Writes are only buffered: `takeChanges` returns them
+ * for the Raft log, and later programs already see them. Methods that take a key throw a `CommandError` if it is too
+ * long or empty, and a `StepInterruption` if the step may not access it (`ProgramStep.tag`).
  */
 export class Keyspace {
   readonly work: WorkMeter
   readonly clock: ProgramClock
   readonly #source: Source
   readonly #keys: UndoableRecordMap<Entry>
-  readonly #trees: TreeRecordStore
+  readonly #mayOverwrite: boolean
+  readonly #trees = new Map<Bucket, TreeRecordStore>()
   readonly #open = new Map<ByteString, Collection>()
   /** The collections that the present command has changed. */
   readonly #changed = new Set<Collection>()
@@ -81,8 +97,13 @@ export class Keyspace {
   /** Whether the program has removed data, and (next field) whether it has added data. Undone steps do not count. */
   #programHasRemoved = false
   #programHasAdded = false
-  #totalsBeforeStep: TreeTotals
-  #totalsBeforeProgram: TreeTotals
+  /** The buckets whose tree records the current step has used, and those that the current program has used. */
+  readonly #stepTrees = new Map<Bucket, TreeSavepoint>()
+  readonly #programTrees = new Map<Bucket, TreeSavepoint>()
+  /** The current program's routing bucket. */
+  #bucket = toBucket(0)
+  /** The revision that the current program gets if it changes anything. */
+  #revision = 0
 
   /**
    * @param mayOverwrite whether all replicas can apply patches that overwrite single bytes of a record
@@ -92,8 +113,7 @@ export class Keyspace {
     this.work = work
     this.clock = clock
     this.#source = source
-    this.#trees = new TreeRecordStore(source, work, mayOverwrite)
-    this.#totalsBeforeStep = this.#totalsBeforeProgram = { ...this.#trees.totals }
+    this.#mayOverwrite = mayOverwrite
     this.#keys = new UndoableRecordMap((key) => {
       work.spend(COST.read)
       const stored = source.key(key)
@@ -103,6 +123,35 @@ export class Keyspace {
       if (isLost) this.#lost.add(content)
       return { type: typeOfTag(typeTag), revision, expiresAtMs, content }
     }, true)
+  }
+
+  /** Whether the partition has all keys of the database. */
+  get isComplete(): boolean {
+    return this.#source.isComplete
+  }
+
+  bucketOf(key: ByteString): Bucket {
+    return this.#source.bucketOf(key)
+  }
+
+  /** Returns a bucket's tree records, after saving their totals for an undo of the current step and program. */
+  #useTrees(bucket: Bucket): TreeRecordStore {
+    const used = this.#stepTrees.get(bucket)
+    if (used !== undefined) return used.trees
+    let trees = this.#trees.get(bucket)
+    if (trees === undefined) {
+      trees = new TreeRecordStore(this.#source.treesOf(bucket), this.work, this.#mayOverwrite)
+      this.#trees.set(bucket, trees)
+    }
+    const isFirstUse = !this.#programTrees.has(bucket)
+    if (isFirstUse) {
+      trees.revision = this.#revision
+      trees.totals.idCount = 0
+    }
+    const savepoint = { trees, totals: { ...trees.totals } }
+    if (isFirstUse) this.#programTrees.set(bucket, savepoint)
+    this.#stepTrees.set(bucket, savepoint)
+    return trees
   }
 
   /** Looks up a key. Undefined if it is absent or has expired. */
@@ -139,10 +188,7 @@ export class Keyspace {
     throw new CommandError(WRONG_TYPE)
   }
 
-  /**
-   * Looks up a key's unexpired entry. Unlike `find`, it does not check that the key belongs to this bucket, and may be
-   * called while no command is running.
-   */
+  /** Like `find`, without checking that the step may access the key. May be called outside a step. */
   peek(key: ByteString): Entry | undefined {
     return this.#unlessExpired(this.#keys.get(key))
   }
@@ -210,12 +256,7 @@ export class Keyspace {
   setString(key: ByteString, value: ByteString, expiresAtMs: number | undefined): void {
     this.checkString(key, value.length)
     if (this.#isPast(expiresAtMs)) return void this.delete(key)
-    this.#replace(key, {
-      type: 'string',
-      revision: this.#trees.revision,
-      expiresAtMs,
-      content: RecordContent.of(value)
-    })
+    this.#replace(key, { type: 'string', revision: this.#revision, expiresAtMs, content: RecordContent.of(value) })
   }
 
   /** `setString` that keeps the key's expiry. */
@@ -249,17 +290,30 @@ export class Keyspace {
   }
 
   /**
-   * Renames the existing key `from` to `to`, and replaces any key `to`. The expiry is kept. The cost does not depend on
-   * the size of a collection.
+   * Moves a key that exists, with its expiry, over another one. Within a bucket, that costs the same for a collection
+   * of any size. Tree records belong to their bucket, so otherwise they are copied.
    */
   rename(from: ByteString, to: ByteString): void {
     this.endCommand()
     const entry = this.find(from)!
     this.find(to)
+    if (this.#hasTreeRecords(entry) && this.bucketOf(from) !== this.bucketOf(to)) {
+      this.copy(from, to)
+      return void this.delete(from)
+    }
     const content = RecordContent.of(entry.content.text(this.work))
-    this.#replace(to, { ...entry, content, revision: this.#trees.revision })
+    this.#replace(to, { ...entry, content, revision: this.#revision })
     this.#open.delete(from)
     this.#keys.set(from, undefined)
+  }
+
+  /** Copies a key that exists, with its expiry, over another one. */
+  copy(from: ByteString, to: ByteString): void {
+    const { type, content, expiresAtMs } = this.find(from)!
+    if (type === 'string') return this.setString(to, content.text(this.work), expiresAtMs)
+    this.delete(to)
+    this.openOrCreate(to, type).copyFrom(this.openOrCreate(from, type))
+    this.setExpiry(to, expiresAtMs)
   }
 
   /** Opens the collection at a key, if the key exists. @throws {CommandError} if it has another type */
@@ -273,10 +327,11 @@ export class Keyspace {
    */
   openOrCreate(key: ByteString, type: CollectionType): Collection {
     const entry = this.findAs(key, type)
+    const trees = this.#useTrees(this.bucketOf(key))
     let collection = this.#open.get(key)
     if (collection?.type === type) return collection
     const root = entry === undefined ? emptyRoot(type) : entry.content.root(this.work)
-    collection = new Collection(key, type, root, this.#trees, this.#onChange)
+    collection = new Collection(key, type, root, trees, this.#onChange)
     this.#open.set(key, collection)
     return collection
   }
@@ -295,16 +350,21 @@ export class Keyspace {
   #replace(key: ByteString, after: Entry | undefined): void {
     this.endCommand()
     this.#open.delete(key)
-    this.#dropTrees(this.#keys.get(key))
+    this.#dropTrees(key)
     this.work.spend(COST.write + COST.byte * (after?.content.length ?? 0))
     this.#keys.set(key, after)
     this.#hasAdded ||= after !== undefined
   }
 
-  #dropTrees(entry: Entry | undefined): void {
-    if (entry === undefined || entry.type === 'string' || this.#lost.has(entry.content)) return
-    const { nodes, flags } = entry.content.root(this.work)
-    if ((flags & HAS_TREE_RECORDS) !== 0) for (const node of nodes) this.#trees.release(node)
+  #hasTreeRecords({ type, content }: Entry): boolean {
+    return type !== 'string' && (content.root(this.work).flags & HAS_TREE_RECORDS) !== 0
+  }
+
+  #dropTrees(key: ByteString): void {
+    const entry = this.#keys.get(key)
+    if (entry === undefined || this.#lost.has(entry.content) || !this.#hasTreeRecords(entry)) return
+    const trees = this.#useTrees(this.bucketOf(key))
+    for (const node of entry.content.root(this.work).nodes) trees.release(node)
   }
 
   /**
@@ -316,30 +376,30 @@ export class Keyspace {
     for (const collection of this.#changed) {
       const { key, type, root } = collection
       const live = this.peek(key)
-      if (live === undefined) this.#dropTrees(this.#keys.get(key))
+      if (live === undefined) this.#dropTrees(key)
       const isEmpty = collection.elements.size === 0 && type !== 'stream'
       if (isEmpty) this.#open.delete(key)
-      const { revision, mayOverwrite } = this.#trees
-      const content = mayOverwrite ? RecordContent.ofRoot(root) : RecordContent.of(encodeRoot(root))
+      const revision = this.#revision
+      const content = this.#mayOverwrite ? RecordContent.ofRoot(root) : RecordContent.of(encodeRoot(root))
       this.#keys.set(key, isEmpty ? undefined : { type, revision, expiresAtMs: live?.expiresAtMs, content })
     }
     this.#changed.clear()
   }
 
-  /** Deletes the B-tree records of deleted collections, until about `count` records have been read. */
+  /** Removes records of deleted trees in the program's bucket, until about `count` records have been read. */
   collectGarbage(count: number): void {
-    this.#trees.collect(count)
+    this.#useTrees(this.#bucket).collect(count)
   }
 
   /**
-   * Starts a program (a sequence of steps, each one command or `MULTI`).
    * @param revision the partition's newest revision
+   * @param bucket the program's routing bucket
    */
-  beginProgram(revision: number): void {
-    this.#trees.revision = revision + 1
+  beginProgram(revision: number, bucket: Bucket): void {
+    this.#revision = revision + 1
+    this.#bucket = bucket
     this.#hasRemoved = this.#hasAdded = this.#programHasRemoved = this.#programHasAdded = false
-    this.#trees.totals.idCount = 0
-    this.#totalsBeforeProgram = { ...this.#trees.totals }
+    if (this.#programTrees.size > 0) this.#programTrees.clear()
   }
 
   /**
@@ -349,21 +409,22 @@ export class Keyspace {
   beginStep(tag: ByteString | typeof ANY_TAG | undefined): void {
     this.#tag = tag
     this.#hasRemoved = this.#hasAdded = false
-    this.#totalsBeforeStep = { ...this.#trees.totals }
   }
 
   get stepCost(): StepCost {
-    const [before, now] = [this.#totalsBeforeStep, this.#trees.totals]
-    let grownBytes = now.treeBytes - now.pushedBytes - (before.treeBytes - before.pushedBytes)
+    let grownBytes = 0
     let writtenBytes = 0
     for (const [key, old] of this.#keys.beforeStep) {
       const entry = this.#keys.get(key)
       writtenBytes += PROGRAM_PART_OVERHEAD_BYTES.effect + key.length + (entry?.content.length ?? 0)
       grownBytes += (entry ? key.length + entry.content.length : 0) - (old ? key.length + old.content.length : 0)
     }
-    const { versions } = this.#trees
-    for (const id of versions.beforeStep.keys())
-      writtenBytes += PROGRAM_PART_OVERHEAD_BYTES.effect + (versions.get(id)?.length ?? 0)
+    for (const { trees, totals: before } of this.#stepTrees.values()) {
+      const { versions, totals: now } = trees
+      grownBytes += now.treeBytes - now.pushedBytes - (before.treeBytes - before.pushedBytes)
+      for (const id of versions.beforeStep.keys())
+        writtenBytes += PROGRAM_PART_OVERHEAD_BYTES.effect + (versions.get(id)?.length ?? 0)
+    }
     return { writtenBytes, grownBytes, hasRemoved: this.#hasRemoved, hasAdded: this.#hasAdded }
   }
 
@@ -373,14 +434,14 @@ export class Keyspace {
    * once.
    */
   get rewrittenBytes(): number {
-    const { versions } = this.#trees
     const { effect } = PROGRAM_PART_OVERHEAD_BYTES
     let bytes = 0
     if (this.#keys.beforeProgram.size === 0) return 0
     for (const [key, old] of this.#keys.beforeStep)
       if (this.#keys.beforeProgram.has(key)) bytes += effect + key.length + (old?.content.length ?? 0)
-    for (const [id, old] of versions.beforeStep)
-      if (versions.beforeProgram.has(id)) bytes += effect + (old?.length ?? 0)
+    for (const { trees } of this.#stepTrees.values())
+      for (const [id, old] of trees.versions.beforeStep)
+        if (trees.versions.beforeProgram.has(id)) bytes += effect + (old?.length ?? 0)
     return bytes
   }
 
@@ -408,7 +469,8 @@ export class Keyspace {
   get loggedStepBytes(): number {
     return changesBytes({
       keys: this.#keys.stepChanges(keyEffect),
-      trees: this.#trees.versions.stepChanges(treeEffect)
+      trees: [...this.#stepTrees.values()].flatMap(({ trees }) => trees.versions.stepChanges(treeEffect)),
+      otherBuckets: NO_BUCKETS
     })
   }
 
@@ -425,33 +487,59 @@ export class Keyspace {
     this.#programHasRemoved ||= this.#hasRemoved
     this.#programHasAdded ||= this.#hasAdded
     this.#keys.keepStep()
-    this.#trees.versions.keepStep()
+    if (this.#stepTrees.size === 0) return
+    for (const { trees } of this.#stepTrees.values()) trees.versions.keepStep()
+    this.#stepTrees.clear()
   }
 
   undoStep(): void {
     this.#keys.undoStep()
-    this.#trees.versions.undoStep()
-    this.#forget(this.#totalsBeforeStep)
+    for (const { trees } of this.#stepTrees.values()) trees.versions.undoStep()
+    this.#restore(this.#stepTrees)
   }
 
   undoProgram(): void {
     this.#keys.undoProgram()
-    this.#trees.versions.undoProgram()
-    this.#forget(this.#totalsBeforeProgram)
+    for (const { trees } of this.#programTrees.values()) trees.versions.undoProgram()
+    this.#restore(this.#programTrees)
   }
 
-  #forget(totals: TreeTotals): void {
-    this.#trees.totals = { ...totals }
+  #restore(savepoints: ReadonlyMap<Bucket, TreeSavepoint>): void {
+    for (const { trees, totals } of savepoints.values()) trees.totals = { ...totals }
+    this.#stepTrees.clear()
     this.#open.clear()
     this.#changed.clear()
   }
 
   /** Ends the current program (a sequence of Redis commands), and returns its buffered writes for the Raft log. */
   takeChanges(): Changes {
-    const { treeBytes, garbageCount } = this.#trees.totals
     const revision = this.#endProgram()
-    const keys = this.#keys.takeChanges(keyEffect)
-    return { keys, trees: this.#trees.versions.takeChanges(treeEffect), treeBytes, garbageCount, revision }
+    const changed = new Map<Bucket, TreeEffect[]>()
+    for (const [bucket, { trees }] of this.#programTrees) {
+      const effects = trees.versions.takeChanges(treeEffect)
+      if (effects.length > 0) changed.set(bucket, effects)
+    }
+    return this.#buildChanges(this.#keys.takeChanges(keyEffect), changed, revision)
+  }
+
+  /**
+   * Divides a program's changes into one part for each bucket.
+   * @param changed the effects on tree records, by bucket. This method modifies the map
+   */
+  #buildChanges(keys: readonly KeyEffect[], changed: Map<Bucket, TreeEffect[]>, revision: number): Changes {
+    if (this.#source.database === 0)
+      for (const { key } of keys) {
+        const bucket = this.bucketOf(keyText(key))
+        if (!changed.has(bucket)) changed.set(bucket, [])
+      }
+    const buildPart = (bucket: Bucket): BucketEffects => {
+      const { treeBytes, garbageCount } = this.#trees.get(bucket)?.totals ?? this.#source.treesOf(bucket)
+      return { bucket, trees: changed.get(bucket) ?? [], treeBytes, garbageCount }
+    }
+    const { bucket, trees, treeBytes, garbageCount } = buildPart(this.#bucket)
+    changed.delete(bucket)
+    const otherBuckets = changed.size === 0 ? NO_BUCKETS : Array.from(changed.keys(), buildPart)
+    return { bucket, keys, trees, treeBytes, garbageCount, otherBuckets, revision }
   }
 
   /**
@@ -462,7 +550,8 @@ export class Keyspace {
   mergeChanges(merger: ChangeMerger): number {
     const revision = this.#endProgram()
     this.#keys.takeChanges((key, before, after) => merger.addKey(key, before, after, revision))
-    this.#trees.versions.takeChanges(merger.addTreeRecord)
+    for (const [bucket, { trees }] of this.#programTrees)
+      trees.versions.takeChanges((id, before, after) => merger.addTreeRecord(bucket, id, before, after))
     return revision
   }
 
@@ -472,9 +561,8 @@ export class Keyspace {
    * @param revision the partition's newest revision
    */
   takeMergedChanges(merger: ChangeMerger, revision: number): Changes {
-    const { treeBytes, garbageCount } = this.#trees.totals
     const { keys, trees } = merger.buildEffects(revision)
-    return { keys, trees, treeBytes, garbageCount, revision }
+    return this.#buildChanges(keys, trees, revision)
   }
 
   /**
@@ -482,12 +570,13 @@ export class Keyspace {
    * partition's newest revision once the program's changes are included.
    */
   #endProgram(): number {
-    let isRevised = this.#trees.totals.idCount > 0
+    let isRevised = false
+    for (const { trees } of this.#programTrees.values()) isRevised ||= trees.totals.idCount > 0
     for (const [key, before] of this.#keys.beforeProgram) {
       const after = this.#keys.get(key)
       isRevised ||= !keepsRevision(before, after) || mayRestoreExpiry(before?.expiresAtMs, after?.expiresAtMs)
       this.#written.add(key)
     }
-    return this.#trees.revision - Number(!isRevised)
+    return this.#revision - Number(!isRevised)
   }
 }

@@ -1,3 +1,4 @@
+import type { Bucket } from '../../../base/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 
 /** A stored record. A large one is left on the disk until `read` is called. */
@@ -14,33 +15,37 @@ export interface SourceRecord {
 export type TreeRecord = Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'>
 
 /**
- * The applied state of one database in one bucket, from which programs (sequences of Redis commands) read. It does not
- * change while they run. If one of its functions throws, the program ends and has changed nothing. `ProgramStateReader`
- * of src/node implements it.
+ * The applied state of one database in one partition, which does not change while programs run. Whatever its functions
+ * throw ends the program, which then has changed nothing. `ProgramStateReader` of src/node implements it.
  */
 export interface Source {
   readonly database: number
+  /** Whether the partition has all keys of the database. Always true for a database above 0. */
+  readonly isComplete: boolean
   /** A counter that increases each time the database is cleared. */
   readonly generation: number
   /** The number of keys, which may include some that have just expired. */
   readonly keyCount: number
-  /** Bytes of B+tree records, including those of deleted trees that are still on disk. */
-  readonly treeBytes: number
-  readonly garbageCount: number
+  bucketOf(key: ByteString): Bucket
   /** Reads a key's record, even if the key has expired. */
   key(key: ByteString): SourceRecord | undefined
-  treeRecord(id: ByteString): TreeRecord | undefined
+  treesOf(bucket: Bucket): TreeSource
   /**
    * An upper bound on the revision at which the key was last deleted, or at which its expiry last changed, depending on
    * `kind`. For `WATCH` (`Tombstones` of src/core/kv).
    */
   tombstone(kind: 'deletions' | 'expiries', key: ByteString): number
-  /** Whether a key of database 0 lies in this bucket, and either its hash tag or the whole key equals `tag`. */
+  /** Whether a key's hash tag, or the key itself if it has none, equals `tag`. */
   hasTag(key: ByteString, tag: ByteString): boolean
 }
 
-/** The subset of `Source` that the B+trees use. */
-export type TreeSource = Pick<Source, 'treeBytes' | 'garbageCount' | 'treeRecord'>
+/** The records of one database's collections in one bucket. */
+export interface TreeSource {
+  /** Bytes of B+tree records, including those of deleted trees that are still on disk. */
+  readonly treeBytes: number
+  readonly garbageCount: number
+  treeRecord(id: ByteString): TreeRecord | undefined
+}
 
 /**
  * The clock that Redis commands and scripts see, as Unix time in ms. Its methods throw if the master does not know the

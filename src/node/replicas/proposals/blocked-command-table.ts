@@ -1,14 +1,16 @@
-import { keyText, generationOfId } from '../../../base/index.js'
+import { BUCKET_COUNT, keyText, generationOfId } from '../../../base/index.js'
 import type { Bucket, PeerId } from '../../../base/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
 import type { Keyspace } from '../../../core/redis/index.js'
 import { typeOfTag } from '../../../../protocols/kv/index.js'
 import type { ByteString, WaitQuery } from '../../../../protocols/kv/index.js'
+import type { KvMachine } from '../state-machine/kv-machine.js'
 import { failed } from './pending-request.js'
 import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
 
 /**
- * When a new element is offered to a blocked command such as `BLPOP`, other Redis commands for the same bucket wait at
- * most this many ms for that command to claim the element.
+ * When an element is offered to a blocked command, the scope's other programs wait at most this many ms for the
+ * command to claim it.
  */
 const OFFER_MS_MAX = 250
 /**
@@ -36,10 +38,25 @@ export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isR
  */
 const RESEND_QUERY = failed('misrouted', 'this node has not followed an offer in time')
 
+/**
+ * The keys that one program may access, and whose programs therefore wait while an element is offered to a blocked
+ * command: the number of a bucket, or `WHOLE_DATABASE`.
+ */
+export type WaitScope = number
+/** The `WaitScope` of database 0 in a partition that has all buckets. */
+const WHOLE_DATABASE: WaitScope = BUCKET_COUNT
+
+/**
+ * Whether a blocked command waits for keys of several buckets, although the partition does not have all buckets. The
+ * command is then woken, and fails when it is tried.
+ */
+export const isApart = ({ counts }: KvMachine, bucket: Bucket, { database, keys }: WaitQuery): boolean =>
+  !counts.hasAllBuckets && keys.some(({ key }) => bucketOf(key, database) !== bucket)
+
 /** The blocked commands of one key, in the order of their arrival. */
 interface WaitQueue {
   readonly name: string
-  readonly bucket: Bucket
+  readonly scope: WaitScope
   readonly database: number
   readonly key: ByteString
   readonly waiters: Waiter[]
@@ -51,7 +68,7 @@ interface Waiter {
    * woken and found no element, until it sends a new request or is cancelled.
    */
   readonly work: PendingRead | undefined
-  readonly bucket: Bucket
+  readonly scope: WaitScope
   readonly query: WaitQuery
   readonly arrivedMs: number
   readonly endMs: number
@@ -63,7 +80,7 @@ interface Waiter {
  * for it.
  */
 interface Offer {
-  readonly bucket: Bucket
+  readonly scope: WaitScope
   /**
    * The blocked command, such as `BLPOP`, for which the element is reserved. If the command's pop arrived after its
    * reservation had expired, the element is reserved again. Such an offer has no `queue`, and may have no `waiter`.
@@ -101,6 +118,11 @@ interface KeySupply {
 const nameOf = (database: number, key: ByteString): string => `${database} ${key}`
 const ticketOf = (peer: PeerId, ticket: number): string => `${peer} ${ticket}`
 const processOf = ({ peer, ticket }: WaitQuery): string => `${peer} ${generationOfId(ticket)}`
+
+function databaseOf({ operation }: PendingWrite): number {
+  if (operation.op === 'program') return operation.program.database
+  return operation.op === 'transaction' ? operation.transaction.database : 0
+}
 
 function writtenNames({ operation }: PendingWrite): string[] {
   if (operation.op === 'set' || operation.op === 'delete') return [nameOf(0, keyText(operation.key))]
@@ -173,6 +195,20 @@ export class BlockedCommandTable {
    */
   readonly #claimed = new WeakMap<PendingWrite, Offer>()
 
+  readonly #machine: KvMachine
+
+  constructor(machine: KvMachine) {
+    this.#machine = machine
+  }
+
+  scopeOf(work: PendingWrite): WaitScope {
+    return this.#scopeOf(work.bucket, databaseOf(work))
+  }
+
+  #scopeOf(bucket: Bucket, database: number): WaitScope {
+    return database === 0 && this.#machine.counts.hasAllBuckets ? WHOLE_DATABASE : bucket
+  }
+
   get count(): number {
     return this.#waiters.size + this.#offers.size
   }
@@ -189,9 +225,10 @@ export class BlockedCommandTable {
   }
 
   add(work: PendingRead, query: WaitQuery): void {
-    const { bucket, deadlineMs } = work
+    const { deadlineMs } = work
+    const scope = this.#scopeOf(work.bucket, query.database)
     const endMs = Math.ceil((deadlineMs - query.endsBeforeMs) / END_STEP_MS) * END_STEP_MS
-    this.#enter({ work, bucket, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, queues: [] })
+    this.#enter({ work, scope, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, queues: [] })
   }
 
   /**
@@ -210,13 +247,13 @@ export class BlockedCommandTable {
   }
 
   #enter(waiter: Waiter): void {
-    const { bucket, query, endMs } = waiter
+    const { scope, query, endMs } = waiter
     const { database } = query
     this.#waiters.set(ticketOf(query.peer, query.ticket), waiter)
     this.nextDeadlineMs = Math.min(this.nextDeadlineMs, endMs)
     for (const key of new Set(query.keys.map((each) => keyText(each.key)))) {
       const name = nameOf(database, key)
-      const queue = this.#queues.get(name) ?? { name, bucket, database, key, waiters: [] }
+      const queue = this.#queues.get(name) ?? { name, scope, database, key, waiters: [] }
       this.#queues.set(name, queue)
       queue.waiters.splice(queue.waiters.findLastIndex((other) => isBefore(other, waiter)) + 1, 0, waiter)
       waiter.queues.push(queue)
@@ -256,7 +293,7 @@ export class BlockedCommandTable {
    */
   renewOffer(claim: PendingWrite, ticket: number, isUncommitted: () => boolean, nowMs: number): void {
     this.#openOffer(ticketOf(claim.peer, ticket), {
-      bucket: claim.bucket,
+      scope: this.scopeOf(claim),
       waiter: this.#claimed.get(claim)?.waiter,
       queue: undefined,
       isSent: true,
@@ -271,37 +308,31 @@ export class BlockedCommandTable {
     this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
   }
 
-  /**
-   * The buckets in which a blocking command, such as `BLPOP`, has been offered an element but has not claimed it yet.
-   * Other Redis commands on these buckets have to wait until it does.
-   */
-  get heldBuckets(): ReadonlySet<Bucket> {
-    const held = new Set<Bucket>()
-    for (const { bucket, claim } of this.#offers.values()) if (claim === undefined) held.add(bucket)
+  /** The scopes whose programs have to wait until a blocked command has claimed the element offered to it. */
+  get heldScopes(): ReadonlySet<WaitScope> {
+    const held = new Set<WaitScope>()
+    for (const { scope, claim } of this.#offers.values()) if (claim === undefined) held.add(scope)
     return held
   }
 
   /**
-   * A master offers a new element to a blocked command such as `BLPOP`, which then claims it with a write. Returns
-   * whether there are such offers for `takeClaims` to end or, if `mayOffer` is set, keys that may have new elements to
-   * offer.
-   * @param held buckets to ignore, because they still wait for a blocked command's claim (`heldBuckets`)
+   * Whether `takeClaims` has work to do (or `offer`, if `mayOffer` is set) in a scope that is not among the `held`
+   * ones.
    */
-  isDue(held: ReadonlySet<Bucket>, mayOffer: boolean): boolean {
-    for (const { bucket } of this.#offers.values()) if (!held.has(bucket)) return true
-    if (mayOffer) for (const { bucket } of this.#due) if (!held.has(bucket)) return true
+  isDue(held: ReadonlySet<WaitScope>, mayOffer: boolean): boolean {
+    for (const { scope } of this.#offers.values()) if (!held.has(scope)) return true
+    if (mayOffer) for (const { scope } of this.#due) if (!held.has(scope)) return true
     return false
   }
 
   /**
-   * A master offers a new element to a blocked command such as `BLPOP`, which then claims it with a write. This method
-   * ends all such offers, except in the `held` buckets.
-   * @returns the claims that have arrived, in the order of the offers
+   * Closes the offers of elements to blocked commands, except in the `held` scopes.
+   * @returns the programs that have arrived to take those elements, in the order of the offers
    */
-  takeClaims(held: ReadonlySet<Bucket>): PendingWrite[] {
+  takeClaims(held: ReadonlySet<WaitScope>): PendingWrite[] {
     const claims: PendingWrite[] = []
-    for (const [name, { bucket, claim }] of this.#offers) {
-      if (held.has(bucket)) continue
+    for (const [name, { scope, claim }] of this.#offers) {
+      if (held.has(scope)) continue
       if (claim !== undefined) claims.push(claim)
       this.#endOffer(name)
     }
@@ -319,7 +350,7 @@ export class BlockedCommandTable {
    */
   delays(work: PendingWrite): boolean {
     if (this.#offers.size === 0) return false
-    const offers = [...this.#offers.values()].filter(({ bucket }) => bucket === work.bucket)
+    const offers = [...this.#offers.values()].filter(({ scope }) => scope === this.scopeOf(work))
     if (offers.length === 0) return false
     const names = writtenNames(work)
     const awaited =
@@ -341,23 +372,22 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Wakes the blocked commands (such as `BLPOP`) whose keys now have elements, and reserves an element for each.
-   * Buckets for which `isSkipped` is true are left out.
-   * @param keyspaceOf the keys after all Redis commands so far. If they cannot be read, the blocked commands get the
-   * error when they run
+   * Wakes the blocked commands whose keys now have elements, except in scopes for which `isSkipped` is true.
+   * @param keyspaceOf the state after all programs so far. If it cannot be read, the commands get the error when they
+   * run
    */
   offer(
-    keyspaceOf: (bucket: Bucket, database: number) => Keyspace,
-    isSkipped: (bucket: Bucket) => boolean,
+    keyspaceOf: (database: number) => Keyspace,
+    isSkipped: (scope: WaitScope) => boolean,
     isUnreadable: (error: unknown) => boolean,
     nowMs: number
   ): void {
     const supplies = new Map<WaitQueue, KeySupply>()
     for (const queue of this.#due) {
-      if (isSkipped(queue.bucket)) continue
+      if (isSkipped(queue.scope)) continue
       this.#due.delete(queue)
       try {
-        const keys = keyspaceOf(queue.bucket, queue.database)
+        const keys = keyspaceOf(queue.database)
         const entry = keys.peek(queue.key)
         if (entry !== undefined && entry.type !== 'string')
           supplies.set(queue, { queue, entry, left: keys.sizeOf(entry) })
@@ -374,25 +404,25 @@ export class BlockedCommandTable {
    * waits on several keys pops from the first non-empty one.
    */
   #serve(supplies: ReadonlyMap<WaitQueue, KeySupply>, nowMs: number): void {
-    // The buckets in which the blocked command that is next in line has no request waiting at this master, and has yet
-    // to resend it. Later commands must wait, or they would overtake it.
-    const paused = new Set<Bucket>()
+    // The scopes whose next blocked command has yet to resend its wait query. Later commands must wait, or they would
+    // overtake it.
+    const paused = new Set<WaitScope>()
     for (const waiter of orderCandidates([...supplies.values()])) {
       const supply = waiter.queues
         .map((queue) => supplies.get(queue))
         .find((each) => each !== undefined && each.left > 0 && suits(waiter, each))
       if (supply === undefined) continue
-      const { query, bucket, work } = waiter
-      if (paused.has(bucket)) {
+      const { query, scope, work } = waiter
+      if (paused.has(scope)) {
         for (const queue of waiter.queues) this.#due.add(queue)
         continue
       }
-      if (work === undefined) paused.add(bucket)
+      if (work === undefined) paused.add(scope)
       this.#end(waiter, READY)
       if (query.after !== undefined) continue
       supply.left--
       this.#openOffer(ticketOf(query.peer, query.ticket), {
-        bucket,
+        scope,
         waiter,
         queue: supply.queue,
         isSent: work !== undefined,
@@ -403,10 +433,10 @@ export class BlockedCommandTable {
   }
 
   /**
-   * Times out blocked commands (such as `BLPOP`), and offers of an element that a blocked command has not taken in
-   * time. A node process that misses an offer may be frozen or gone. So all its blocked commands must register again;
-   * otherwise each of them would stall the bucket for another timeout. Commands from a newer process of the same node
-   * keep waiting, so that later commands do not overtake them.
+   * Ends the waits of blocked commands, and the offers of elements to them, that have timed out. A process that misses
+   * an offer may be frozen or gone. So all its blocked commands must resend their wait queries: otherwise the process
+   * would stall the scope once per command. Commands from a newer process of the same node keep waiting, so that later
+   * commands do not overtake them.
    * @param timedOut has to settle the request
    */
   expire(nowMs: number, timedOut: (work: PendingRead) => void): void {
@@ -436,14 +466,11 @@ export class BlockedCommandTable {
     this.nextDeadlineMs = nextMs
   }
 
-  /**
-   * Ends all blocked commands in the buckets that `isRejected` selects, with `response`. Pending requests to pop an
-   * element that was offered to such a command (claims) get the same response.
-   */
-  reject(isRejected: (bucket: Bucket) => boolean, response: RequestResult): void {
-    for (const waiter of this.#waiters.values()) if (isRejected(waiter.bucket)) this.#end(waiter, response)
-    for (const [name, { bucket, claim }] of this.#offers) {
-      if (!isRejected(bucket)) continue
+  /** Rejects all waiters in the selected scopes, and their claims, with this result. */
+  reject(isRejected: (scope: WaitScope) => boolean, response: RequestResult): void {
+    for (const waiter of this.#waiters.values()) if (isRejected(waiter.scope)) this.#end(waiter, response)
+    for (const [name, { scope, claim }] of this.#offers) {
+      if (!isRejected(scope)) continue
       this.#endOffer(name)
       claim?.settle(response)
     }

@@ -1,4 +1,4 @@
-import { BUCKET_COUNT, DecodeError, keyText, toRevision } from '../../../base/index.js'
+import { DecodeError, keyText, toRevision } from '../../../base/index.js'
 import type { Bucket, Generation, PeerId } from '../../../base/index.js'
 import { Keyspace, runBatch, runProgram, WorkMeter } from '../../../core/redis/index.js'
 import type { Changes, Conditions, Host, ProgramClock } from '../../../core/redis/index.js'
@@ -16,7 +16,7 @@ import type { KvMachine } from '../state-machine/kv-machine.js'
 import type { Stamp } from './partition-clock.js'
 import type { PendingWrite, QueueServices } from './pending-request.js'
 import { ProgramStateReader } from './program-state-reader.js'
-import type { BlockedCommandTable } from './blocked-command-table.js'
+import type { BlockedCommandTable, WaitScope } from './blocked-command-table.js'
 
 /**
  * The limits of one log entry's batch of programs (sequences of Redis commands). No further program is added once the
@@ -131,17 +131,13 @@ export class ProgramBatch {
     return origin !== undefined && (origin.generation !== generation || origin.sequences.has(sequence))
   }
 
-  /**
-   * Returns a `Keyspace`: a view of the keys of one bucket and database, including the changes made by earlier commands
-   * in this batch.
-   */
-  readonly keyspaceOf = (bucket: Bucket, database: number): Keyspace => {
-    const id = database * BUCKET_COUNT + bucket
-    let keys = this.#keyspaces.get(id)
+  /** Returns the keys of one bucket and database, including the changes of the programs that have run in this batch. */
+  readonly keyspaceOf = (database: number): Keyspace => {
+    let keys = this.#keyspaces.get(database)
     if (keys === undefined) {
-      const source = new ProgramStateReader(this.#machine, bucket, database)
+      const source = new ProgramStateReader(this.#machine, database)
       keys = new Keyspace(source, this.#moment, this.work, this.#mayOverwrite)
-      this.#keyspaces.set(id, keys)
+      this.#keyspaces.set(database, keys)
     }
     return keys
   }
@@ -154,7 +150,7 @@ export class ProgramBatch {
    * @throws {UnknownTimeError | DiskError | DecodeError} in which case the program has changed nothing
    */
   run(work: PendingWrite, program: Program, mustShrink: boolean): Changes | 'deferred' | undefined {
-    const keys = this.keyspaceOf(program.bucket, program.database)
+    const keys = this.keyspaceOf(program.database)
     if (program.callLengths !== undefined) {
       const result = runBatch(program, keys, this.#host, {
         forCall: this.#conditionsOf(work, program),
@@ -165,7 +161,7 @@ export class ProgramBatch {
       })
       return result === 'disk-full' ? undefined : this.#add(work, program, result.changes, result.output)
     }
-    keys.beginProgram(this.#revision)
+    keys.beginProgram(this.#revision, program.bucket)
     let outcome: ReturnType<typeof runProgram>
     let slot: Effects['slot']
     try {
@@ -242,17 +238,17 @@ export class ProgramBatch {
   /**
    * The log entry's commands in execution order. Consecutive commands from one origin (sending node) are grouped, so an
    * origin may occur several times.
-   * @param offered the buckets in which blocked commands are about to run
+   * @param offered the wait scopes in which blocked commands are about to run
    */
-  origins(offered: ReadonlySet<Bucket>): OriginCommands[] {
+  origins(offered: ReadonlySet<WaitScope>): OriginCommands[] {
     const origins: Array<{ peer: PeerId; generation: Generation; floor: number; commands: Command[] }> = []
     for (const { work, program, changes, output, slot } of this.#executed) {
       const { peer, generation, floor } = work
       const { bucket, database, received = [] } = program
-      const { keys, trees, treeBytes, garbageCount } = changes
+      const { keys, trees, treeBytes, garbageCount, otherBuckets } = changes
       const revision = toRevision(changes.revision)
-      const result = { kind: 'program', revision, output, hasOffers: offered.has(bucket) } as const
-      const effects = { bucket, database, keys, trees, treeBytes, garbageCount, received, result, slot }
+      const result = { kind: 'program', revision, output, hasOffers: offered.has(this.#waiters.scopeOf(work)) } as const
+      const effects = { bucket, database, keys, trees, treeBytes, garbageCount, otherBuckets, received, result, slot }
       const command = createCommand(work.sequence, { op: 'effects', effects }, work.beganMs)
       const last = origins.at(-1)
       if (last?.peer !== peer) origins.push({ peer, generation, floor, commands: [command] })

@@ -1,5 +1,5 @@
-import { DecodeError, toLongLivedBytes } from '../../../base/index.js'
-import type { Bucket } from '../../../base/index.js'
+import { DecodeError, toBucket, toLongLivedBytes } from '../../../base/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
 import { encodeCommandEntry, programBytes, typeOfTag } from '../../../../protocols/kv/index.js'
 import type { Program, WaitQuery } from '../../../../protocols/kv/index.js'
 import { DiskError } from '../../../ports/index.js'
@@ -8,7 +8,8 @@ import type { ProposalTracker } from './proposal-tracker.js'
 import { failed, MOVED, notMaster } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
 import type { ProgramThrottle } from './program-throttle.js'
-import { READY, BlockedCommandTable } from './blocked-command-table.js'
+import { isApart, READY, BlockedCommandTable } from './blocked-command-table.js'
+import type { WaitScope } from './blocked-command-table.js'
 import { isMissingInput, UnknownTimeError, ProgramBatch } from './program-batch.js'
 import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from './write-admission.js'
 import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
@@ -34,7 +35,7 @@ const CHAIN_LENGTH_MAX = 8
  */
 const LAST_GROWTH_BYTES_MAX = 1024 * 1024
 
-const NO_BUCKETS: ReadonlySet<Bucket> = new Set()
+const NO_SCOPES: ReadonlySet<WaitScope> = new Set()
 const isUnreadable = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError
 const programOf = ({ operation }: PendingWrite): Program => (operation as { readonly program: Program }).program
 
@@ -65,7 +66,7 @@ export class ProgramQueue {
   readonly #queue: ProposingQueue
   readonly #limits: ProgramLimits
   readonly #proposer: ProgramProposer
-  readonly #waiters = new BlockedCommandTable()
+  readonly #waiters: BlockedCommandTable
   #programs: PendingWrite[] = []
   /**
    * How often each request with Redis commands has been postponed so that blocked commands, such as `BLMOVE`, run
@@ -77,7 +78,7 @@ export class ProgramQueue {
    * (such as `BLPOP`) were accepted. None of them is woken before `gathersUntilMs`, since more may still arrive from
    * the previous master.
    */
-  #mastership = { term: -1, sliceVersion: -1, gathersUntilMs: 0 }
+  #mastership = { term: -1, sliceVersion: -1, hasAllBuckets: false, gathersUntilMs: 0 }
   /**
    * The smallest size in bytes that the partition has had since disk space ran out, including the reserve that is kept
    * for deletions. Infinity while some of that reserve is left.
@@ -88,6 +89,7 @@ export class ProgramQueue {
     this.#queue = queue
     this.#limits = limits
     this.#proposer = proposer
+    this.#waiters = new BlockedCommandTable(queue.machine)
   }
 
   /** The programs and blocked commands that wait here. */
@@ -122,9 +124,11 @@ export class ProgramQueue {
     const { nowMs } = this.#limits.services
     if (nowMs < this.#limits.programThrottle.pausedUntilMs) return 0
     if (this.#waiters.count === 0) return this.#programs.length
-    const held = this.#waiters.heldBuckets
+    const held = this.#waiters.heldScopes
     const count =
-      held.size === 0 ? this.#programs.length : this.#programs.filter(({ bucket }) => !held.has(bucket)).length
+      held.size === 0
+        ? this.#programs.length
+        : this.#programs.filter((work) => !held.has(this.#waiters.scopeOf(work))).length
     return count + Number(this.#waiters.isDue(held, nowMs >= this.#mastership.gathersUntilMs))
   }
 
@@ -151,7 +155,7 @@ export class ProgramQueue {
     if (!machine.owns(work.bucket)) return work.settle(failed('misrouted', MOVED))
     this.checkMastership(nowMs)
     this.#waiters.withdraw(query)
-    if (query.keys.length === 0 || this.#needsNoWait(work.bucket, query)) work.settle(READY)
+    if (query.keys.length === 0 || isApart(machine, work.bucket, query) || this.#needsNoWait(query)) work.settle(READY)
     else this.#waiters.add(work, query)
   }
 
@@ -161,10 +165,10 @@ export class ProgramQueue {
    * If it ran at once and another client took the element first, later commands could overtake it before it has joined
    * the queue.
    */
-  #needsNoWait(bucket: Bucket, { database, keys, typeTag, after }: WaitQuery): boolean {
+  #needsNoWait({ database, keys, typeTag, after }: WaitQuery): boolean {
     try {
       for (const { key } of keys) {
-        const stored = this.#queue.machine.head(bucket, key, database)
+        const stored = this.#queue.machine.head(bucketOf(key, database), key, database)
         if (stored === undefined || stored.revision <= (after ?? -1)) continue
         if (after !== undefined || typeOfTag(stored.typeTag) !== typeOfTag(typeTag)) return true
       }
@@ -189,9 +193,15 @@ export class ProgramQueue {
     if (this.#leastSizeBytes < Infinity && replica.group.hasReserve) this.#leastSizeBytes = Infinity
     if (!replica.isMaster || (term === this.#mastership.term && machine.sliceVersion === this.#mastership.sliceVersion))
       return
-    this.#mastership = { term, sliceVersion: machine.sliceVersion, gathersUntilMs: nowMs + GATHER_MS }
+    const { hasAllBuckets } = machine.counts
+    // The first split and the last merge change the wait scopes of database 0, so all commands must be queued again.
+    const reroutesAll = hasAllBuckets !== this.#mastership.hasAllBuckets || machine.sealed !== undefined
+    this.#mastership = { term, sliceVersion: machine.sliceVersion, hasAllBuckets, gathersUntilMs: nowMs + GATHER_MS }
     this.#leastSizeBytes = Infinity
-    this.#waiters.reject((bucket) => !machine.owns(bucket), failed('misrouted', MOVED))
+    this.#waiters.reject(
+      (scope) => reroutesAll || !(hasAllBuckets || machine.owns(toBucket(scope))),
+      failed('misrouted', MOVED)
+    )
   }
 
   /**
@@ -230,39 +240,41 @@ export class ProgramQueue {
   run(nowMs: number): void {
     const { replica, machine, clock } = this.#queue
     const { programThrottle, services } = this.#limits
+    if (this.#waiters.count > 0) this.checkMastership(nowMs)
     const stamp = clock.stamp(machine.counts.timeMs, nowMs)
     const waiters = this.#waiters
     const batch = new ProgramBatch(machine, services, stamp, this.#freeSpace(), waiters)
-    const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
+    const held = waiters.count === 0 ? NO_SCOPES : waiters.heldScopes
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
-    const claimed = new Set<Bucket>()
-    // The buckets in which one blocking command may wake the next: a woken command (such as `BLMOVE`) has moved its
-    // element to a key on which other commands are blocked.
-    const chained = new Set<Bucket>()
+    const claimed = new Set<WaitScope>()
+    // The scopes with a chain of blocked commands: a woken command has moved its element to a key on which other
+    // commands are blocked.
+    const chained = new Set<WaitScope>()
     this.#programs = []
     for (const work of waiting) {
       const hasTicket = programOf(work).ticket !== undefined
+      const scope = waiters.scopeOf(work)
       const mustWait =
-        (!hasTicket && chained.has(work.bucket) && this.#waitsForChain(work)) ||
+        (!hasTicket && chained.has(scope) && this.#waitsForChain(work)) ||
         batch.isFull ||
         batch.work.spent >= programThrottle.left ||
-        held.has(work.bucket) ||
+        held.has(scope) ||
         batch.collidesWith(work)
       if (mustWait) this.#programs.push(work)
-      else if (this.#runOne(batch, work, nowMs) && hasTicket) chained.add(work.bucket)
-      if (mustWait && hasTicket) claimed.add(work.bucket)
+      else if (this.#runOne(batch, work, nowMs) && hasTicket) chained.add(scope)
+      if (mustWait && hasTicket) claimed.add(scope)
     }
     for (const work of batch.unserved) waiters.foundNothing(work)
     for (const work of batch.lateClaims) {
       waiters.renewOffer(work, programOf(work).ticket!, () => this.#proposer.proposed.has(work), nowMs)
-      claimed.add(work.bucket)
+      claimed.add(waiters.scopeOf(work))
     }
     if (nowMs >= this.#mastership.gathersUntilMs)
-      waiters.offer(batch.keyspaceOf, (bucket) => held.has(bucket) || claimed.has(bucket), isMissingInput, nowMs)
+      waiters.offer(batch.keyspaceOf, (scope) => held.has(scope) || claimed.has(scope), isMissingInput, nowMs)
     programThrottle.spend(batch.work.spent, nowMs)
     const { requests } = batch
     if (requests.length === 0) return
-    const origins = batch.origins(waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets)
+    const origins = batch.origins(waiters.count === 0 ? NO_SCOPES : waiters.heldScopes)
     const payload = toLongLivedBytes(encodeCommandEntry({ origins, ...stamp }))
     const proposal = replica.propose('commands', payload, !machine.isWatched)
     if (proposal.kind === 'rejected') {

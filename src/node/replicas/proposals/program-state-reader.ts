@@ -1,57 +1,67 @@
 import type { Bucket } from '../../../base/index.js'
 import { keyText } from '../../../base/index.js'
-import { LARGE_VALUE_BYTES } from '../../../core/disk-format/index.js'
+import { ALL_BUCKETS, LARGE_VALUE_BYTES } from '../../../core/disk-format/index.js'
 import { locateKey, treeRecordKey, treeRecordText, UnloadedValue, valueBytesOf } from '../../../core/kv/index.js'
 import type { StoredValue } from '../../../core/kv/index.js'
-import { bucketOf, tagOf } from '../../../core/placement/index.js'
+import { bucketOf, databaseBucket, tagOf } from '../../../core/placement/index.js'
 import { bytesOf } from '../../../core/redis/index.js'
-import type { Source, SourceRecord, TreeRecord } from '../../../core/redis/index.js'
+import type { Source, SourceRecord, TreeRecord, TreeSource } from '../../../core/redis/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
 
-/**
- * Gives Redis commands read access to one database in one bucket of a replica. Reads may throw a `DiskError` or a
- * `DecodeError`.
- */
+/** Lets programs read one database of a replica. Reads throw a `DiskError` or a `DecodeError`. */
 export class ProgramStateReader implements Source {
   readonly database: number
-  readonly treeBytes: number
-  readonly garbageCount: number
+  readonly isComplete: boolean
   readonly #machine: KvMachine
-  readonly #bucket: Bucket
-  /** Caches the hash tag of each key that was looked up. Undefined for a key in another bucket. */
-  readonly #tags = new Map<ByteString, ByteString | undefined>()
+  /** The only bucket of a database above 0. */
+  readonly #bucket: Bucket | undefined
+  /** In database 0, the bucket and the tag of each key that was looked up. */
+  readonly #buckets = new Map<ByteString, Bucket>()
+  readonly #tags = new Map<ByteString, ByteString>()
 
-  constructor(machine: KvMachine, bucket: Bucket, database: number) {
-    const { treeBytes, garbageCount } = machine.counts.treesOf(bucket, database)
+  constructor(machine: KvMachine, database: number) {
     this.database = database
-    this.treeBytes = treeBytes
-    this.garbageCount = garbageCount
+    this.isComplete = database > 0 || machine.counts.hasAllBuckets
     this.#machine = machine
-    this.#bucket = bucket
+    this.#bucket = database > 0 ? databaseBucket(database) : undefined
   }
 
+  /** In database 0, each bucket has its own generation, and any clear raises their sum. */
   get generation(): number {
-    return this.#machine.counts.generation(this.#bucket, this.database)
+    const { counts } = this.#machine
+    if (this.#bucket !== undefined) return counts.generation(this.#bucket, this.database)
+    return counts.entries.databases.reduce((sum, each) => sum + (each.database === 0 ? each.generation : 0), 0)
   }
 
   get keyCount(): number {
-    return this.#machine.counts.liveAmountOf(this.database, { first: this.#bucket, last: this.#bucket }).keyCount
+    return this.#machine.counts.liveAmountOf(this.database, ALL_BUCKETS).keyCount
+  }
+
+  bucketOf(key: ByteString): Bucket {
+    let bucket = this.#bucket ?? this.#buckets.get(key)
+    if (bucket === undefined) this.#buckets.set(key, (bucket = bucketOf(bytesOf(key))))
+    return bucket
   }
 
   key(key: ByteString): SourceRecord | undefined {
-    const { record, text } = locateKey(this.#machine.counts, this.#bucket, this.database, bytesOf(key))
-    return recordOf(this.#machine.peekRecord(this.#bucket, record, text))
+    const bucket = this.bucketOf(key)
+    const { record, text } = locateKey(this.#machine.counts, bucket, this.database, bytesOf(key))
+    return recordOf(this.#machine.peekRecord(bucket, record, text))
   }
 
-  treeRecord(id: ByteString): TreeRecord | undefined {
-    const text = treeRecordText(this.#bucket, this.database, id)
-    // If the record's latest write is still only in memory, return a copy of its value. If the caller held a view of
-    // that buffer, the next partial update of the value could not modify the buffer in place.
+  treesOf(bucket: Bucket): TreeSource {
+    const { treeBytes, garbageCount } = this.#machine.counts.treesOf(bucket, this.database)
+    return { treeBytes, garbageCount, treeRecord: (id) => this.#readTreeRecord(bucket, id) }
+  }
+
+  #readTreeRecord(bucket: Bucket, id: ByteString): TreeRecord | undefined {
+    const text = treeRecordText(bucket, this.database, id)
+    // Read a dirty record by copying its text: handing out a view would force the next patch to copy the record.
     const write = this.#machine.unflushedWrite(text)
     const sizeBytes = write?.valueBytes
     if (sizeBytes !== undefined) return { sizeBytes, isLost: false, read: () => write!.copyText()! }
-    return recordOf(this.#machine.peekRecord(this.#bucket, treeRecordKey(this.database, bytesOf(id)), text))
+    return recordOf(this.#machine.peekRecord(bucket, treeRecordKey(this.database, bytesOf(id)), text))
   }
 
   tombstone(kind: 'deletions' | 'expiries', key: ByteString): number {
@@ -61,7 +71,7 @@ export class ProgramStateReader implements Source {
   hasTag(key: ByteString, tag: ByteString): boolean {
     if (!this.#tags.has(key)) {
       const bytes = bytesOf(key)
-      this.#tags.set(key, bucketOf(bytes) === this.#bucket ? keyText(tagOf(bytes) ?? bytes) : undefined)
+      this.#tags.set(key, keyText(tagOf(bytes) ?? bytes))
     }
     return this.#tags.get(key) === tag
   }

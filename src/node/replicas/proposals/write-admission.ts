@@ -1,6 +1,7 @@
 import type { Bucket } from '../../../base/index.js'
 import { DecodeError } from '../../../base/index.js'
 import { locateKey, valueBytesOf } from '../../../core/kv/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
 import {
   blockKeyCount,
   commandSizeGuess,
@@ -200,7 +201,7 @@ export class WriteAdmission {
     const error = isPrepared || write.op === 'block' ? this.#checkReadable(work, isPrepared) : undefined
     if (error !== undefined) return this.#findDuplicate(work) ?? { kind: 'unreadable', error }
 
-    const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction, work.bucket) : NOTHING_TOUCHED
+    const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction) : NOTHING_TOUCHED
     if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs)) return SHORT_OF_MEMORY
     if (stored.mayHaveExpired || needsTime(write)) {
       entry.stamp ??= clock.stamp(machine.counts.timeMs, nowMs)
@@ -258,7 +259,7 @@ export class WriteAdmission {
    * for when the entry is applied. Unapplied writes are not seen, so until a new master has applied its predecessors'
    * entries, any key counts as possibly expired. Plain writes need no such check, because they never need a timestamp.
    */
-  #touchedBy({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
+  #touchedBy({ database, checks, operations }: Transaction): Touched {
     const { machine, replica } = this.#queue
     const stored = {
       readBytes: 0,
@@ -266,7 +267,10 @@ export class WriteAdmission {
       mayHaveExpired: replica.group.appliedIndex < (this.#inheritedIndex ?? 0)
     }
     const read = (key: Uint8Array, isKept: boolean): void => {
-      if (stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
+      const bucket = bucketOf(key, database)
+      // A key of another partition needs the time too, because a merge may be applied before the transaction.
+      if (!machine.owns(bucket)) stored.mayHaveExpired = true
+      if (!machine.owns(bucket) || stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
       const { record, text } = locateKey(machine.counts, bucket, database, key)
       const found = machine.peekRecord(bucket, record, text)
       const bytes = valueBytesOf(found)
@@ -366,10 +370,9 @@ export class WriteAdmission {
       if (operation.op !== 'transaction')
         return operation.op === 'delete' && machine.read(bucket, operation.key) !== undefined
       const { database, operations } = operation.transaction
-      return (
-        !needsFreeSpace(operation) &&
-        operations.some(({ op, key }) => definitionOf(op).isWrite && machine.read(bucket, key, database) !== undefined)
-      )
+      const exists = (key: Uint8Array, keyBucket = bucketOf(key, database)): boolean =>
+        machine.owns(keyBucket) && machine.read(keyBucket, key, database) !== undefined
+      return !needsFreeSpace(operation) && operations.some(({ op, key }) => definitionOf(op).isWrite && exists(key))
     } catch (error) {
       if (!isDamage(error)) throw error
       return error instanceof UnreadableRecord

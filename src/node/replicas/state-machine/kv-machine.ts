@@ -384,9 +384,9 @@ export class KvMachine implements Machine {
     return this.#state.evaluate(
       transaction,
       bucket,
-      (_bucket, record, text) => {
+      (keyBucket, record, text) => {
         const stored = this.#readRecord(
-          bucket,
+          keyBucket,
           record,
           text,
           readBytes < TRANSACTION_SIZE_BYTES_MAX ? readOrPeekStored : peekStored
@@ -422,12 +422,14 @@ export class KvMachine implements Machine {
     const { database, checks, operations } = write.transaction
     let replaced: Set<string> | undefined
     const need = (key: Uint8Array, what: 'head' | 'revision' | 'bytes'): void => {
-      const { record, text } = locateKey(this.counts, bucket, database, key)
-      const stored = this.#readRecord(bucket, record, text, what === 'bytes' ? readOrPeekStored : peekStored)
+      const keyBucket = bucketOf(key, database)
+      if (!this.counts.holds(keyBucket)) return // the transaction is going to be rejected as `keys_apart`
+      const { record, text } = locateKey(this.counts, keyBucket, database, key)
+      const stored = this.#readRecord(keyBucket, record, text, what === 'bytes' ? readOrPeekStored : peekStored)
       if (!(stored instanceof UnloadedValue) || hasExpired(stored, this.counts.timeMs) || replaced?.has(text) === true)
         return
       if (what === 'head') (replaced ??= new Set()).add(text)
-      else if (what === 'bytes' || stored.revision === 0) readStored(this.#parts, bucket, record)
+      else if (what === 'bytes' || stored.revision === 0) readStored(this.#parts, keyBucket, record)
     }
     for (const { key, kind } of checks) need(key, kind === 'value' ? 'bytes' : 'revision')
     for (const { key, op } of operations) need(key, definitionOf(op).foundBytes === 'ignored' ? 'head' : 'bytes')

@@ -5,7 +5,7 @@ import { locateKey, treeRecordKey, writeBucket } from '../../../core/kv/index.js
 import type { PartitionCounters, RetryableWrite, StoredValue } from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { countRevisions } from '../../../../protocols/kv/index.js'
-import type { Effects, LoggedWrite, Patch } from '../../../../protocols/kv/index.js'
+import type { BucketEffects, Effects, LoggedWrite, Patch, Transaction } from '../../../../protocols/kv/index.js'
 import { UnreadableRecord } from './stored-values.js'
 import { repeatableOf } from './write-needs.js'
 
@@ -23,31 +23,47 @@ export interface RecoveringMachine {
 }
 
 /**
- * During a recovery from quorum loss, returns the part of a logged write that can still be applied although records are
- * damaged or missing.
- * @param skipped the buckets in which an entire write was skipped. This function adds to the set
- * @returns undefined if the whole write is skipped
+ * Returns the part of a write that can be applied.
+ * @param skipped the buckets whose state differs from the logged history, because a write was skipped. This function
+ * adds to the set
+ * @returns undefined if the write is skipped
  */
 export function recoverablePart(
   write: LoggedWrite,
   machine: RecoveringMachine,
   skipped: Set<Bucket>
 ): LoggedWrite | undefined {
-  // Skip the logged result of Redis commands (`effects`) if an earlier write to the bucket was skipped. The master
-  // computed that result from a state that the bucket will now never have, so applying it would fabricate data.
-  if (write.op === 'effects')
-    return skipped.has(write.effects.bucket) ? undefined : { ...write, effects: applicable(write.effects, machine) }
+  // Skip a program's effects if an earlier write to the bucket was skipped. They were computed for a state that the
+  // bucket will never have, so applying them would fabricate data.
+  if (write.op === 'effects') {
+    const { effects } = write
+    const buckets = [effects, ...effects.otherBuckets].map(({ bucket }) => bucket)
+    return spreadSkip(buckets, skipped) ? undefined : { ...write, effects: applicable(effects, machine) }
+  }
   const bucket = writeBucket(write, bucketOf)
   const repeatable = repeatableOf(write)
   if (repeatable === undefined || bucket === undefined || !machine.owns(bucket)) return write
+  const buckets = write.op === 'transaction' ? keyBuckets(write.transaction) : [bucket]
+  // A transaction is still applied, but one that reads a changed bucket may have another outcome in all of its buckets.
+  spreadSkip(buckets, skipped)
   try {
     machine.prepare(bucket, write)
     return write
   } catch (error) {
     if (!(error instanceof UnreadableRecord) || machine.shouldSkip?.(error, repeatable) !== true) throw error
-    skipped.add(bucket)
+    for (const each of buckets) skipped.add(each)
     return undefined
   }
+}
+
+const keyBuckets = ({ database, checks, operations }: Transaction): Bucket[] =>
+  [...checks, ...operations].map(({ key }) => bucketOf(key, database))
+
+/** If one of a write's buckets is in `skipped`, adds the others. @returns whether that is so */
+function spreadSkip(buckets: readonly Bucket[], skipped: Set<Bucket>): boolean {
+  const isAffected = buckets.some((bucket) => skipped.has(bucket))
+  if (isAffected) for (const bucket of buckets) skipped.add(bucket)
+  return isAffected
 }
 
 /**
@@ -56,8 +72,8 @@ export function recoverablePart(
  * they had been damaged after the program ran.
  */
 function applicable(effects: Effects, machine: RecoveringMachine): Effects {
-  const { bucket, database } = effects
-  const fits = (record: Uint8Array, patch: Patch | undefined): boolean => {
+  const { database } = effects
+  const fits = (bucket: Bucket, record: Uint8Array, patch: Patch | undefined): boolean => {
     try {
       if (patch !== undefined && patch.keptStart + patch.keptEnd > 0) void machine.peekRecord(bucket, record)?.value
       return true
@@ -66,21 +82,24 @@ function applicable(effects: Effects, machine: RecoveringMachine): Effects {
       throw error
     }
   }
-  if (!machine.owns(bucket)) return effects
+  if (![effects, ...effects.otherBuckets].every(({ bucket }) => machine.owns(bucket))) return effects
   // Track the keys written so far: a batch may replace a lost key and then patch it, and that patch can be applied.
   const written = new Set<string>()
   const keys = effects.keys.filter(({ key, patch }) => {
-    const { record, text } = locateKey(machine.counts, bucket, database, key)
-    if (!written.has(text) && fits(record, patch)) written.add(text)
+    const { bucket, record, text } = locateKey(machine.counts, bucketOf(key, database), database, key)
+    if (!written.has(text) && fits(bucket, record, patch)) written.add(text)
     return written.has(text)
   })
   // The logged revision may be too low now. If the recovery has skipped an earlier write, other writes that originally
   // failed may have succeeded and used up revisions.
   const revision = toRevision(Math.max(effects.result.revision, machine.revision + countRevisions(keys)))
+  const applicableTrees = ({ bucket, trees }: BucketEffects): BucketEffects['trees'] =>
+    trees.filter(({ id, patch }) => fits(bucket, treeRecordKey(database, id), patch))
   return {
     ...effects,
     result: { ...effects.result, revision },
     keys,
-    trees: effects.trees.filter(({ id, patch }) => fits(treeRecordKey(database, id), patch))
+    trees: applicableTrees(effects),
+    otherBuckets: effects.otherBuckets.map((part) => ({ ...part, trees: applicableTrees(part) }))
   }
 }

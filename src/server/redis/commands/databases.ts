@@ -1,4 +1,5 @@
 /** The commands on whole databases: they list, count and clear keys. */
+import { toBucket } from '../../../base/index.js'
 import type { Glob } from '../../../base/index.js'
 import { randomInt } from 'node:crypto'
 import { errorReply, OK } from '../../../core/redis/index.js'
@@ -121,12 +122,15 @@ function scan(args: Args, command: ExclusiveContext): void {
       if (next === '0') fetchPage() // the scan made no progress, and a client would take cursor 0 for the end
       else
         match(command, keys.filter(isWanted), glob, (found, expiries) => {
+          const [start, end] = bounds ?? []
           command.listed?.({
             pattern: latin1(pattern),
             type: wanted,
-            after: latin1(bounds?.[0] ?? NO_KEY),
-            last: next === undefined ? undefined : latin1(bounds?.[1] ?? NO_KEY),
-            expiries
+            after: latin1(start?.after ?? NO_KEY),
+            last: end && latin1(end.after ?? NO_KEY),
+            expiries,
+            firstBucket: command.database === 0 ? start?.bucket : undefined,
+            lastBucket: command.database === 0 ? end?.bucket : undefined
           })
           command.done([next ?? '0', found])
         })
@@ -150,7 +154,16 @@ function allKeys(args: Args, command: ExclusiveContext): void {
         // transaction, because those run even without the client, and must not get a partial listing.
         const isNeeded = command.listed !== undefined || command.server.sessions.has(command.session)
         if (next !== undefined && isNeeded) return fetchPage(next)
-        command.listed?.({ pattern: latin1(pattern), type: undefined, after: '', last: undefined, expiries })
+        const firstBucket = command.database === 0 ? toBucket(0) : undefined
+        command.listed?.({
+          pattern: latin1(pattern),
+          type: undefined,
+          after: '',
+          last: undefined,
+          expiries,
+          firstBucket,
+          lastBucket: undefined
+        })
         command.done(found.reply())
       })
     })
