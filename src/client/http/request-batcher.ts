@@ -161,7 +161,9 @@ export class RequestBatcher {
     })
   }
 
-  #slotsOf({ database, operations: [first] }: Transaction): SlotPool {
+  /** The idempotency slots of a transaction's routing bucket, which the server chooses alike (`transactionBucket`). */
+  #slotsOf({ database, checks, operations }: Transaction): SlotPool {
+    const first = checks[0] ?? operations[0]
     const bucket = database === 0 ? bucketOf(bytesOf(first?.key ?? '')) : databaseBucket(database)
     return (this.#slotsByBucket[bucket] ??= { free: [], count: 0 })
   }
