@@ -18,6 +18,8 @@ const OUTSIDE_STRINGS_BYTES_MAX = 256 * 1024
 export interface Commands {
   readonly database: number
   readonly step: ProgramStep
+  /** Two keys of database 0 with different tags, in printable form. Undefined if all keys have one tag. */
+  readonly untaggedKeys: readonly [string, string] | undefined
 }
 
 export function parseCommands(body: Buffer): Commands | RequestError {
@@ -43,10 +45,11 @@ export function parseCommands(body: Buffer): Commands | RequestError {
     commands.push(words)
   }
   const keys = [...checks.map(({ key }) => key), ...commands.flatMap(keysOfCommand).map(bytesOf)]
-  const tag = database === 0 ? commonTag(keys) : undefined
-  return tag instanceof RequestError
-    ? tag
-    : { database, step: { commands, isTransaction: true, checks, tag, originReplies: [] } }
+  const tags = database === 0 ? keys.map((key) => keyText(tagOf(key) ?? key)) : []
+  const [tag] = tags
+  const step = { commands, isTransaction: true, checks, tag, originReplies: [] }
+  const other = keys[tags.findIndex((each) => each !== tag)]
+  return { database, step, untaggedKeys: other && [readableKey(keys[0]!), readableKey(other)] }
 }
 
 function parseCommand(field: string, given: unknown): Words | RequestError {
@@ -80,13 +83,4 @@ function parseArgument(field: string, given: unknown): ByteString | RequestError
     return badRequest(field, 'must be a string, a number or {"base64":…}')
   const bytes = encodedBytes(field, text, field, isText ? undefined : 'base64')!
   return bytes instanceof RequestError ? bytes : bytes.toString('latin1')
-}
-
-/** The hash tag that all keys share (`ProgramStep.tag`), or an error if their tags differ. */
-function commonTag(keys: readonly Uint8Array[]): ByteString | undefined | RequestError {
-  const tags = keys.map((key) => keyText(tagOf(key) ?? key))
-  const [first, other] = [keys[0], keys[tags.findIndex((tag) => tag !== tags[0])]]
-  return first === undefined || other === undefined
-    ? tags[0]
-    : new RequestError({ code: 'keys_apart', keys: [readableKey(first), readableKey(other)] })
 }

@@ -63,7 +63,7 @@ export const commandsRoutes: Route[] = [
       need: 'read',
       summary: 'Run Redis commands, such as those on collections',
       description:
-        'They run like a `MULTI`, on keys of one `{tag}` or of one database above 0. No command blocks, and scripts are rejected.',
+        'They run like a `MULTI`, on any keys of one database. If the cluster has several partitions, keys of database 0 need a common `{tag}`. No command blocks, and scripts are rejected.',
       fields: { timeout },
       responses: {
         200: jsonResponse('All have run.', repliesSchema),
@@ -94,6 +94,9 @@ export const commandsRoutes: Route[] = [
  * @param attempt the index in `REPLY_BYTES_STEPS`
  */
 function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, attempt = 0): void {
+  const { untaggedKeys } = commands
+  if (untaggedKeys !== undefined && !exchange.api.isSinglePartition())
+    return exchange.fail({ code: 'keys_apart', keys: untaggedKeys })
   const steps = [commands.step]
   const { responses } = exchange.shared
   const { client } = exchange
@@ -102,11 +105,13 @@ function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, atte
   const heldBytes = attempt === 0 ? 0 : JSON_GROWTH_MAX * (replyBytesMax ?? STEP_OUTPUT_BYTES_MAX.write)
   if (heldBytes > 0 && !responses.takeOrAll(client, heldBytes)) return exchange.fail(responsesOverloaded)
   exchange.api.store.run(
-    { database: commands.database, protocol: 2, steps, replyBytesMax },
+    { database: commands.database, protocol: 2, steps, replyBytesMax, hasUntaggedKeys: untaggedKeys !== undefined },
     { timeoutMs },
     exchange.awaitResponse((response) => {
       responses.release(client, heldBytes)
       if (response.kind === 'failed') return exchange.fail(response.detail)
+      if (response.stop?.kind === 'key' && untaggedKeys !== undefined)
+        return exchange.fail({ code: 'keys_apart', keys: untaggedKeys })
       if (response.stop?.kind === 'full')
         return exchange.settled ? undefined : run(exchange, commands, timeoutMs, attempt + 1)
       assert(response.replies[0] !== undefined, `a transaction without scripts has stopped: ${response.stop?.kind}`)
