@@ -105,7 +105,7 @@ export class CommandDispatcher implements Context, JobHost {
     this.server = server
     this.session = session
     this.#replies = replies
-    this.#lanes = new LaneScheduler(this, replies.budget, server.writes)
+    this.#lanes = new LaneScheduler(this, replies.budget, server.writes, server.node)
     this.#publisher = new Publisher(server, session, replies)
     this.#burstHost = {
       budget: replies.budget,
@@ -246,7 +246,9 @@ export class CommandDispatcher implements Context, JobHost {
       store,
       database,
       reserve,
-      listed: (listed) => (scope = mark === undefined ? undefined : { ...listed, mark }),
+      listed: (listed) =>
+        (scope =
+          mark === undefined || (database === 0 && !server.node.isSinglePartition()) ? undefined : { ...listed, mark }),
       done: (reply) => setImmediate(done, { command: words, reply: encodedText(reply), scope })
     })
   }
@@ -389,7 +391,8 @@ export class CommandDispatcher implements Context, JobHost {
     const { database } = session
     const named = pending.actions[0]!.keys
     const stray = database === 0 ? findCrossTagKey(named) : undefined
-    if (stray !== undefined) return pending.done(this.crossSlot(named[0]!, stray))
+    if (stray !== undefined && !this.server.node.isSinglePartition())
+      return pending.done(this.crossSlot(named[0]!, stray))
     let instead: Reply | undefined
     const end = (reply: Reply | undefined): void => {
       session.unblock = undefined
@@ -403,8 +406,17 @@ export class CommandDispatcher implements Context, JobHost {
       cancel()
     }
     const step = stepOf(database, pending)
-    const request = { database, protocol: pending.protocol, step, keys, type, waitMs: timeoutMs }
+    const request = {
+      database,
+      protocol: pending.protocol,
+      step,
+      keys,
+      type,
+      waitMs: timeoutMs,
+      hasUntaggedKeys: stray !== undefined
+    }
     const cancel = pending.store.runBlocking(request, (reply) => {
+      if (reply.kind === 'failed' && reply.detail.code === 'keys_apart') return end(this.crossSlot(named[0]!, stray!))
       if (reply.kind === 'failed') return end(reply.detail.code === 'stopping' ? instead : failureReply(reply.detail))
       if (reply.hasOffers) this.#lanes.recordWakeUp(database, named[0])
       end(programReply(reply.replies[0]!))
@@ -449,7 +461,7 @@ export class CommandDispatcher implements Context, JobHost {
         return this.#reject(pending, `LIMIT a channel's name may have at most ${TOPIC_NAME_BYTES_MAX} bytes`)
       queued.publications.set(queued.entries.length, publication)
     }
-    if (command.kind === 'exclusive' && session.database > 0) {
+    if (command.kind === 'exclusive' && (session.database > 0 || server.node.isSinglePartition())) {
       queued.entries.push({ keys: [], isWrite: false, command: [command.name, ...args.map(latin1)] })
       queued.sizeBytes += pending.sizeBytes
       return pending.done(QUEUED)
@@ -483,7 +495,7 @@ export class CommandDispatcher implements Context, JobHost {
    */
   #addToStep(queued: QueuedTransaction, action: Action): string | undefined {
     const { database, watched } = this.session
-    if (database === 0) {
+    if (database === 0 && !this.server.node.isSinglePartition()) {
       const earlier =
         queued.firstKey === undefined ? Array.from(watched?.checks.values() ?? [], ({ key }) => key) : [queued.firstKey]
       const keys = [...earlier, ...action.keys]

@@ -49,7 +49,7 @@ export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request do
 export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): string =>
   notAtomic(
     utf8(
-      `nothing is atomic across partitions, so give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0: connect to ${url} (or SELECT 1, or set network.redis_database)`
+      `the cluster has several partitions, and nothing is atomic across them; run "gokeydb scale 1", or give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0: connect to ${url} (or SELECT 1, or set network.redis_database)`
     )
   )
 

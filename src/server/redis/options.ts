@@ -9,6 +9,7 @@ export interface RedisNode extends Pick<
   NodeApi,
   | 'store'
   | 'getNearby'
+  | 'isSinglePartition'
   | 'write'
   | 'status'
   | 'measurements'

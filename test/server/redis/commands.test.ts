@@ -434,7 +434,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['PFADD a m', /no HyperLogLogs/],
     ['CONFIG SET maxmemory-policy allkeys-lru', /no eviction/],
     ['SELECT 0', OK],
-    ['LMOVE a b LEFT LEFT', /^-CROSSSLOT .*across partitions.* redis:\/\/127\.0\.0\.1:\d+\/1 /],
+    ['LMOVE a b LEFT LEFT', /^-CROSSSLOT .*gokeydb scale 1.* redis:\/\/127\.0\.0\.1:\d+\/1 /],
     ['BLPOP a b 0', CROSSSLOT],
     // This key's code point contains the byte CR (0x0d), but its UTF-8 encoding does not.
     [['RENAME', Buffer.from('\u010d'), 'b'], /give "\xc4\x8d" and "b"/]

@@ -40,9 +40,9 @@ export interface RedisFixture {
 }
 
 /** A node with four partitions whose disk takes almost no time. */
-export async function startInterceptingNode(): Promise<InterceptingNode> {
+export async function startInterceptingNode(partitions = 4): Promise<InterceptingNode> {
   const node = new InterceptingNode(
-    await startGrownCluster('redis', 'a', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1 })
+    await startGrownCluster('redis', 'a', partitions, { flushUsMin: 1, flushUsMax: 2, turnUs: 1 })
   )
   node.advance(2000) // until the node accepts every kind of request
   return node
@@ -81,9 +81,10 @@ export async function startRedis(options: Partial<RedisOptions> = {}, given?: In
 /** Runs `body` with a new node and new servers, and stops them even if `body` fails. */
 export async function withRedis(
   options: Partial<RedisOptions>,
-  body: (fixture: RedisFixture) => Promise<void>
+  body: (fixture: RedisFixture) => Promise<void>,
+  partitions?: number
 ): Promise<void> {
-  const fixture = await startRedis(options)
+  const fixture = await startRedis(options, await startInterceptingNode(partitions))
   try {
     await body(fixture)
   } catch (error) {

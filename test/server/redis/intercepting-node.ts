@@ -118,6 +118,7 @@ export class InterceptingNode implements RedisNode {
   }
 
   readonly accessList: NodeApi['accessList'] = () => this.#driver.accessList()
+  readonly isSinglePartition: NodeApi['isSinglePartition'] = () => this.#driver.isSinglePartition()
   readonly measurements: NodeApi['measurements'] = () => this.#driver.measurements()
   readonly status: NodeApi['status'] = () => this.#driver.status()
   readiness: NodeApi['readiness'] = () => this.#driver.readiness()

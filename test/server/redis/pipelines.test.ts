@@ -2,7 +2,7 @@
 import { Prng } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { nextTurn } from '../../waiting.js'
-import { startRedis } from './fixture.js'
+import { startInterceptingNode, startRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import { isSameReply, RandomCommandGenerator, formatCommand } from './random-commands.js'
 import type { Command } from './random-commands.js'
@@ -16,7 +16,8 @@ const MIXES = [
   { what: 'one key', database: 0, keys: ['a'] },
   { what: 'keys with a common tag', database: 0, keys: ['{t}a', '{t}b', '{t}c'] },
   { what: 'keys in several partitions', database: 0, keys: ['a', 'b', '{a}c', '{b}\xff'] },
-  { what: 'keys of database 1', database: 1, keys: ['a', 'b', 'c', '\xff'] }
+  { what: 'keys of database 1', database: 1, keys: ['a', 'b', 'c', '\xff'] },
+  { what: 'untagged keys of the only partition', database: 0, keys: ['a', 'b', '{a}c', '\xff'], isSingle: true }
 ]
 
 /**
@@ -26,17 +27,22 @@ const MIXES = [
 const withoutHint = (reply: string): string => reply.replace(/^(-CROSSSLOT) .*/, '$1')
 
 suite('random pipelines', ({ test, before, after }) => {
-  let fixture: RedisFixture
+  let partitioned: RedisFixture
+  let single: RedisFixture
   before(async () => {
-    fixture = await startRedis()
+    partitioned = await startRedis()
+    single = await startRedis({}, await startInterceptingNode(1))
   })
-  after(() => fixture.stop())
+  after(async () => {
+    await Promise.all([partitioned.stop(), single.stop()])
+  })
 
   /**
    * Sends the commands as one pipeline, split into chunks of random size, and returns the replies. With `isShuffled`,
    * calls to the store and their results are reordered; consecutive `GET`s then do not use the fast path.
    */
   async function pipelined(
+    fixture: RedisFixture,
     client: RespClient,
     commands: readonly Command[],
     chance: Prng,
@@ -63,10 +69,11 @@ suite('random pipelines', ({ test, before, after }) => {
     return replies
   }
 
-  for (const { what, database, keys } of MIXES) {
+  for (const { what, database, keys, isSingle = false } of MIXES) {
     test(
       `on ${what} give the same replies and leave the same state as their commands one by one`,
       async () => {
+        const fixture = isSingle ? single : partitioned
         const { node } = fixture
         const calls = { single: 0, pipelined: 0 }
         for (let number = 0; number < SEED_COUNT; number++) {
@@ -81,12 +88,14 @@ suite('random pipelines', ({ test, before, after }) => {
             ...random.inspection
           ]
           const client = fixture.connect()
+          // Database 1 lies in one bucket, so it shows what database 0 must do in a single partition.
+          const reference = isSingle ? commands.with(1, ['SELECT', 1]) : commands
           const expected: string[] = []
           calls.single -= node.callCount
-          for (const command of commands) expected.push(await client.call(command))
+          for (const command of reference) expected.push(await client.call(command))
           calls.single += node.callCount
           calls.pipelined -= node.callCount
-          const replies = await pipelined(client, commands, new Prng(seed), number % 2 === 0)
+          const replies = await pipelined(fixture, client, commands, new Prng(seed), number % 2 === 0)
           calls.pipelined += node.callCount
           client.socket.destroy()
           const at = replies.findIndex(

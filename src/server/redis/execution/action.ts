@@ -37,11 +37,8 @@ export interface FanOut {
    * @param replies one for each key; none of them is an error
    */
   merge(replies: readonly Reply[]): Reply
-  /**
-   * Whether the command may be split by key only in database 0. In other databases it stays atomic, however many keys
-   * it has.
-   */
-  readonly isOnlyForDatabase0?: boolean
+  /** Whether the command stays atomic however many keys it has, if one partition has the whole database. */
+  readonly prefersAtomic?: boolean
 }
 
 export const plainAction = (command: Plain): Action => ({ keys: [command.key], isWrite: command.op !== 'get', command })
@@ -68,8 +65,8 @@ export const actionBytes = ({ command }: Action): number =>
   isPlain(command) ? givenValueBytes(command) : wordsBytes(command)
 
 /**
- * The hash tag that all keys of a command must share: `key`'s `{tag}`, or else the whole key. Undefined outside
- * database 0.
+ * The hash tag that all keys of a command must share if the cluster has several partitions: `key`'s `{tag}`, or else
+ * the whole key. Undefined outside database 0.
  */
 export const stepTag = (database: number, key: Uint8Array | undefined): ProgramStep['tag'] =>
   database === 0 && key !== undefined ? latin1(tagOf(key) ?? key) : undefined

@@ -1,7 +1,4 @@
-/**
- * Executes a batch of Redis commands and transactions (jobs), whose keys are all in one bucket, with one call of the
- * store (`../DESIGN.md`, "From commands to programs").
- */
+/** Executes jobs on keys of one partition with one call of the store (`../DESIGN.md`, "From commands to programs"). */
 import { keyText } from '../../../base/index.js'
 import { OK } from '../../../core/redis/index.js'
 import type { ErrorReply, Protocol } from '../../../core/redis/index.js'
@@ -40,10 +37,9 @@ export interface Job {
   readonly sinceMs: number
   /** If the job's script declares no keys: the first key that it accessed, which then determines the bucket. */
   foundKey?: Uint8Array | undefined
-  /**
-   * The replies to those commands in the job's Lua scripts that the client's node has to run itself, instead of the
-   * partition's master.
-   */
+  /** Set if the job names keys of database 0 with different tags. It then needs a cluster of one partition. */
+  hasUntaggedKeys?: boolean
+  /** The replies to the commands that this node has run for the job's scripts. */
   replies?: ProgramStep['originReplies'] | undefined
   /** How often the key listings (`KEYS`, `SCAN`) in `replies` became stale and had to be run again. */
   relistCount?: number | undefined
@@ -85,12 +81,17 @@ export const isWrite = ({ actions }: Job): boolean => actions.some((action) => a
 export const firstKey = ({ watched, actions, foundKey }: Job): Uint8Array | undefined =>
   watched?.[0]?.key ?? actions.find(({ keys }) => keys.length > 0)?.keys[0] ?? foundKey
 
+/** Whether the job is a command such as `MGET` or `MSET` outside `MULTI`, which can also be executed key by key. */
+export const isDivisible = ({ watched, actions }: Job): boolean =>
+  watched === undefined && actions[0]?.fanOut !== undefined
+
 export const stepOf = (database: number, job: Job): ProgramStep => ({
   commands: job.actions.map(wordsOf),
   isTransaction: job.watched !== undefined,
   checks: job.watched ?? NONE,
   tag: stepTag(database, firstKey(job)),
-  originReplies: job.replies ?? NONE
+  originReplies: job.replies ?? NONE,
+  allowsAnyKey: job.hasUntaggedKeys === true && isDivisible(job) ? true : undefined
 })
 
 /**
@@ -116,8 +117,18 @@ export function runBatch(
   const scripts = collectScripts(jobs)
   const steps = jobs.map((job) => stepOf(database, job))
   const hasMessages = jobs.some((job) => job.hasMessages === true)
+  const hasUntaggedKeys = jobs.some((job) => job.hasUntaggedKeys === true && !isDivisible(job))
   store.run(
-    { database, protocol, steps, scripts, permissions: scripts[0]?.permissions, isOrdered, hasMessages },
+    {
+      database,
+      protocol,
+      steps,
+      scripts,
+      permissions: scripts[0]?.permissions,
+      isOrdered,
+      hasMessages,
+      hasUntaggedKeys
+    },
     (reply) => {
       if (reply.kind === 'ran')
         for (const message of reply.messages) (jobs[message.step]!.messages ??= []).push(message)
@@ -183,9 +194,9 @@ function toProgramOutcome(jobCount: number, reply: ProgramResponse): Outcome {
 }
 
 function toFailureOutcome(jobCount: number, { detail }: Failed): Outcome {
-  // These errors may affect only some jobs, so the batch is halved and retried: deletes succeed on a full disk, and a
-  // lost value concerns only the commands that read it.
-  const maySpareSome = detail.code === 'batch_too_large' || detail.code === 'disk_full' || detail.code === 'value_lost'
+  // These errors may affect only some jobs, so the batch is halved and retried: deletes succeed on a full disk, a lost
+  // value concerns only the commands that read it, and after a split each command still works alone.
+  const maySpareSome = ['batch_too_large', 'disk_full', 'value_lost', 'keys_apart'].includes(detail.code)
   return maySpareSome && jobCount > 1
     ? { kind: 'fewer', count: jobCount >> 1 }
     : { kind: 'failed', reply: failureReply(detail) }

@@ -1,5 +1,6 @@
 import { BUCKET_COUNT } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
+import type { RedisNode } from '../options.js'
 import { fetches, findCrossTagKey } from './action.js'
 import { isWrite } from './batch.js'
 import type { Attempt } from './batch.js'
@@ -15,12 +16,13 @@ import type { WriteBudget } from './write-window.js'
 
 const NO_KEY = new Uint8Array()
 
-const laneId = (database: number, key: Uint8Array = NO_KEY): number =>
-  database === 0 ? bucketOf(key) : BUCKET_COUNT + database
+/** The id of the lane for all keys of a database. Lower ids are those of the buckets of database 0. */
+const databaseLaneId = (database: number): number => BUCKET_COUNT + database
 
 /**
- * Routes one connection's commands into ordered queues (lanes): one per bucket of database 0, and one for each other
- * database. Lanes do not wait for each other.
+ * Routes one connection's commands into ordered queues (lanes). If the cluster has one partition, the connection has
+ * one lane at a time, so all its commands keep their order. Otherwise it has one for each bucket of database 0, and one
+ * for each other database, and these do not wait for each other.
  */
 export class LaneScheduler implements LaneHost {
   readonly jobHost: JobHost
@@ -36,8 +38,12 @@ export class LaneScheduler implements LaneHost {
   #hasJustOffered = false
   #unstarted: CommandLane[] = []
   #burst: SetBurst | undefined
+  /** The jobs that wait until all lanes are empty, after a change of the database or of the number of partitions. */
+  readonly #backlog: Array<{ readonly database: number; readonly job: CompositeJob }> = []
+  readonly #node: Pick<RedisNode, 'isSinglePartition'>
 
-  constructor(jobHost: JobHost, budget: ReplyBudget, writes: WriteBudget) {
+  constructor(jobHost: JobHost, budget: ReplyBudget, writes: WriteBudget, node: Pick<RedisNode, 'isSinglePartition'>) {
+    this.#node = node
     this.#writes = new WriteWindow(writes)
     this.jobHost = jobHost
     this.#budget = budget
@@ -48,19 +54,53 @@ export class LaneScheduler implements LaneHost {
    * does not run before `start`, so that commands that arrive together form one batch.
    */
   add(database: number, job: CompositeJob): void {
+    if (this.#backlog.length > 0 || this.#mustDrain(database)) this.#backlog.push({ database, job })
+    else this.#route(database, job)
+  }
+
+  /** Whether a job would enter another lane than an earlier command that it must not overtake. */
+  #mustDrain(database: number): boolean {
+    const lanes = this.#lanes
+    if (!this.#node.isSinglePartition()) return lanes.has(databaseLaneId(0))
+    return this.#burst !== undefined || lanes.size > Number(lanes.has(databaseLaneId(database)))
+  }
+
+  #routeBacklog(): void {
+    let count = 0
+    for (const { database, job } of this.#backlog) {
+      if (this.#mustDrain(database)) break
+      this.#route(database, job)
+      count++
+    }
+    this.#backlog.splice(0, count)
+    this.start()
+  }
+
+  #route(database: number, job: CompositeJob): void {
     const action = job.watched === undefined ? job.actions[0]! : undefined
     const keys = action?.keys ?? keysOf(job)
     const first = keys[0]!
     const stray = database === 0 ? findCrossTagKey(keys) : undefined
+    const isComplete = database > 0 || this.#node.isSinglePartition()
+    const isApart = stray !== undefined && !isComplete
     const fanOut = action?.fanOut
-    const isTooMany = keys.length > WINDOW_KEY_COUNT && (database === 0 || fanOut?.isOnlyForDatabase0 !== true)
-    if (action !== undefined && fanOut !== undefined && (stray !== undefined || isTooMany)) {
+    const isTooMany = keys.length > WINDOW_KEY_COUNT && !(isComplete && fanOut?.prefersAtomic === true)
+    if (action !== undefined && fanOut !== undefined && (isApart || isTooMany)) {
       fanOutJobs(job, action, fanOut, (parts, isFirst) => {
-        for (const part of parts) this.add(database, part)
+        for (const part of parts)
+          if (isFirst) this.#route(database, part)
+          else this.add(database, part)
         if (!isFirst) this.start()
       })
-    } else if (stray !== undefined) job.done(this.jobHost.crossSlot(first, stray))
-    else this.#enter(database, laneId(database, first), job)
+    } else if (isApart) job.done(this.jobHost.crossSlot(first, stray))
+    else {
+      if (stray !== undefined) job.hasUntaggedKeys = true
+      this.#enter(database, this.#laneId(database, first), job)
+    }
+  }
+
+  #laneId(database: number, key: Uint8Array = NO_KEY): number {
+    return database > 0 || this.#node.isSinglePartition() ? databaseLaneId(database) : bucketOf(key)
   }
 
   #enter(database: number, id: number, job: CompositeJob): void {
@@ -76,7 +116,7 @@ export class LaneScheduler implements LaneHost {
    * per-bucket queues (lanes).
    */
   recordWakeUp(database: number, key: Uint8Array | undefined): void {
-    this.#offer(laneId(database, key))
+    this.#offer(this.#laneId(database, key))
   }
 
   #offer(id: CommandLane['id']): void {
@@ -103,12 +143,15 @@ export class LaneScheduler implements LaneHost {
    * @returns false if the commands have to be queued as usual instead
    */
   beginSets(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly CompositeJob[]): boolean {
+    // The `SET`s of a burst may overtake each other. In the lane of a single partition, they form one transaction.
+    if (keys.length > 1 && this.#node.isSinglePartition()) return false
     const buckets = this.#writes.admitsAll(keys.length) ? independentBuckets(keys) : undefined
     if (buckets === undefined) return false
     const write = this.#writes.open(keys.length)
     this.#burst = new SetBurst(buckets, (failure) => {
       this.#burst = undefined
       this.#writes.close(write, failure === undefined, failure)
+      if (this.#backlog.length > 0) this.#routeBacklog()
     })
     this.#burst.begin(keys, values, jobs)
     return true
@@ -146,6 +189,7 @@ export class LaneScheduler implements LaneHost {
   onLaneEmpty(lane: CommandLane): void {
     this.#lanes.delete(lane.id)
     if (this.#lanes.size === 0) this.#window.forget()
+    if (this.#backlog.length > 0) this.#routeBacklog()
   }
 }
 

@@ -6,7 +6,7 @@ import { isTransient, tryAgain } from '../errors.js'
 import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { actionBytes, isPlain } from './action.js'
-import { firstKey, isWrite, runBatch } from './batch.js'
+import { firstKey, isDivisible, isWrite, runBatch } from './batch.js'
 import type { Attempt, Job, Outcome } from './batch.js'
 import { fanOutJobs } from './fan-out.js'
 import type { CompositeJob } from './fan-out.js'
@@ -83,8 +83,8 @@ export interface LaneHost {
 }
 
 /**
- * An ordered queue of one connection's commands (jobs) on one bucket. One batch is in flight at a time, and the jobs
- * queued meanwhile form the next.
+ * An ordered queue of one connection's commands (jobs) on one bucket, or on a database that lies in one partition. One
+ * batch is in flight at a time, and the jobs queued meanwhile form the next.
  */
 export class CommandLane {
   readonly database: number
@@ -167,6 +167,7 @@ export class CommandLane {
   #onBatchEnded(jobs: readonly CompositeJob[], attempt: Attempt): void {
     const { outcome } = attempt
     this.#host.onAttemptEnded(this, attempt)
+    if (exceedsLimit(jobs, outcome) && this.#tryFanOut(0)) return this.resume()
     switch (outcome.kind) {
       case 'replies':
         return this.#deliverReplies(jobs, outcome)
@@ -211,6 +212,7 @@ export class CommandLane {
   #onProgramStopped(job: CompositeJob, stop: ProgramStop): void {
     const { jobHost } = this.#host
     if (stop.kind === 'key') {
+      if (this.#tryFanOut(0)) return this.resume()
       const [known, found] = [firstKey(job), bytesOf(stop.words[0] ?? '')]
       if (known !== undefined) return this.resumeAfter(jobHost.crossSlot(known, found), 1)
       job.foundKey = found // a job without keys runs alone, so its bucket need not be the lane's
@@ -235,16 +237,26 @@ export class CommandLane {
   }
 
   /**
-   * Replaces the job at index `at`, an `MGET` whose values are too large for one store reply, with one job per key.
-   * Such an `MGET` has few enough keys to queue all the jobs at once. Returns false if the job cannot be split.
+   * Replaces a command such as `MGET` by one job for each key. That is needed if it is too large to be atomic, or if a
+   * split has separated its keys.
+   * @returns false if the command cannot be divided
    */
   #tryFanOut(at: number): boolean {
     const job = this.#jobs[at]!
-    const action = job.watched === undefined ? job.actions[0] : undefined
-    if (action?.fanOut === undefined) return false
-    fanOutJobs(job, action, action.fanOut, (parts) => {
-      this.#jobs.splice(at, 1, ...parts)
+    if (!isDivisible(job)) return false
+    const action = job.actions[0]!
+    fanOutJobs(job, action, action.fanOut!, (parts, isFirst) => {
+      // A command with more than one group of keys runs alone, so no other job can come between its groups.
+      if (isFirst) this.#jobs.splice(at, 1, ...parts)
+      else this.#jobs.push(...parts)
     })
     return true
   }
+}
+
+/** Whether a batch is a single command on keys with different tags, and was rejected unchanged for its size. */
+function exceedsLimit(jobs: readonly Job[], outcome: Outcome): boolean {
+  if (jobs.length > 1 || jobs[0]!.hasUntaggedKeys !== true || outcome.kind === 'fewer') return false
+  const reply = outcome.kind === 'failed' ? outcome.reply : outcome.replies[0]
+  return reply !== undefined && isError(reply) && reply.text.startsWith('LIMIT')
 }

@@ -26,6 +26,7 @@ interface Options {
   readonly timeoutMs: number
   readonly consistency: 'linearizable'
   readonly allowsFastPath: true
+  readonly isDivisible: true
   readonly requester: Requester
 }
 
@@ -50,6 +51,7 @@ export class RetryingStore {
       timeoutMs,
       consistency: 'linearizable',
       allowsFastPath: true,
+      isDivisible: true,
       requester: { ...requester, hasLeft: () => presence.hasLeft }
     }
   }

@@ -1,0 +1,156 @@
+/**
+ * Tests Redis commands on keys without a common tag: in a cluster of one partition, and while that partition splits.
+ */
+import { expect, suite } from '../../harness.js'
+import { mapOn } from '../../node/scaling-world.js'
+import { until } from '../../waiting.js'
+import { converse, withRedis } from './fixture.js'
+import type { RedisFixture } from './fixture.js'
+import type { Words } from './resp-client.js'
+
+const CROSSSLOT = /^-CROSSSLOT .*gokeydb scale 1/
+const withOnePartition = (body: (fixture: RedisFixture) => Promise<void>): Promise<void> => withRedis({}, body, 1)
+const isFlagSet = ({ node }: RedisFixture): boolean => mapOn(node.world, 'a').hasUntaggedTransactions === true
+const numbered = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
+
+function scale({ node }: RedisFixture, partitions: number): void {
+  node.world.node('a').driver!.scale(partitions, { timeoutMs: 10_000 }, () => {})
+  const isDone = (): boolean => {
+    const map = mapOn(node.world, 'a')
+    return map.partitions.length === partitions && map.plan?.state === 'done'
+  }
+  for (let waitedMs = 0; waitedMs < 60_000 && !isDone(); waitedMs += 100) node.advance(100)
+  expect.ok(isDone(), `the cluster has ${partitions} partitions`)
+}
+
+suite('keys without a common tag', ({ test }) => {
+  const UNTAGGED: Readonly<Record<string, readonly Words[]>> = {
+    'a transaction': ['MULTI', 'GET a', 'GET b', 'EXEC'],
+    'a watched key': ['WATCH a', 'MULTI', 'GET b', 'EXEC'],
+    'a command that stops at its first key': ['RPOPLPUSH a b'],
+    'a blocking command': ['BRPOP a b 0.01'],
+    'an undeclared key of a script': [['EVAL', "return redis.call('get', 'b')", 1, 'a']]
+  }
+  for (const [what, commands] of Object.entries(UNTAGGED))
+    test(`in ${what} are recorded in the map, and rejected after a split`, () =>
+      withOnePartition(async (fixture) => {
+        const client = fixture.connect()
+        // The cluster's clock stands still while a command is blocked, unless the test advances it.
+        const run = async (): Promise<string[]> => {
+          const ticker = setInterval(() => fixture.node.advance(10), 1)
+          return client.pipeline(commands).finally(() => clearInterval(ticker))
+        }
+        expect.not.match((await run()).join(), /CROSSSLOT/)
+        fixture.node.advance(100)
+        expect.ok(isFlagSet(fixture))
+        scale(fixture, 2)
+        expect.match((await run()).at(-1)!, /CROSSSLOT .*gokeydb scale 1/)
+      }))
+
+  test('in pipelines and bare multi-key commands do not keep the cluster from splitting', () =>
+    withOnePartition(async (fixture) => {
+      const commands = ['SET a 1', 'INCR b', 'MSET c 1 d 2', 'MGET a d', 'EXISTS a b', 'DEL a b c']
+      const script = ['EVAL', "return redis.call('incr', 'x')", 0]
+      const replies = await fixture.connect().pipeline([...commands, script])
+      expect.equal(replies, ['+OK', '1', '+OK', '["1", "2"]', '2', '3', '1'])
+      fixture.node.advance(100)
+      expect.not(isFlagSet(fixture))
+    }))
+
+  test('are listed as of the moment of the command, with the writes of its transaction', () =>
+    withOnePartition(async ({ connect }) => {
+      const client = connect()
+      await client.call(['MSET', ...numbered('k', 40).flatMap((key) => [key, ''])])
+      const scanAll = `
+        for at = 0, 19 do redis.call('del', 'k' .. at) redis.call('set', 'new' .. at, '') end
+        local cursor, all = '0', {}
+        repeat
+          local page = redis.call('scan', cursor, 'count', 7)
+          cursor = page[1]
+          for _, key in ipairs(page[2]) do all[#all + 1] = key end
+        until cursor == '0'
+        table.sort(all)
+        return table.concat(all, ' ')`
+      const expected = [...numbered('k', 40).slice(20), ...numbered('new', 20)].sort().join(' ')
+      await converse(client, [[['EVAL', scanAll, 0], `"${expected}"`]])
+      const replies = await client.pipeline(['MULTI', 'SET z1 1', 'KEYS z*', 'DEL z1', 'SET z2 1', 'KEYS z*', 'EXEC'])
+      expect.is(replies.at(-1), '[+OK, ["z1"], 1, +OK, ["z2"]]')
+    }))
+
+  test('keep a large collection that RENAME has moved to another bucket through a split', () =>
+    withOnePartition(async (fixture) => {
+      const client = fixture.connect()
+      await converse(client, [
+        [['SADD', 'a', ...numbered('member', 3000)], '3000'],
+        ['EXPIRE a 1000', '1'],
+        ['RENAME a b', '+OK']
+      ])
+      scale(fixture, 16)
+      await converse(client, [
+        ['EXISTS a', '0'],
+        ['TTL b', /^(9\d\d|1000)$/],
+        [['SREM', 'b', ...numbered('member', 3000)], '3000']
+      ])
+    }))
+
+  test('wake a command that waits for any of them, which a split ends without taking an element', () =>
+    withOnePartition(async (fixture) => {
+      const [worker, client] = [fixture.connect(), fixture.connect()]
+      const block = async (): Promise<void> => {
+        worker.send('BRPOP a b 0')
+        while (!(await client.call('INFO clients')).includes('blocked_clients:1'));
+        fixture.node.advance(1000)
+      }
+      await block()
+      expect.equal(await client.pipeline(['LPUSH b x', 'RPOP b']), ['1', 'nil'])
+      expect.is(await worker.reply(), '["b", "x"]')
+      await block()
+      scale(fixture, 2)
+      expect.match(await worker.reply(), CROSSSLOT)
+    }))
+
+  test('in an MSET above the size of a transaction are written key by key', () =>
+    withOnePartition(async ({ connect }) => {
+      const keys = numbered('k', 5)
+      await converse(connect(), [
+        [['MSET', ...keys.flatMap((key) => [key, 'v'.repeat(1e6)])], '+OK'],
+        [['EXISTS', ...keys], '5']
+      ])
+    }))
+})
+
+suite('a pipeline on one partition', ({ test }) => {
+  test('has one call in flight, also across keys and databases', () =>
+    withOnePartition(async ({ connect, node }) => {
+      const client = connect()
+      await client.call('GET a')
+      node.hold()
+      client.send('SET a 1', 'SET b 1', 'GET c', 'SELECT 1', 'SET d 1', 'SELECT 0', 'INCR e')
+      for (let call = 0; call < 4; call++) {
+        const held = await node.nextHeld()
+        await connect().call('PING')
+        expect.is(node.held.length, 0, `call ${call} is alone`)
+        held.pass()
+      }
+      expect.equal(await client.replies(7), ['+OK', '+OK', 'nil', '+OK', '+OK', '+OK', '1'])
+    }))
+
+  test('completes in order if the partition splits under it', () =>
+    withOnePartition(async (fixture) => {
+      const client = fixture.connect()
+      const keys = numbered('k', 1500)
+      await client.call('GET a')
+      fixture.node.hold()
+      client.send('SET a 1', 'SET b 1', 'MSET a 2 b 2', 'INCR a', 'INCR b', 'RENAME a b', 'MGET a b')
+      const big = fixture.connect().send(['MSET', ...keys.flatMap((key) => [key, ''])], ['DEL', ...keys])
+      await until('both are sent', () => fixture.node.held.length === 2)
+      scale(fixture, 4)
+      client.send('INCR b')
+      await fixture.connect().call('PING')
+      fixture.node.release()
+      const replies = await client.replies(8)
+      expect.match(replies.splice(5, 1)[0]!, CROSSSLOT)
+      expect.equal(replies, ['+OK', '+OK', '+OK', '3', '3', '["3", "3"]', '4'])
+      expect.equal(await big.replies(2), ['+OK', '1500'])
+    }))
+})
