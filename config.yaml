@@ -7,7 +7,8 @@
 cluster:
   nodes: 4 # Number of nodes (must be a power of 2).
   # Despite its name, this is the number of partitions: 1 to 1024, each with its own master. More partitions spread the
-  # load over more nodes, but each costs a little memory.
+  # load over more nodes, but each costs a little memory. With `auto`, which needs network.hosts instead of master_slaves,
+  # there is one partition until there are more nodes than replicas.
   master_slaves:
     - master: node1
       slaves: [node2, node3]
@@ -168,6 +169,10 @@ network:
 #     Milliseconds that a member must be unreachable before its replicas are placed on other nodes, 1000 to 2592000000,
 #     default 300000 (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores
 #     the replicas sooner.
+#   split_after_ms: 300000
+#     Milliseconds that a member must be running before it counts towards an automatic split (`nodes: auto`), 1000 to
+#     2592000000, default 300000 (five minutes). Raising it lets old and new nodes overlap for longer in a deploy;
+#     lowering it gives new nodes their data sooner.
 #   timeout_ms_default: 5000
 #     Milliseconds that an HTTP request may take if it has no ?timeout= of its own, 1 to 60000, default 5000. Raising it lets
 #     requests wait for longer failovers; lowering it returns 503 and 504 sooner.

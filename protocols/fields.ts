@@ -4,8 +4,27 @@
  * input. They check with assertions, so invalid input from a peer would crash this process.
  */
 import { HTTP_SIZE_BYTES_MAX, MULTIADDR_SIZE_BYTES_MAX, PEER_ID_SIZE_BYTES_MAX } from './limits.js'
-import { BUCKET_COUNT, DecodeError, decodeUtf8, isPeerId, PARTITION_ID_MAX, toBucket } from './types/index.js'
-import type { Bucket, LogIndex, MemberId, PartitionId, PeerId, Reader, Term, Writer } from './types/index.js'
+import {
+  assert,
+  BUCKET_COUNT,
+  DecodeError,
+  decodeUtf8,
+  isPartitionCount,
+  isPeerId,
+  PARTITION_ID_MAX,
+  toBucket
+} from './types/index.js'
+import type {
+  Bucket,
+  LogIndex,
+  MemberId,
+  PartitionId,
+  PartitionSetting,
+  PeerId,
+  Reader,
+  Term,
+  Writer
+} from './types/index.js'
 
 /**
  * Adds a field number to the bit set `seen`, and returns the new set. Each message decoder tracks its non-`repeated`
@@ -47,6 +66,18 @@ export function bucketFrom(uint: number): Bucket {
 export function partitionFrom(uint: number): PartitionId {
   if (uint > PARTITION_ID_MAX) throw new DecodeError(`partition id out of range: ${uint}`)
   return uint as PartitionId
+}
+
+/** Reads a number of partitions, or 0 for `auto`. */
+export function readPartitionSetting(reader: Reader): PartitionSetting {
+  const count = reader.uint()
+  if (count !== 0 && !isPartitionCount(count)) throw new DecodeError(`invalid number of partitions: ${count}`)
+  return count === 0 ? 'auto' : count
+}
+
+export function writePartitionSetting(writer: Writer, field: number, setting: PartitionSetting): void {
+  assert(setting === 'auto' || isPartitionCount(setting), 'invalid number of partitions')
+  writer.uint(field, setting === 'auto' ? 0 : setting)
 }
 
 /**

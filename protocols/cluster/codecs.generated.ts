@@ -187,6 +187,7 @@ import type {
   Multiaddr,
   NodeName,
   PartitionId,
+  PartitionSetting,
   PeerId,
   Reader,
   Revision,
@@ -211,7 +212,15 @@ import {
   validateTokenRevocation
 } from './rules.js'
 import { decodeOneof } from '../frames.js'
-import { markSeen, namesByNumber, readPeerId, requireFields, writeTruncatedString } from '../fields.js'
+import {
+  markSeen,
+  namesByNumber,
+  readPartitionSetting,
+  readPeerId,
+  requireFields,
+  writePartitionSetting,
+  writeTruncatedString
+} from '../fields.js'
 import { readClockReading, writeClockReading } from '../membership/codecs.generated.js'
 import { validateClusterMap } from './validate-map.js'
 
@@ -1123,6 +1132,7 @@ export function writeScalePlan(writer: Writer, message: ScalePlan): void {
   writer.uint(6, message.sizeBytes)
   writeTruncatedString(writer, 7, message.reason, 1024)
   if (message.cancelledByOperator !== undefined) writer.bool(8, message.cancelledByOperator)
+  if (message.isAutomatic !== undefined) writer.bool(9, message.isAutomatic)
 }
 
 export function readScalePlan(reader: Reader): ScalePlan {
@@ -1135,6 +1145,7 @@ export function readScalePlan(reader: Reader): ScalePlan {
   let sizeBytes = 0
   let reason!: string
   let cancelledByOperator: true | undefined
+  let isAutomatic: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -1168,6 +1179,13 @@ export function readScalePlan(reader: Reader): ScalePlan {
         }
         break
       }
+      case 9: {
+        const item = reader.bool()
+        if (item) {
+          isAutomatic = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -1177,6 +1195,7 @@ export function readScalePlan(reader: Reader): ScalePlan {
   requireFields('scale plan', seen, 0b11111110)
   const message: Mutable<ScalePlan> = { epoch, state, from, to, stepCount, sizeBytes, reason }
   if (cancelledByOperator !== undefined) message.cancelledByOperator = cancelledByOperator
+  if (isAutomatic !== undefined) message.isAutomatic = isAutomatic
   return message
 }
 
@@ -1185,7 +1204,7 @@ export const scalePlanCodec = messageCodec('scale plan', writeScalePlan, readSca
 export const numberBySettingName = { partitions: 1, placement: 2 }
 export const settingNameByNumber = namesByNumber(numberBySettingName)
 
-export const numberBySettingSource = { bootstrap: 1, file: 2, command: 3, unknown: 4 }
+export const numberBySettingSource = { bootstrap: 1, file: 2, command: 3, unknown: 4, start: 5 }
 export const settingSourceByNumber = namesByNumber(numberBySettingSource)
 
 export const numberBySettingState = { waiting: 1, accepted: 2, cancelled: 3, overruled: 4 }
@@ -1553,6 +1572,7 @@ export function writeClusterMap(writer: Writer, value: ClusterMap): void {
     writer.end(begun17)
   }
   if (message.hasUntaggedTransactions !== undefined) writer.bool(18, message.hasUntaggedTransactions)
+  if (message.hasAutoPartitions !== undefined) writer.bool(19, message.hasAutoPartitions)
 }
 
 export function readClusterMap(reader: Reader): ClusterMap | undefined {
@@ -1576,6 +1596,7 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
   let revokedEpoch: Epoch | undefined
   let admission: MapAdmission | undefined
   let hasUntaggedTransactions: true | undefined
+  let hasAutoPartitions: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -1681,6 +1702,13 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
         }
         break
       }
+      case 19: {
+        const item = reader.bool()
+        if (item) {
+          hasAutoPartitions = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -1708,6 +1736,7 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
   if (revokedEpoch !== undefined) encoded.revokedEpoch = revokedEpoch
   if (admission !== undefined) encoded.admission = admission
   if (hasUntaggedTransactions !== undefined) encoded.hasUntaggedTransactions = hasUntaggedTransactions
+  if (hasAutoPartitions !== undefined) encoded.hasAutoPartitions = hasAutoPartitions
   const message = clusterMapConversion.fromEncoded(encoded)
   if (message === undefined) return undefined
   throwIfInvalid(validateClusterMap(message))
@@ -2486,8 +2515,7 @@ export const configuredPlacementCodec = messageCodec(
 )
 
 export function writeMapScaling(writer: Writer, message: MapScaling): void {
-  assert(FORMATS.PartitionCount.test(message.partitionCount), 'malformed number of partitions')
-  writer.uint(1, message.partitionCount)
+  writePartitionSetting(writer, 1, message.partitionCount)
   writer.uint(2, message.stepCount)
   writer.uint(3, message.sizeBytes)
   if (message.placement !== undefined) {
@@ -2496,23 +2524,22 @@ export function writeMapScaling(writer: Writer, message: MapScaling): void {
     writer.end(begun4)
   }
   if (message.isAutomatic !== undefined) writer.bool(5, message.isAutomatic)
+  if (message.isConfirmed !== undefined) writer.bool(6, message.isConfirmed)
 }
 
 export function readMapScaling(reader: Reader): MapScaling {
   let seen = 0
-  let partitionCount = 0
+  let partitionCount!: PartitionSetting
   let stepCount = 0
   let sizeBytes = 0
   let placement: ConfiguredPlacement | undefined
   let isAutomatic: true | undefined
+  let isConfirmed: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: {
-        const item = reader.uint()
-        if (!FORMATS.PartitionCount.test(item)) throw new DecodeError(`malformed number of partitions: ${item}`)
-        partitionCount = item
+      case 1:
+        partitionCount = readPartitionSetting(reader)
         break
-      }
       case 2:
         stepCount = reader.uint()
         break
@@ -2529,6 +2556,13 @@ export function readMapScaling(reader: Reader): MapScaling {
         }
         break
       }
+      case 6: {
+        const item = reader.bool()
+        if (item) {
+          isConfirmed = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -2538,6 +2572,7 @@ export function readMapScaling(reader: Reader): MapScaling {
   requireFields('map scaling', seen, 0b1110)
   const message: Mutable<MapScaling> = { kind: 'scale', partitionCount, stepCount, sizeBytes, placement }
   if (isAutomatic !== undefined) message.isAutomatic = isAutomatic
+  if (isConfirmed !== undefined) message.isConfirmed = isConfirmed
   return message
 }
 
@@ -3809,6 +3844,8 @@ export function writePlanView(writer: Writer, message: PlanView): void {
     writePlanStep(writer, item)
     writer.end(begun12)
   }
+  if (message.hasAutoPartitions !== undefined) writer.bool(13, message.hasAutoPartitions)
+  if (message.needsConfirmation !== undefined) writer.bool(14, message.needsConfirmation)
 }
 
 export function readPlanView(reader: Reader): PlanView | undefined {
@@ -3828,6 +3865,8 @@ export function readPlanView(reader: Reader): PlanView | undefined {
   let stagesRead = 0
   const left: PlanStep[] = []
   let leftRead = 0
+  let hasAutoPartitions: true | undefined
+  let needsConfirmation: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -3885,6 +3924,20 @@ export function readPlanView(reader: Reader): PlanView | undefined {
         }
         continue
       }
+      case 13: {
+        const item = reader.bool()
+        if (item) {
+          hasAutoPartitions = item
+        }
+        break
+      }
+      case 14: {
+        const item = reader.bool()
+        if (item) {
+          needsConfirmation = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -3893,7 +3946,7 @@ export function readPlanView(reader: Reader): PlanView | undefined {
   }
   requireFields('plan view', seen, 0b11111111110)
   if (!isKnown) return undefined
-  const message: PlanView = {
+  const message: Mutable<PlanView> = {
     state,
     from,
     to,
@@ -3907,6 +3960,8 @@ export function readPlanView(reader: Reader): PlanView | undefined {
     stages,
     left
   }
+  if (hasAutoPartitions !== undefined) message.hasAutoPartitions = hasAutoPartitions
+  if (needsConfirmation !== undefined) message.needsConfirmation = needsConfirmation
   return message
 }
 
@@ -3927,6 +3982,7 @@ export function writePlanReply(writer: Writer, message: PlanReply): void {
       writer.string(8, item)
     }
   }
+  if (message.splitInMs !== undefined) writer.uint(9, message.splitInMs)
 }
 
 export function readPlanReply(reader: Reader): PlanReply | undefined {
@@ -3937,6 +3993,7 @@ export function readPlanReply(reader: Reader): PlanReply | undefined {
   let underReplicatedCount: number | undefined
   let tolerance: number | undefined
   let neededZones: string[] | undefined
+  let splitInMs: number | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -3965,6 +4022,9 @@ export function readPlanReply(reader: Reader): PlanReply | undefined {
         neededZones.push(item)
         continue
       }
+      case 9:
+        splitInMs = reader.uint()
+        break
       default:
         reader.skip()
         continue
@@ -3977,6 +4037,7 @@ export function readPlanReply(reader: Reader): PlanReply | undefined {
   if (underReplicatedCount !== undefined) message.underReplicatedCount = underReplicatedCount
   if (tolerance !== undefined) message.tolerance = tolerance
   if (neededZones !== undefined) message.neededZones = neededZones
+  if (splitInMs !== undefined) message.splitInMs = splitInMs
   return message
 }
 
@@ -4764,8 +4825,7 @@ export const settingEditCodec = messageCodec('setting edit', writeSettingEdit, r
 
 export function writeFileSettings(writer: Writer, message: FileSettings): void {
   assertValid(validateEdits(message))
-  assert(FORMATS.PartitionCount.test(message.partitionCount), 'malformed number of partitions')
-  writer.uint(1, message.partitionCount)
+  writePartitionSetting(writer, 1, message.partitionCount)
   const begun2 = writer.begin(2)
   writeConfiguredPlacement(writer, message.placement)
   writer.end(begun2)
@@ -4779,18 +4839,15 @@ export function writeFileSettings(writer: Writer, message: FileSettings): void {
 
 export function readFileSettings(reader: Reader): FileSettings {
   let seen = 0
-  let partitionCount = 0
+  let partitionCount!: PartitionSetting
   let placement!: ConfiguredPlacement
   const edits: SettingEdit[] = []
   let editsRead = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: {
-        const item = reader.uint()
-        if (!FORMATS.PartitionCount.test(item)) throw new DecodeError(`malformed number of partitions: ${item}`)
-        partitionCount = item
+      case 1:
+        partitionCount = readPartitionSetting(reader)
         break
-      }
       case 2:
         placement = readConfiguredPlacement(reader.message())
         break
@@ -4824,12 +4881,17 @@ export function writeSettingsRequest(writer: Writer, message: SettingsRequest): 
     writeFileSettings(writer, message.file)
     writer.end(begun2)
   }
+  if (message.startPartitionCount !== undefined) {
+    assert(FORMATS.PartitionCount.test(message.startPartitionCount), 'malformed number of partitions')
+    writer.uint(3, message.startPartitionCount)
+  }
 }
 
 export function readSettingsRequest(reader: Reader): SettingsRequest {
   let seen = 0
   let id = 0
   let file: FileSettings | undefined
+  let startPartitionCount: number | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -4838,6 +4900,12 @@ export function readSettingsRequest(reader: Reader): SettingsRequest {
       case 2:
         file = readFileSettings(reader.message())
         break
+      case 3: {
+        const item = reader.uint()
+        if (!FORMATS.PartitionCount.test(item)) throw new DecodeError(`malformed number of partitions: ${item}`)
+        startPartitionCount = item
+        break
+      }
       default:
         reader.skip()
         continue
@@ -4845,7 +4913,8 @@ export function readSettingsRequest(reader: Reader): SettingsRequest {
     seen = markSeen(seen, field)
   }
   requireFields('settings request', seen, 0b10)
-  const message: SettingsRequest = { kind: 'settings-request', id, file }
+  const message: Mutable<SettingsRequest> = { kind: 'settings-request', id, file }
+  if (startPartitionCount !== undefined) message.startPartitionCount = startPartitionCount
   return message
 }
 

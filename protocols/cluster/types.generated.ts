@@ -13,6 +13,7 @@ import type {
   Multiaddr,
   NodeName,
   PartitionId,
+  PartitionSetting,
   PeerId,
   Revision,
   Term
@@ -309,6 +310,8 @@ export interface ScalePlan {
    * coordinator cancelled it, or if it was not cancelled.
    */
   readonly cancelledByOperator?: true
+  /** Set if the coordinator began the plan by itself. Such a plan only splits, and never times out. */
+  readonly isAutomatic?: true
 }
 
 /** What an operator can change, by editing a node's configuration file or by a command. */
@@ -324,6 +327,8 @@ export type SettingSource =
   | 'command'
   /** The setting was changed, but no request was recorded. */
   | 'unknown'
+  /** A node was started with a number of partitions, while `auto` was merely the default. */
+  | 'start'
 
 export type SettingState =
   /**
@@ -472,6 +477,11 @@ export interface ClusterMap {
    * only while the cluster has one partition. Only from `CLUSTER_VERSION_ATOMIC_PARTITIONS` on.
    */
   readonly hasUntaggedTransactions?: true
+  /**
+   * Set while the number of partitions is `auto`: the coordinator then splits them as members join. Only from
+   * `CLUSTER_VERSION_ATOMIC_PARTITIONS` on, and never together with `PLACED_BY_FILE`.
+   */
+  readonly hasAutoPartitions?: true
 }
 
 /** `ClusterMap` as it is sent. */
@@ -494,6 +504,7 @@ export interface EncodedClusterMap {
   readonly revokedEpoch?: Epoch
   readonly admission?: MapAdmission
   readonly hasUntaggedTransactions?: true
+  readonly hasAutoPartitions?: true
 }
 
 /** Requests that the coordinator admit the sender as a member with this name. */
@@ -640,7 +651,11 @@ export interface ConfiguredPlacement {
 /** Begins a plan to change the number of partitions. */
 export interface MapScaling {
   readonly kind: 'scale'
-  readonly partitionCount: number
+  /**
+   * `auto` keeps the present number, and sets `ClusterMap.hasAutoPartitions`. A number clears that, unless the plan is
+   * automatic.
+   */
+  readonly partitionCount: PartitionSetting
   /** `stepCount` and `sizeBytes` are estimates of the coordinator; both are 0 in a request. */
   readonly stepCount: number
   readonly sizeBytes: number
@@ -648,6 +663,8 @@ export interface MapScaling {
   readonly placement: ConfiguredPlacement | undefined
   /** Set if the coordinator begins the plan by itself, because members have joined. */
   readonly isAutomatic?: true
+  /** Set if an operator has confirmed that untagged transactions may stop working. */
+  readonly isConfirmed?: true
 }
 
 /** Cancels and reverts the plan that began with `epoch`, or the current plan if `epoch` is undefined. */
@@ -937,6 +954,10 @@ export interface PlanView {
   readonly stages: readonly PlanStage[]
   /** The remaining steps, as far as they are known. */
   readonly left: readonly PlanStep[]
+  /** As in `ClusterMap`. */
+  readonly hasAutoPartitions?: true
+  /** Set in a preview of a plan that would stop untagged transactions from working. */
+  readonly needsConfirmation?: true
 }
 
 /** The coordinator's response to a plan request. */
@@ -953,6 +974,11 @@ export interface PlanReply {
   readonly tolerance?: number
   /** The zones whose loss would make some data unreadable or unwritable. */
   readonly neededZones?: readonly string[]
+  /**
+   * The time until enough members have been running for long enough to begin an automatic plan, in ms. Absent if no such
+   * plan is pending.
+   */
+  readonly splitInMs?: number
 }
 
 /** The changes of the map after epoch `after`, each of which led to the next epoch. */
@@ -1142,7 +1168,7 @@ export interface SettingEdit {
 
 /** The settings of a node's file, and the edits that the node proposes to the coordinator. */
 export interface FileSettings {
-  readonly partitionCount: number
+  readonly partitionCount: PartitionSetting
   readonly placement: ConfiguredPlacement
   /** At most one for each setting. */
   readonly edits: readonly SettingEdit[]
@@ -1153,6 +1179,8 @@ export interface SettingsRequest {
   readonly kind: 'settings-request'
   readonly id: number
   readonly file: FileSettings | undefined
+  /** Instead of `file`: the number of partitions with which the sender was started, if its cluster has `auto`. */
+  readonly startPartitionCount?: number
 }
 
 /** The coordinator's response to the settings request with this `id`. */

@@ -19,6 +19,7 @@ export interface Scalar {
  */
 export const SCALARS: Readonly<Record<string, Scalar>> = {
   PeerId: { type: 'PeerId', read: 'readPeerId(reader)' },
+  PartitionSetting: { type: 'PartitionSetting', read: 'readPartitionSetting(reader)', write: 'writePartitionSetting' },
   Utf8Key: { type: 'Uint8Array', read: 'readKey(reader)', write: 'writeKey' },
   Key: { type: 'Uint8Array', read: 'readAnyKey(reader)', write: 'writeKey' },
   Value: { type: 'Uint8Array', read: 'readValue(reader)', write: 'writeValue' },

@@ -1,5 +1,8 @@
 import { PARTITION_COUNT_MAX } from './ids.js'
 
+/** A number of partitions, or `auto`, with which the number follows the cluster's size. */
+export type PartitionSetting = number | 'auto'
+
 /** Whether a cluster may have this many partitions: a power of two, 1 to 1024. */
 export const isPartitionCount = (value: number): boolean =>
   Number.isInteger(value) && value >= 1 && value <= PARTITION_COUNT_MAX && (value & (value - 1)) === 0

@@ -1,5 +1,5 @@
 import { toNodeName, toPeerId } from '../../src/base/index.js'
-import type { Multiaddr, PeerId } from '../../src/base/index.js'
+import type { Multiaddr, PartitionSetting, PeerId } from '../../src/base/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
 
 /**
@@ -44,7 +44,7 @@ export const unreachableAddressesAt = (index: number, count: number): Multiaddr[
 
 /** A configuration file that lists the cluster's nodes by name, reduced to the settings that matter in a simulation. */
 export interface NamedFile {
-  readonly partitions: number
+  readonly partitions: PartitionSetting
   /** The nodes of each replica group, the master first. Undefined if the coordinator places the replicas. */
   readonly groups?: ReadonlyArray<readonly string[]> | undefined
   /** How many replicas of each partition the coordinator places. The default is 0 if there are groups, otherwise 3. */

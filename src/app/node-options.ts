@@ -57,7 +57,9 @@ export function originOf(settings: StartSettings, before: string | undefined): N
     return { kind: 'named', peers: nodes, partitions, groups, replicas, configuration: signature }
   const { expectedCount: count, invite } = settings
   if (count !== undefined && invite === undefined) return { kind: 'expecting', count, partitions, replicas }
-  return discoversPeers(settings) || before === JOINED ? { kind: 'joiner' } : { kind: 'lone', partitions, replicas }
+  return discoversPeers(settings) || before === JOINED
+    ? { kind: 'joiner', partitions }
+    : { kind: 'lone', partitions, replicas }
 }
 
 const formatHost = (host: string): string => (host.includes(':') ? `[${host}]` : host)

@@ -53,12 +53,7 @@ export function openSettings(options: Given): NodeSettings {
   if (options['tls'] !== undefined && !(has('tls.cert') && has('tls.key')))
     throw invalidArgument('options.tls', 'needs both cert and key, the paths of PEM files')
 
-  const defaults = {
-    port: 0,
-    p2pPort: has('listen') ? undefined : 0,
-    memory: MEMORY_DEFAULT,
-    partitions: has('path') ? undefined : 1
-  }
+  const defaults = { port: 0, p2pPort: has('listen') ? undefined : 0, memory: MEMORY_DEFAULT }
   const values = new Map(given)
   for (const [name, value] of Object.entries(defaults)) if (!has(name)) values.set(name, value)
   if (!has('listen') && !has('p2pPort') && !has('bind') && !hasMdns) values.set('listen', listenFor(given.get('join')))

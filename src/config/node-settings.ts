@@ -1,6 +1,6 @@
 import { join as joinPath, resolve } from 'node:path'
 import { assert } from '../base/index.js'
-import type { Multiaddr, NodeName } from '../base/index.js'
+import type { Multiaddr, NodeName, PartitionSetting } from '../base/index.js'
 import type { ReplicaGroup } from '../ports/index.js'
 import { baseListen, effectiveBindIp, httpPortOf } from './addresses.js'
 import { readKeys } from './keys.js'
@@ -39,7 +39,7 @@ export interface NodeSettings extends CommonSettings {
   readonly announce: readonly Multiaddr[]
   /** All nodes of the file, including this one, in the file's order. Empty if there is no file. */
   readonly nodes: ReadonlyArray<{ readonly name: NodeName; readonly multiaddr: Multiaddr }>
-  readonly partitions: number
+  readonly partitions: PartitionSetting
   readonly groups: readonly ReplicaGroup[] | undefined
   /** The file's `cluster` section as canonical text (`clusterSignature`), or undefined if there is no file. */
   readonly signature: string | undefined

@@ -1,5 +1,5 @@
 import { toNodeName } from '../base/index.js'
-import type { Multiaddr, NodeName } from '../base/index.js'
+import type { Multiaddr, NodeName, PartitionSetting } from '../base/index.js'
 import type { ReplicaGroup, Tuning } from '../ports/index.js'
 import { placeNodes } from './addresses.js'
 import type { NodeAddress } from './addresses.js'
@@ -68,8 +68,8 @@ export interface CommonSettings {
 /** A validated configuration file. */
 export interface ClusterConfig extends CommonSettings {
   readonly file: string
-  /** The number of partitions: a power of two, 1–1024. Its key in the file is `cluster.nodes`, despite the name. */
-  readonly partitions: number
+  /** The number of partitions: a power of two, or `auto`. Its key in the file is `cluster.nodes`, despite the name. */
+  readonly partitions: PartitionSetting
   /**
    * The nodes that hold the partitions (`cluster.master_slaves`). If undefined, the cluster itself chooses `replicas`
    * nodes for each partition.
@@ -176,13 +176,20 @@ export const storagePathOf = (keys: ConfigKeys): string =>
  */
 function namedNodes(keys: ConfigKeys, report: Report): NodeNames | undefined {
   const { groups, hosts, 'cluster.nodes': partitions } = keys
+  if (partitions?.value === 'auto' && (groups !== undefined || hosts === undefined)) {
+    const need =
+      groups === undefined
+        ? 'network.hosts to name the nodes'
+        : 'the coordinator to place the replicas, but master_slaves places them'
+    report(partitions.at, `cluster.nodes is auto, which needs ${need}; otherwise give a number of partitions`)
+  }
   if (groups !== undefined) {
     if (!groups.complete) return undefined
     if (hosts !== undefined) checkHosts(hosts, groups.names, report)
     return { names: groups.names, at: keys.at.groups }
   }
   if (hosts !== undefined) return { names: hosts.entries.map(({ name }) => name.value), at: hosts.at }
-  if (partitions === undefined) return undefined
+  if (partitions === undefined || partitions.value === 'auto') return undefined
   return {
     names: Array.from({ length: partitions.value }, (_, index) => toNodeName(`node${index + 1}`)),
     at: partitions.at

@@ -82,7 +82,7 @@ export class MappingReader {
   }
 
   /** Like `text`, but digits in a flag or an environment variable are read as a number. */
-  number(key: string, schema: ValueSchema<number>): Field<number> | undefined {
+  number<Value>(key: string, schema: ValueSchema<Value>): Field<Value> | undefined {
     return this.#scalar(key, schema, (text) => (/^-?\d{1,15}$/.test(text) ? Number(text) : text))
   }
 

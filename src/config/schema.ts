@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import * as v from 'valibot'
 import { isNodeName, MIB, validatePartitionCount, toNodeName } from '../base/index.js'
-import type { NodeName } from '../base/index.js'
+import type { NodeName, PartitionSetting } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
 import { MAP_MEMBER_COUNT_MAX, MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
 import { hostAddress, isWildcard, parsePeerAddress, parseTcpAddress } from './multiaddr.js'
@@ -68,12 +68,10 @@ export const memorySchema: ValueSchema<number> = v.pipe(
 
 export const portSchema = integerSchema(0, 65535)
 
-export const partitionsSchema: ValueSchema<number> = v.pipe(
-  v.number(validatePartitionCount(NaN)),
-  v.check(
-    (count) => validatePartitionCount(count) === undefined,
-    ({ input }) => validatePartitionCount(input) ?? ''
-  )
+export const partitionsSchema: ValueSchema<PartitionSetting> = v.custom<PartitionSetting>(
+  (value) => value === 'auto' || (typeof value === 'number' && validatePartitionCount(value) === undefined),
+  ({ input }) =>
+    typeof input === 'number' ? (validatePartitionCount(input) ?? '') : `${validatePartitionCount(NaN)}, or auto`
 )
 
 export const textSchema: ValueSchema<string> = v.pipe(

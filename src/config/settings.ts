@@ -38,7 +38,7 @@ const text = <Value>(schema: ValueSchema<Value>): SettingReader<Field<Value> | u
   read: (section, key) => section.text(key, schema),
   asText: 'one'
 })
-const number = (schema: ValueSchema<number>): SettingReader<Field<number> | undefined> => ({
+const number = <Value>(schema: ValueSchema<Value>): SettingReader<Field<Value> | undefined> => ({
   read: (section, key) => section.number(key, schema),
   asText: 'one'
 })
@@ -118,8 +118,8 @@ export const SETTINGS = {
      * The default number of partitions. It applies only if the cluster is bootstrapped without a configuration file. A
      * file must set the number explicitly.
      */
-    default: 16,
-    comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
+    default: 'auto' as const,
+    comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory. With \`auto\`, which needs network.hosts instead of master_slaves, there is one partition until there are more nodes than replicas.`
   },
   'cluster.secret': {
     usedIn: 'src/net/transport/transport.ts',

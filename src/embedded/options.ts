@@ -65,6 +65,8 @@ export interface TuningOptions {
   readonly deadRememberedMs?: number | undefined
   /** How long a member may be dead before its replicas are rebuilt on others, in ms. Default 300,000. */
   readonly replaceAfterMs?: number | undefined
+  /** How long a member must be running before it counts towards an automatic split, in ms. Default 300,000. */
+  readonly splitAfterMs?: number | undefined
   /** The default deadline of requests at the client ports, in ms. Default 5,000. */
   readonly timeoutMsDefault?: number | undefined
   /** How many requests the node works on at once. Default: 10,000, or fewer to fit `memory`. */
@@ -147,8 +149,11 @@ export interface OpenOptions {
   readonly fallbackWithoutSecret?: boolean | undefined
   /** The name of a new cluster. Default `gokeydb`. */
   readonly clusterName?: string | undefined
-  /** The partition count of a new cluster: a power of two up to 1,024. Default 16, or 1 in memory. */
-  readonly partitions?: number | undefined
+  /**
+   * The partition count of a new cluster: a power of two up to 1,024. Default `auto`: one partition, which splits once
+   * there are more nodes than replicas. A number also replaces that default in an existing cluster.
+   */
+  readonly partitions?: number | 'auto' | undefined
   /** The replication factor of a new cluster. Default 3. */
   readonly replicas?: number | undefined
   /**

@@ -70,7 +70,8 @@ export function buildOverview(gathered: Facts): Overview {
     failureTolerance,
     ...(zones.reports.length === 0 ? {} : { zones: zones.reports }),
     ...(state.preferredZone === undefined ? {} : { preferredZone: state.preferredZone }),
-    health: { ...health, summary: health.summary + moves.summary },
+    ...(facts.autoPartitions && { autoPartitions: facts.autoPartitions }),
+    health: { ...health, summary: health.summary + moves.summary + partitioningSummary(facts) },
     members: membersOf(facts, state, partitions, moves),
     ...(state.withoutReplicas && { withoutReplicas: state.withoutReplicas }),
     partitions,
@@ -170,10 +171,17 @@ function* planFindings({ planWaitsFor }: Facts, { plan }: ClusterState): Iterabl
     what: `The change from ${plan.from} to ${formatQuantity(plan.to, 'partition')} is held up: ${planWaitsFor}.`,
     next:
       plan.state === 'running'
-        ? 'It continues when that is resolved, and is reverted if that takes too long (by default ten minutes).'
+        ? `It continues when that is resolved${plan.automatic === true ? '' : ', and is reverted if that takes too long (by default ten minutes)'}.`
         : 'It is being reverted, which continues when that is resolved.'
   }
 }
+
+/**
+ * Says when new members will get data, or why they get none. That is no finding, because it also applies for a while in
+ * each deploy that starts a new node before it stops an old one.
+ */
+const partitioningSummary = ({ autoPartitions }: Facts): string =>
+  autoPartitions?.advice === undefined ? '' : ` ${autoPartitions.advice.replace(/^the /, 'The ')}.`
 
 export const isPlanActive = (plan: ClusterState['plan']): boolean =>
   plan?.state === 'running' || plan?.state === 'cancelling'

@@ -1,4 +1,5 @@
 import type { ClusterState, StatusReport, SurveyedMember } from '../ports/index.js'
+import type { Overview } from './overview.js'
 
 /**
  * A replica transfer counts as stalled if it has made no progress for this many ms. This is longer than the delay
@@ -47,6 +48,8 @@ export interface Facts {
     StatusReport,
     'name' | 'version' | 'clusterName' | 'ready' | 'reasons' | 'failureTolerance' | 'clusterVersion' | 'zones'
   >
+  /** Absent unless the number of partitions is `auto`. */
+  readonly autoPartitions?: Overview['autoPartitions']
   /** The cluster's state as this node sees it. Undefined if the node belongs to no cluster yet. */
   readonly state: ClusterState | undefined
   /**

@@ -1,4 +1,4 @@
-import type { MemberReport, PlanReport, SurveyedMember, ZoneReport } from '../ports/index.js'
+import type { ClusterState, MemberReport, SurveyedMember, ZoneReport } from '../ports/index.js'
 
 /** A report as it arrives in JSON, where `undefined` has become `null`. */
 export type Json<Report> = Report extends undefined
@@ -83,6 +83,8 @@ export interface Overview {
   readonly zones?: readonly ZoneReport[]
   /** The zone in which the masters are kept. Absent if there is none. */
   readonly preferredZone?: string
+  /** Absent unless the number of partitions is `auto`. `advice` says when new members get data, or why they get none. */
+  readonly autoPartitions?: { readonly advice: string | undefined }
   readonly health: Health
   readonly members: readonly OverviewMember[]
   /**
@@ -95,5 +97,5 @@ export interface Overview {
    * The running or the last plan, which changes the number of partitions from `from` to `to`. Its progress is not
    * included; see `GET /v1/cluster/plan`.
    */
-  readonly plan: { readonly state: PlanReport['state']; readonly from: number; readonly to: number } | undefined
+  readonly plan: ClusterState['plan']
 }

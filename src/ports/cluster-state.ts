@@ -153,5 +153,8 @@ export interface ClusterState {
   readonly isPlacedByFile: boolean
   /** The zone in which the cluster keeps its masters, if there is one. */
   readonly preferredZone?: string | undefined
-  readonly plan: { readonly state: PlanState; readonly from: number; readonly to: number } | undefined
+  /** `automatic` is set if the coordinator began the plan by itself. */
+  readonly plan:
+    | { readonly state: PlanState; readonly from: number; readonly to: number; readonly automatic?: true }
+    | undefined
 }

@@ -1,4 +1,4 @@
-import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
+import type { KvErrorDetail, PartitionId, PartitionSetting, Revision } from '../base/index.js'
 import type {
   AdmissionCommand,
   ClusterMap,
@@ -79,6 +79,7 @@ export interface StatusReport extends Counters {
   /** The version of the cluster map that this node has. */
   readonly epoch: number
   readonly clusterVersion: ClusterVersionReport
+  readonly partitioning: PartitioningReport
   readonly time: TimeReport
   /**
    * Name of the coordinator, which is the master of the system partition (the Raft group that replicates the cluster
@@ -120,6 +121,21 @@ export interface StatusReport extends Counters {
   readonly replicaTransfer?: ReplicaTransfer
   /** The zones of the members, by name. Absent if no member has one. */
   readonly zones?: readonly ZoneReport[]
+}
+
+/** How the cluster's number of partitions is chosen. */
+export interface PartitioningReport {
+  /** Whether the cluster splits by itself as members join. */
+  readonly auto: boolean
+  /** Whether transactions on keys without a common hash tag have ever been used. They need a single partition. */
+  readonly untaggedTransactions: boolean
+  /**
+   * The automatic split that follows if the present members stay, or undefined if there is none. `inMs` is undefined
+   * until the coordinator has reported it, and 0 while the split waits for a member or for replicas that move.
+   */
+  readonly pendingSplit: { readonly partitions: number; readonly inMs: number | undefined } | undefined
+  /** When new members will get data, or why they get none, in human-readable form. Undefined if neither applies. */
+  readonly advice: string | undefined
 }
 
 export interface ZoneReport {
@@ -328,6 +344,10 @@ export interface PlanReport {
   readonly state: PlanState
   /** The number of partitions before the plan (`from`), after it (`to`), and at present (`now`). */
   readonly partitions: { readonly from: number; readonly to: number; readonly now: number }
+  /** Whether the number of partitions is `auto` at present. */
+  readonly auto: boolean
+  /** In a preview: what the plan would stop from working, so that it needs confirmation. Otherwise empty. */
+  readonly warning: string
   readonly stages: readonly PlanStage[]
   readonly steps: { readonly done: number; readonly total: number }
   readonly bytes: { readonly done: number; readonly total: number }
@@ -352,8 +372,11 @@ export interface RequestReport {
    * The value in the syntax of the configuration file, such as `nodes: 8`. A long list of replica groups is shortened.
    */
   readonly value: string
-  /** Where the request came from. `unknown` stands for a change for which the map records no request. */
-  readonly source: 'bootstrap' | 'file' | 'command' | 'unknown'
+  /**
+   * Where the request came from. `start` is a number that a node was started with, and that replaced `auto`. `unknown`
+   * stands for a change for which the map records no request.
+   */
+  readonly source: 'bootstrap' | 'file' | 'command' | 'start' | 'unknown'
   /** The node whose file was edited, or through which the command was given. */
   readonly node: string | undefined
   /** `source` and `node` in human-readable form. */
@@ -466,10 +489,13 @@ export type MapChange = { readonly epoch: number } &
     | { readonly kind: 'place'; readonly id: number; readonly from: readonly string[]; readonly to: readonly string[] }
     /** The desired voters of the system partition changed. */
     | { readonly kind: 'voters'; readonly from: readonly string[]; readonly to: readonly string[] }
-    /** A plan began. If `replicas` and `groups` are both undefined, replicas are placed as before. */
+    /**
+     * A plan began, or `auto` was turned on or off. If `replicas` and `groups` are both undefined, replicas are
+     * placed as before.
+     */
     | {
         readonly kind: 'scale'
-        readonly partitions: number
+        readonly partitions: PartitionSetting
         readonly replicas: number | undefined
         readonly groups: ReadonlyArray<readonly string[]> | undefined
       }
@@ -518,6 +544,11 @@ export interface ChangeMemberOptions extends CallOptions {
    * the node stays a member.
    */
   readonly whileRunning?: boolean
+}
+
+export interface ScaleOptions extends CallOptions {
+  /** Whether the operator accepts that untagged transactions stop working. Without it, such a plan is rejected. */
+  readonly isConfirmed?: boolean
 }
 
 export type TokenChange =
@@ -605,9 +636,9 @@ export const CALLS = {
   }),
   /**
    * Begins a plan for this number of partitions, a power of two. Completes once the plan has begun, long before it is
-   * completed.
+   * completed. A number turns `auto` off, even if it is the present one.
    */
-  scale: change<[partitions: number, options: CallOptions]>({ permission: 'admin' }),
+  scale: change<[partitions: PartitionSetting, options: ScaleOptions]>({ permission: 'admin' }),
   /** Cancels the current plan and reverts what it has done. */
   cancelPlan: change<[options: CallOptions]>({ permission: 'admin' }),
   /**

@@ -1,4 +1,4 @@
-import type { ClusterId, Multiaddr, NodeName, PeerId } from '../base/index.js'
+import type { ClusterId, Multiaddr, NodeName, PartitionSetting, PeerId } from '../base/index.js'
 import type { InviteProof } from '../../protocols/cluster/index.js'
 import type { NodeTuning } from './tuning.js'
 
@@ -27,19 +27,27 @@ export type NodeOrigin =
    * Started without a configuration and without an address to join: bootstraps a cluster of its own, unless its disk
    * already belongs to a cluster.
    */
-  | { readonly kind: 'lone'; readonly partitions: number; readonly replicas: number }
-  /** The node was started with addresses of a cluster to join, and never bootstraps a cluster itself. */
-  | { readonly kind: 'joiner' }
+  | { readonly kind: 'lone'; readonly partitions: PartitionSetting; readonly replicas: number }
+  /**
+   * The node was started with addresses of a cluster to join, and never bootstraps a cluster itself. A number of
+   * `partitions` may still replace the cluster's default, `auto`.
+   */
+  | { readonly kind: 'joiner'; readonly partitions?: PartitionSetting }
   /**
    * Started with the `expect` setting: the node joins an existing cluster if it finds one. Otherwise it bootstraps a
    * new cluster once `count` nodes with that setting have agreed to form it.
    */
-  | { readonly kind: 'expecting'; readonly count: number; readonly partitions: number; readonly replicas: number }
+  | {
+      readonly kind: 'expecting'
+      readonly count: number
+      readonly partitions: PartitionSetting
+      readonly replicas: number
+    }
   /** Started with a configuration file that lists this node. */
   | {
       readonly kind: 'named'
       readonly peers: readonly NamedPeer[]
-      readonly partitions: number
+      readonly partitions: PartitionSetting
       readonly groups: readonly ReplicaGroup[] | undefined
       /** Number of replicas of each partition. Only used if `groups` is undefined. */
       readonly replicas: number

@@ -101,6 +101,14 @@ export const TUNING = {
     comment:
       'Milliseconds that a member must be unreachable before its replicas are placed on other nodes, {min} to {max}, default {default} (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores the replicas sooner.'
   },
+  splitAfterMs: {
+    usedIn: 'src/node/coordinator/coordinator.ts',
+    min: 1000,
+    max: 2_592_000_000,
+    default: 300_000,
+    comment:
+      'Milliseconds that a member must be running before it counts towards an automatic split (`nodes: auto`), {min} to {max}, default {default} (five minutes). Raising it lets old and new nodes overlap for longer in a deploy; lowering it gives new nodes their data sooner.'
+  },
   timeoutMsDefault: {
     usedIn: 'src/server/http/request/fields.ts',
     min: 1,

@@ -39,11 +39,6 @@ const UNSUPPORTED_OPTIONS = [
 
 /** The most nodes of a test cluster. The limit is low because each node is a thread with its own heap. */
 const NODE_COUNT_MAX = 16
-/**
- * The default partition count of a test cluster. It is low because each partition adds to the start-up time, but above
- * one so that a transaction across partitions fails as it would in production.
- */
-const PARTITIONS_DEFAULT = 2
 /** The default number of replicas per partition, the same as in the library's `open` function. */
 const REPLICAS_DEFAULT = 3
 const TIMEOUT_MS_DEFAULT = 60_000
@@ -56,8 +51,8 @@ export interface ClusterOptions extends Omit<
 > {
   /** How many nodes, 1 to 16. They are named `node0`, `node1` and so on. Default 3. */
   readonly nodes?: number | undefined
-  /** The number of partitions: a power of two up to 1,024. Default 2. */
-  readonly partitions?: number | undefined
+  /** The number of partitions: a power of two up to 1,024. Default `auto`, as in production: one to begin with. */
+  readonly partitions?: number | 'auto' | undefined
   /**
    * Set to 0 to give each node a free port for HTTP and Redis clients; see `urls`. By default, the nodes open no client
    * port.
@@ -78,14 +73,14 @@ export interface ClusterOptions extends Omit<
 export async function startCluster(options?: ClusterOptions): Promise<TestCluster> {
   const { nodes: given = 3, ...shared } = checkClusterOptions(options)
   const count = checkInteger('options.nodes', given, 1, NODE_COUNT_MAX)
-  const { timeout = TIMEOUT_MS_DEFAULT, partitions = PARTITIONS_DEFAULT } = shared
+  const { timeout = TIMEOUT_MS_DEFAULT } = shared
   const timeoutMs = timeout === Infinity ? timeout : checkMs('options.timeout', timeout, 1, TIMER_MS_MAX)
   const starting = linkSignals(checkSignal(shared.signal))
   const { signal } = starting
   const directory = await mkdtemp(join(tmpdir(), 'gokeydb-cluster-')).catch((error: unknown) => {
     throw unchangedError('open_failed', `no temporary directory can be made: ${messageOf(error)}`, error)
   })
-  const common = { ...shared, partitions, signal, secret: randomId(), listen: '127.0.0.1:0' }
+  const common = { ...shared, signal, secret: randomId(), listen: '127.0.0.1:0' }
   const starts: Array<Promise<RestartableNode>> = []
   const start = (multiaddrs: readonly string[] | undefined): void => {
     const name = `node${starts.length}`

@@ -3,7 +3,6 @@ import { availableParallelism, cpus } from 'node:os'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { Terminal } from '../../src/cli/output/terminal.js'
 import { barText, countText } from '../../src/cli/output/text.js'
-import { SETTINGS } from '../../src/config/index.js'
 import { NotInstalledError } from '../support/programs.js'
 import type { Layout } from '../support/gokeydb-system.js'
 import { UsageError } from '../support/options.js'
@@ -43,13 +42,14 @@ const TABLES_HELP = [
   helpLine('FILE', 'the dist/src/main.js of a built checkout')
 ].join('\n')
 
+/** The number of partitions with which the published results and the recorded baselines were measured. */
+const PARTITIONS_DEFAULT = 16
+
 const command = new Command('npm run bench --')
   .description('Measures rate, p99 and CPU time per operation, in alternating rounds.')
   .argument('[workload...]', `default: ${DEFAULT_WORKLOADS.join(' ')}`)
   .option('--systems <a,b>', 'the first is compared with the others', list(String), ['gokeydb', 'etcd', 'redis'])
-  .option('--partitions <n,m>', 'a cluster of GoKeyDB for each count', list(integer(1)), [
-    SETTINGS['cluster.nodes'].default
-  ])
+  .option('--partitions <n,m>', 'a cluster of GoKeyDB for each count', list(integer(1)), [PARTITIONS_DEFAULT])
   .option('--nodes <n>', 'of GoKeyDB', integer(1), 3)
   .addOption(new Option('--one-master', 'one node is the master of 4 partitions').implies({ partitions: [4] }))
   .option('--memory <size>', 'the limit of each node, such as 256MiB')

@@ -11,6 +11,8 @@ import type { StubResponse } from './stub-server.js'
 const NONE: Plan = {
   state: 'none',
   partitions: { from: 4, to: 4, now: 4 },
+  auto: false,
+  warning: '',
   stages: [],
   steps: { done: 0, total: 0 },
   bytes: { done: 0, total: 0 },

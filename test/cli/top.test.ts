@@ -20,6 +20,8 @@ const picture: DashboardState = {
   plan: {
     state: 'running',
     partitions: { from: 512, to: 1024, now: 1024 },
+    auto: false,
+    warning: '',
     stages: [],
     steps: { done: 1, total: 4 },
     bytes: { done: 0, total: 0 },

@@ -63,7 +63,7 @@ them.`,
     data: { ...START_FLAGS.data, help: `where data is stored, in DIR/<node> (${SETTINGS['storage.path'].default})` },
     partitions: {
       ...START_FLAGS.partitions,
-      help: `a power of two; a change scales the cluster (as before, or ${SETTINGS['cluster.nodes'].default})`
+      help: `a power of two or auto; a change scales the cluster (as before, or ${SETTINGS['cluster.nodes'].default})`
     }
   },
   notes: START_EXIT_TEXT,

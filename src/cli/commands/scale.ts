@@ -1,9 +1,11 @@
+import { createInterface } from 'node:readline'
 import { closest, validatePartitionCount } from '../../base/index.js'
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import { ClusterClient, WAIT_TIMEOUT_MS } from '../requests/cluster-client.js'
 import type { CommandIo } from '../requests/cluster-client.js'
 import { parseRejection } from '../requests/node-client.js'
 import { EXIT } from '../data/exit-codes.js'
+import type { Stdio } from '../output/command-streams.js'
 import {
   formatHeadline,
   isPlan,
@@ -16,7 +18,7 @@ import {
 } from '../output/plan.js'
 import type { Plan } from '../output/plan.js'
 import { Terminal } from '../output/terminal.js'
-import { jsonText } from '../output/text.js'
+import { countText, jsonText } from '../output/text.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
 
@@ -28,28 +30,37 @@ const REDRAW_EVERY_MS = 250
 /** How often the plan is polled if the output is not a terminal, in ms. Each change then gets a line of its own. */
 const PRINT_EVERY_MS = 1000
 
+const AUTO_TEXT = 'the number of partitions is auto: the cluster splits by itself as members join, and never merges'
+
 /** What `gokeydb scale` should do. */
 export type ScaleAction =
   /** Show the running scaling plan, or else the last one. */
   | { readonly kind: 'show' }
   /** Show the steps that a change to this number of partitions would take. */
   | { readonly kind: 'propose'; readonly partitions: number }
-  | { readonly kind: 'begin'; readonly partitions: number }
+  /** `isConfirmed` is `--yes`: the plan may stop untagged transactions from working. */
+  | { readonly kind: 'begin'; readonly partitions: number; readonly isConfirmed?: true }
+  /** Let the cluster split by itself as members join. */
+  | { readonly kind: 'auto' }
   | { readonly kind: 'cancel' }
 
 /** Output and clock of `gokeydb scale`. */
 export interface ScaleIo extends CommandIo {
   /** Draws a line over the previous one. Undefined if the output is not a terminal. */
   readonly redraw: ((line: string) => void) | undefined
+  /** Prompts for confirmation. Undefined unless stdin is a terminal. */
+  readonly confirm?: ((question: string) => Promise<boolean>) | undefined
 }
 
 export const scaleCommand = defineCommand({
-  usage: 'scale [COUNT|cancel] [HOST:PORT]',
+  usage: 'scale [COUNT|auto|cancel] [HOST:PORT]',
   summary: 'changes the number of partitions while the cluster is in use',
-  details: 'It shows the progress. Without a number it shows the last plan, and "scale cancel" reverts a plan.',
-  words: ['cancel'],
+  details: `It shows the progress. Without a number it shows the last plan, and "scale cancel" reverts a plan.
+After "scale auto", the cluster splits by itself as members join; a number turns that off.`,
+  words: ['auto', 'cancel'],
   flags: {
     'dry-run': { help: 'shows every split, merge and move that would be needed, and changes nothing' },
+    yes: { help: 'scales without a prompt, even if transactions without a hash tag stop working' },
     ...ONE_NODE_FLAGS,
     json: { help: 'prints the plan as JSON; a change first shows its progress on stderr' }
   },
@@ -58,7 +69,7 @@ export const scaleCommand = defineCommand({
     return { action, urls: readNodes(args, args.words.slice(action.kind === 'show' ? 0 : 1)), json: args.has('json') }
   },
   async run({ action, urls, json }, { stdio, getCredentials }) {
-    const isChange = action.kind === 'begin' || action.kind === 'cancel'
+    const isChange = action.kind !== 'show' && action.kind !== 'propose'
     const terminal = new Terminal(!json ? stdio.stdout : isChange ? stdio.stderr : { write: () => {} })
     process.once('SIGINT', () => {
       terminal.end()
@@ -71,7 +82,7 @@ export const scaleCommand = defineCommand({
       const plan = await scaleCluster(
         await findResponsiveNode(urls),
         action,
-        Object.assign(terminal, await getCredentials())
+        Object.assign(terminal, await getCredentials(), { confirm: createPrompt(stdio) })
       )
       return json ? jsonText(plan) : EXIT.done
     } finally {
@@ -80,6 +91,19 @@ export const scaleCommand = defineCommand({
   }
 })
 
+/** Returns a function that prompts for yes or no on stderr, or undefined if stdin is not a terminal. */
+function createPrompt({ stdin, stderr }: Stdio): ScaleIo['confirm'] {
+  if (stdin.isTTY !== true) return undefined
+  return async (question) => {
+    stderr.write(`${question} [y/N] `)
+    for await (const line of createInterface({ input: stdin })) {
+      stdin.pause() // or else the process would not exit
+      return /^y(es)?$/i.test(line.trim())
+    }
+    return false
+  }
+}
+
 function readAction(args: ArgumentReader): ScaleAction {
   const [first = ''] = args.words
   // Treats a numeric argument as a partition count, unless it has four dot-separated parts like an IPv4 address.
@@ -87,12 +111,14 @@ function readAction(args: ArgumentReader): ScaleAction {
     const wrong = validatePartitionCount(Number(first))
     if (wrong !== undefined)
       args.reject(first, `the number of partitions ${wrong}; a port alone is written 127.0.0.1:PORT here`)
-    return { kind: args.has('dry-run') ? 'propose' : 'begin', partitions: Number(first) }
+    const partitions = Number(first)
+    if (args.has('dry-run')) return { kind: 'propose', partitions }
+    return { kind: 'begin', partitions, ...(args.has('yes') && { isConfirmed: true }) }
   }
   if (args.has('dry-run')) args.reject('--dry-run', 'needs a number of partitions: gokeydb scale 8 --dry-run')
-  if (first === 'cancel') return { kind: 'cancel' }
-  if (closest(first, ['cancel']) !== undefined)
-    args.reject(first, 'neither a number of partitions nor an address; did you mean "cancel"?')
+  if (first === 'auto' || first === 'cancel') return { kind: first }
+  const meant = closest(first, ['auto', 'cancel'])
+  if (meant !== undefined) args.reject(first, `neither a number of partitions nor an address; did you mean "${meant}"?`)
   return { kind: 'show' }
 }
 
@@ -103,7 +129,7 @@ function readAction(args: ArgumentReader): ScaleAction {
  * @throws {Error} if the request was rejected, the plan was cancelled, or no node responds; the message says why
  */
 export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo): Promise<Plan> {
-  const command = action.kind === 'show' ? 'scale' : `scale ${action.kind === 'cancel' ? 'cancel' : action.partitions}`
+  const command = action.kind === 'show' ? 'scale' : `scale ${'partitions' in action ? action.partitions : action.kind}`
   const scaling = new ScalePlanRunner(
     new ClusterClient(url, command, action.kind === 'propose' ? ['--dry-run'] : [], io),
     io
@@ -114,7 +140,9 @@ export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo
     case 'propose':
       return await scaling.show(`?partitions=${action.partitions}`)
     case 'begin':
-      return await scaling.begin(action.partitions)
+      return await scaling.begin(action.partitions, action.isConfirmed === true)
+    case 'auto':
+      return await scaling.turnAutoOn()
     case 'cancel':
       return await scaling.cancel()
   }
@@ -132,27 +160,54 @@ class ScalePlanRunner {
   async show(query: string): Promise<Plan> {
     const plan = await this.#plan(query)
     this.#io.say(`${formatHeadline(plan)}${plan.state === 'proposed' ? '; nothing was changed' : ''}`)
+    if (plan.warning) this.#io.say(`warning: ${plan.warning}`)
+    if (plan.auto && plan.state !== 'proposed') this.#io.say(AUTO_TEXT)
     const table = stepsTable(plan)
     if (table !== '') this.#io.say(`\n${table.trimEnd()}`)
     return plan
   }
 
-  async begin(partitions: number): Promise<Plan> {
+  async turnAutoOn(): Promise<Plan> {
+    await this.#change('scale?partitions=auto', ({ auto }) => auto)
+    this.#io.say(`${AUTO_TEXT}; "gokeydb members" says whether a split is due`)
+    return await this.#plan()
+  }
+
+  async begin(partitions: number, isConfirmed: boolean): Promise<Plan> {
     const isRequested = (plan: Plan): boolean => plan.partitions.to === partitions
     const before = await this.#plan()
-    if (before.state === 'running' && isRequested(before)) {
+    const isRunning = before.state === 'running' && isRequested(before)
+    const isReached = !isInProgress(before) && before.partitions.now === partitions
+    if (before.auto && (isRunning || isReached)) {
+      await this.#change(`scale?partitions=${partitions}`, ({ auto }) => !auto)
+      this.#io.say(`the cluster keeps ${countText(partitions, 'partition')}, and no longer splits by itself`)
+      if (isReached) return await this.#plan()
+    }
+    if (isRunning) {
       this.#io.say('this plan is already running')
-    } else if (!isInProgress(before) && before.partitions.now === partitions) {
+    } else if (isReached) {
       this.#io.say(`nothing to do: ${formatHeadline(before)}`)
       return before
     } else {
-      this.#io.say(formatSummary(await this.#plan(`?partitions=${partitions}`)))
-      await this.#change(`scale?partitions=${partitions}`, (plan) => plan.state === 'running' && isRequested(plan))
+      const preview = await this.#plan(`?partitions=${partitions}`)
+      this.#io.say(formatSummary(preview))
+      if (preview.warning) await this.#confirm(preview.warning, isConfirmed)
+      const query = `partitions=${partitions}${isConfirmed || preview.warning ? '&confirm=true' : ''}`
+      await this.#change(`scale?${query}`, (plan) => plan.state === 'running' && isRequested(plan))
     }
     const end = await this.#watch(before, isRequested)
     if (end.state !== 'done' || !isRequested(end)) throw new Error(formatHeadline(end))
     this.#io.say(formatHeadline(end))
     return end
+  }
+
+  /** Says what will stop working. @throws {Error} unless the operator accepts that */
+  async #confirm(warning: string, isConfirmed: boolean): Promise<void> {
+    const { say, confirm } = this.#io
+    say(`warning: ${warning}`)
+    if (isConfirmed) return
+    if (confirm === undefined) throw new Error('nothing was changed; to scale anyway, add --yes')
+    if (!(await confirm('Scale anyway?'))) throw new Error('nothing was changed')
   }
 
   async cancel(): Promise<Plan> {

@@ -106,7 +106,7 @@ function resolveFile(given: Options, file: string, readFile: ReadFile, container
     ok: true,
     layout: {
       names: nodes.map(({ name }) => name),
-      partitions,
+      partitions: partitions === 'auto' ? 1 : partitions, // a default only: the lab uses the cluster's present number
       groups: groups?.map(({ master, slaves }) => [master, ...slaves]),
       replicas
     },

@@ -11,6 +11,7 @@ export interface AdvisedStatus {
   /** How many more node failures the cluster can tolerate; null if not known yet. */
   readonly failureTolerance?: number | null
   readonly clusterVersion?: { readonly current: number; readonly advice?: string | null }
+  readonly partitioning?: { readonly advice?: string | null }
   readonly time?: { readonly warning?: string | null }
   readonly storage?: { readonly freeSpace?: string }
   /**
@@ -42,6 +43,7 @@ export function buildAdvice(
     storage,
     partitions,
     clusterVersion,
+    partitioning,
     time,
     needsInvites = false
   } = status
@@ -82,6 +84,7 @@ export function buildAdvice(
         ]
       : []),
     ...(typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : []),
+    ...(typeof partitioning?.advice === 'string' ? [partitioning.advice] : []),
     ...unreachedAdvice(members),
     ...relayAdvice(members),
     ...(failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0

@@ -125,7 +125,7 @@ export const START_FLAGS = {
   partitions: {
     value: 'COUNT',
     key: 'cluster.nodes',
-    help: `a power of two, for a new cluster (${SETTINGS['cluster.nodes'].default}); with --config, a change scales the cluster`
+    help: `a power of two or auto, for a new cluster (${SETTINGS['cluster.nodes'].default}); with --config, a change scales the cluster`
   },
   'secret-file': {
     value: 'FILE',

@@ -56,6 +56,8 @@ export interface BootstrapSetup {
    */
   readonly configuration: string
   readonly partitionCount: number
+  /** As in `BootstrapPlan`. */
+  readonly hasAutoPartitions?: boolean
   /**
    * For each partition, positions in `names`, the preferred master first. Undefined if the configuration does not place
    * the replicas.

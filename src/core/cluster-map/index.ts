@@ -16,6 +16,7 @@ export {
   type ExpectingInput,
   type OwnStatus
 } from './bootstrap-types.js'
+export { autoPartitionCount, autoSplitTarget, breaksUntaggedTransactions, UNTAGGED_WARNING } from './auto-partitions.js'
 export { ownStatus } from './bootstrap-expected.js'
 export { describeBootstrap } from './bootstrap-report.js'
 export { startBootstrap, stepBootstrap } from './bootstrap.js'
@@ -39,8 +40,15 @@ export { createInitialMap, type BootstrapPlan } from './map.js'
 export { applyMapCommand, isSystemVoter, placedByFileText } from './map-commands.js'
 export type { MapOutcome } from './map-step.js'
 export { stayingMembers, zonesOf } from './member-steps.js'
-export { desiredShapeOf, goalOf, isInConfiguredGroup, runningPlan } from './plan-commands.js'
-export { decideOnFile, recordScale } from './setting-decisions.js'
+export {
+  AUTO_NEEDS_VERSION_TEXT,
+  desiredShapeOf,
+  goalOf,
+  isInConfiguredGroup,
+  partitionCountFor,
+  runningPlan
+} from './plan-commands.js'
+export { decideOnFile, decideOnStart, recordScale } from './setting-decisions.js'
 export {
   describeRequest,
   describeSource,

@@ -20,6 +20,7 @@ import {
   type MapMember,
   type MapPartition
 } from '../../../protocols/cluster/index.js'
+import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
 
 /** Input for a new cluster's first map. */
 export interface BootstrapPlan {
@@ -36,6 +37,8 @@ export interface BootstrapPlan {
   readonly zones?: ReadonlyMap<NodeName, GivenZones | undefined>
   /** The number of partitions, a power of two. */
   readonly partitionCount: number
+  /** Whether the number of partitions is `auto`, so that `partitionCount` is only the initial one. */
+  readonly hasAutoPartitions?: boolean
   /**
    * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes
    * them). Undefined if the configuration file does not say where replicas go. The bootstrap member then has the only
@@ -98,7 +101,10 @@ export function createInitialMap(plan: BootstrapPlan): ClusterMap {
     partitionIdMax: toPartitionId(partitionCount - 1),
     initialPartitionCount: partitionCount,
     plan: undefined,
-    ...(clusterVersion > 1 ? { clusterVersion } : {})
+    ...(clusterVersion > 1 ? { clusterVersion } : {}),
+    ...(plan.hasAutoPartitions === true && clusterVersion >= CLUSTER_VERSION_ATOMIC_PARTITIONS
+      ? { hasAutoPartitions: true }
+      : {})
   }
   const error = validateClusterMap(map)
   assert(error === undefined, `the first map would be rejected by every other node: ${error}`)

@@ -1,5 +1,5 @@
 import { toEpoch, toMemberId } from '../../base/index.js'
-import type { Epoch, MemberId, NodeName } from '../../base/index.js'
+import type { Epoch, MemberId, NodeName, PartitionSetting } from '../../base/index.js'
 import { validateClusterMap, PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type {
   ClusterMap,
@@ -9,8 +9,10 @@ import type {
   MapMember,
   ScalePlan
 } from '../../../protocols/cluster/index.js'
+import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
+import { breaksUntaggedTransactions, UNTAGGED_WARNING } from './auto-partitions.js'
 import { isSameList } from './group-roles.js'
-import { memberByName } from './lookup.js'
+import { clusterVersionOf, memberByName } from './lookup.js'
 import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
@@ -41,12 +43,48 @@ const isSameShape = (a: ClusterShape, b: ClusterShape): boolean =>
   a.groups.length === b.groups.length &&
   a.groups.every((group, position) => isSameList(group, b.groups[position] ?? []))
 
+type Scale = MapCommand & { readonly kind: 'scale' }
+
+/** The number of partitions that a setting leads to at once. `auto` keeps the number that the cluster has. */
+export const partitionCountFor = (map: ClusterMap, setting: PartitionSetting): number =>
+  setting === 'auto' ? desiredShapeOf(map).partitionCount : setting
+
 /**
- * Starts a plan (a change of the number of partitions). Changes nothing if the same plan is already running or has been
- * completed.
+ * Starts a plan (a change of the number of partitions) if one is needed, and turns `auto` on or off. Changes nothing if
+ * the same plan is already running or has been completed.
  */
-export function applyScale(map: ClusterMap, command: MapCommand & { readonly kind: 'scale' }): MapStep {
-  const { partitionCount, placement } = command
+export function applyScale(map: ClusterMap, command: Scale): MapStep {
+  const { partitionCount, placement, isAutomatic } = command
+  if (isAutomatic === true) {
+    const isSplit = partitionCountFor(map, partitionCount) >= map.partitions.length && placement === undefined
+    return map.hasAutoPartitions === true && isSplit
+      ? beginPlan(map, command)
+      : reject(map, 'outdated', 'an automatic plan only splits, and only while the number of partitions is "auto"')
+  }
+  if (partitionCount === 'auto' && clusterVersionOf(map) < CLUSTER_VERSION_ATOMIC_PARTITIONS)
+    return reject(map, 'version', AUTO_NEEDS_VERSION_TEXT)
+  if (partitionCount === 'auto' && (placement ?? map).replicaCount === PLACED_BY_FILE)
+    return reject(
+      map,
+      'placement_impossible',
+      'master_slaves places the replicas, so the number of partitions is fixed'
+    )
+  const step = beginPlan(map, command)
+  const isAuto = partitionCount === 'auto'
+  if (typeof step.outcome === 'object' || isAuto === (map.hasAutoPartitions === true)) return step
+  return changed(withAuto({ ...step.map, epoch: map.epoch }, isAuto), {})
+}
+
+/** Why `auto` is rejected while a member may run an older release. */
+export const AUTO_NEEDS_VERSION_TEXT = `"auto" needs cluster version ${CLUSTER_VERSION_ATOMIC_PARTITIONS}; "gokeydb members" shows which members hold it back`
+
+function withAuto({ hasAutoPartitions: _old, ...map }: ClusterMap, isAuto: boolean): ClusterMap {
+  return isAuto ? { ...map, hasAutoPartitions: true } : map
+}
+
+function beginPlan(map: ClusterMap, command: Scale): MapStep {
+  const { placement } = command
+  const partitionCount = partitionCountFor(map, command.partitionCount)
   const running = runningPlan(map)
   const { members, memberIdMax } = withNames(map, placement?.names ?? [])
   // Start from the shape that the last plan leads to, not from where the replicas are now. The two can differ: a member
@@ -65,8 +103,14 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
   }
   if (isSameShape(from, shape))
     return members.length === map.members.length ? unchanged(map) : changed(map, { members, memberIdMax })
-  if (command.isAutomatic === true && map.partitions.length === 1 && map.hasUntaggedTransactions === true)
-    return reject(map, 'outdated', 'the cluster does not split by itself once untagged transactions have been used')
+  // Checked here, at apply, because `record-untagged` may have been committed after this command was proposed. Automatic
+  // plans are never confirmed.
+  if (breaksUntaggedTransactions(map, partitionCount) && command.isConfirmed !== true)
+    return reject(
+      map,
+      'outdated',
+      `${UNTAGGED_WARNING}; to scale anyway, run "gokeydb scale ${partitionCount} --yes", or add confirm=true to the request`
+    )
   const replicaCount = shape.replicaCount
   const holders = members.filter(({ leaving }) => !leaving).length
   if (replicaCount > holders && replicaCount !== map.replicaCount)
@@ -82,7 +126,8 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
     to: shape,
     stepCount: command.stepCount,
     sizeBytes: command.sizeBytes,
-    reason: ''
+    reason: '',
+    ...(command.isAutomatic === true ? { isAutomatic: true } : {})
   }
   const step = changed(map, { members, memberIdMax, replicaCount, plan })
   const error = validateClusterMap(step.map)
@@ -136,9 +181,15 @@ export function applyCancel(
     return map.plan?.state === 'cancelled' ? unchanged(map) : reject(map, 'outdated', 'no such plan runs')
   }
   if (plan.state === 'cancelling') return unchanged(map)
-  return changed(map, {
-    replicaCount: plan.from.replicaCount,
-    plan: { ...plan, state: 'cancelling', reason, ...(byOperator === true ? { cancelledByOperator: true } : {}) }
+  // A merge that has reached one partition is not reverted under untagged transactions: nobody has confirmed that split.
+  const from = breaksUntaggedTransactions(map, plan.from.partitionCount)
+    ? { ...plan.from, partitionCount: 1 }
+    : plan.from
+  // `auto` ends with a cancelled automatic plan, which would otherwise begin again at once.
+  const keepsAuto = map.hasAutoPartitions === true && plan.isAutomatic !== true && from.replicaCount !== PLACED_BY_FILE
+  return changed(withAuto(map, keepsAuto), {
+    replicaCount: from.replicaCount,
+    plan: { ...plan, from, state: 'cancelling', reason, ...(byOperator === true ? { cancelledByOperator: true } : {}) }
   })
 }
 

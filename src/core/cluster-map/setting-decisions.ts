@@ -1,5 +1,5 @@
 import type { NodeName } from '../../base/index.js'
-import { SETTING_NAME_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import { PLACED_BY_FILE, SETTING_NAME_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type {
   ClusterMap,
   FileSettings,
@@ -10,6 +10,7 @@ import type {
 } from '../../../protocols/cluster/index.js'
 import { memberByName } from './lookup.js'
 import { applyMapCommand } from './map-commands.js'
+import { desiredShapeOf } from './plan-commands.js'
 import {
   editTo,
   fileShapeOf,
@@ -89,10 +90,13 @@ export function decideOnFile(
   })
   if (due.size === 0) return decision(undefined, '')
   const isCompleted = !due.has('placement') && completesInitialGroups(map, requests, file)
+  const placement = due.has('placement') || isCompleted ? file.placement : undefined
+  // Explicit groups of nodes need a fixed number of partitions, so they end `auto`.
+  const kept = (placement?.replicaCount === PLACED_BY_FILE ? desiredShapeOf(map) : namedShapeOf(map)).partitionCount
   const command: Scale = {
     kind: 'scale',
-    partitionCount: due.has('partitions') ? file.partitionCount : namedShapeOf(map).partitionCount,
-    placement: due.has('placement') || isCompleted ? file.placement : undefined,
+    partitionCount: due.has('partitions') ? file.partitionCount : kept,
+    placement,
     stepCount: 0,
     sizeBytes: 0
   }
@@ -103,6 +107,28 @@ export function decideOnFile(
   const initialRequest = isCompleted ? followedRequest(requests, 'placement') : undefined
   if (initialRequest !== undefined) update(initialRequest, { value: values.placement })
   return decision(command, '')
+}
+
+/**
+ * Decides on the number of partitions with which a node was started. It replaces `auto` only while that is merely the
+ * default. Otherwise a restart with a forgotten flag would undo `gokeydb scale auto`, and might merge all partitions.
+ * @param blocker as in `decideOnFile`
+ */
+export function decideOnStart(
+  map: ClusterMap,
+  node: NodeName,
+  partitionCount: number,
+  blocker: string | undefined
+): FileDecision {
+  const source = followedRequest(requestsOf(map), 'partitions')?.source
+  if (map.hasAutoPartitions !== true || source === 'command' || source === 'file')
+    return { requests: undefined, command: undefined, rejection: '' }
+  const command: Scale = { kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 }
+  const { outcome } = applyMapCommand(map, command)
+  const rejection = typeof outcome === 'object' ? outcome.reason : blocker
+  return rejection === undefined
+    ? { requests: recordScale(map, node, command, command, 'start'), command, rejection: '' }
+    : { requests: undefined, command: undefined, rejection }
 }
 
 /**
@@ -175,13 +201,13 @@ export function recordScale(
   map: ClusterMap,
   node: NodeName | undefined,
   requested: Scale,
-  complete: MapCommand
+  complete: MapCommand,
+  source: SettingRequest['source'] = requested.placement === undefined ? 'command' : 'file'
 ): Requests | undefined {
   const known = requestsOf(map)
   const after = applyMapCommand(map, complete).map
   const values = valuesOf(namedShapeOf(after))
   const { placement } = requested
-  const source = placement === undefined ? 'command' : 'file'
   let requests = known
   for (const setting of SETTING_NAMES) {
     if (setting !== 'partitions' && placement === undefined) continue

@@ -1,5 +1,5 @@
 import { toEpoch } from '../../base/index.js'
-import type { NodeName } from '../../base/index.js'
+import type { NodeName, PartitionSetting } from '../../base/index.js'
 import {
   PLACED_BY_FILE,
   SETTING_REQUEST_COUNT_MAX,
@@ -32,7 +32,7 @@ export type SettingValues = Readonly<Record<SettingName, string>>
  * chooses the nodes itself, `replicaCount` of them for each partition.
  */
 export interface NamedShape {
-  readonly partitionCount: number
+  readonly partitionCount: PartitionSetting
   readonly replicaCount: number
   readonly groups: ReadonlyArray<readonly string[]>
 }
@@ -77,12 +77,13 @@ export function valuesOf(shape: NamedShape): SettingValues {
  */
 export const namedShapeOf = (map: ClusterMap, shape: ClusterShape = desiredShapeOf(map)): NamedShape => ({
   ...shape,
+  ...(map.hasAutoPartitions === true ? { partitionCount: 'auto' } : {}),
   groups: shape.groups.map((group) => group.map((id) => memberById(map, id)?.name ?? `member ${id}`))
 })
 
 /** The partition count and replica placement that a configuration file specifies. */
 export const fileShapeOf = (
-  partitionCount: number,
+  partitionCount: PartitionSetting,
   { replicaCount, names, groups }: ConfiguredPlacement
 ): NamedShape => ({
   partitionCount,
@@ -136,8 +137,8 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
   let requests = withCancellation(map)
   for (const setting of SETTING_NAMES) {
     if (followedRequest(requests, setting)?.value === values[setting]) continue
-    const source = map.plan === undefined ? 'bootstrap' : 'unknown'
-    const epoch = map.plan?.epoch ?? toEpoch(1)
+    const source = unrecordedSource(map, setting)
+    const epoch = source === 'bootstrap' ? toEpoch(1) : (map.plan?.epoch ?? toEpoch(1))
     requests = withRequest(requests, {
       setting,
       value: values[setting],
@@ -150,6 +151,13 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
     })
   }
   return requests
+}
+
+/** Where the value of a setting came from if no request for it is recorded. Automatic plans record none. */
+function unrecordedSource({ plan }: ClusterMap, setting: SettingName): SettingRequest['source'] {
+  if (plan === undefined) return 'bootstrap'
+  if (plan.isAutomatic !== true) return 'unknown'
+  return setting === 'partitions' && plan.cancelledByOperator === true ? 'command' : 'bootstrap'
 }
 
 /**
@@ -197,6 +205,8 @@ export function describeSource({ source, node }: SettingRequest): string {
       return `the file of ${node ?? 'a node'}`
     case 'command':
       return `the command "gokeydb scale"${node === undefined ? '' : ` through ${node}`}`
+    case 'start':
+      return `the start of ${node ?? 'a node'}`
     case 'unknown':
       return 'a change that was not recorded'
   }

@@ -1,5 +1,5 @@
-import type { NodeName } from '../../base/index.js'
-import { placementOf, zonesOf } from '../../core/cluster-map/index.js'
+import type { NodeName, PartitionSetting } from '../../base/index.js'
+import { autoPartitionCount, placementOf, zonesOf } from '../../core/cluster-map/index.js'
 import type { BootstrapRole, BootstrapSetup } from '../../core/cluster-map/index.js'
 import { balance, placeGroups } from '../../core/placement/index.js'
 import type { FileSettings } from '../../../protocols/cluster/index.js'
@@ -14,6 +14,15 @@ export function configuredSettings(origin: NodeOptions['origin']): Omit<FileSett
     placement: placementOf(origin.replicas, origin.groups?.map(({ master, slaves }) => [master, ...slaves]) ?? [])
   }
 }
+
+/** The partitions of a new cluster that is to have `memberCount` members. */
+const initialPartitions = (
+  { partitions, replicas }: { readonly partitions: PartitionSetting; readonly replicas: number },
+  memberCount: number
+): Pick<BootstrapSetup, 'partitionCount' | 'hasAutoPartitions'> =>
+  partitions === 'auto'
+    ? { partitionCount: autoPartitionCount(memberCount, replicas), hasAutoPartitions: true }
+    : { partitionCount: partitions }
 
 /** How this node was started, in the form needed for bootstrapping a cluster. */
 export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
@@ -33,7 +42,7 @@ export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
         role: 'lone',
         names: [name],
         configuration: '',
-        partitionCount: origin.partitions,
+        ...initialPartitions(origin, 1),
         replicaSets: undefined,
         replicaCount: origin.replicas
       }
@@ -49,19 +58,20 @@ export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
       }
     case 'expecting': {
       const { count, partitions, replicas } = origin
+      const initial = initialPartitions(origin, count)
       return {
         ...own,
         role: 'expecting',
         names: [name],
         configuration: `--expect ${count}, ${partitions} partitions, ${replicas} replicas and the cluster name ${clusterName}`,
-        partitionCount: partitions,
+        ...initial,
         replicaSets: undefined,
         replicaCount: replicas,
         expected: {
           count,
           place: (members) =>
             balance({
-              partitions: Array.from({ length: partitions }, () => []),
+              partitions: Array.from({ length: initial.partitionCount }, () => []),
               members: [...members.keys()],
               replicaCount: replicas,
               zoneOf: (position) => members[position]?.zones?.zone
@@ -73,11 +83,12 @@ export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
       const names = origin.peers.map((named) => named.name)
       const role: BootstrapRole = options.join.length > 0 ? 'joiner' : names[0] === name ? 'first-listed' : 'named'
       const positionOf = (member: NodeName): number => names.indexOf(member)
+      const initial = initialPartitions(origin, names.length)
       const replicaSets =
         origin.groups === undefined
           ? undefined
           : placeGroups(
-              origin.partitions,
+              initial.partitionCount,
               origin.groups.map(({ master, slaves }) => ({
                 master: positionOf(master),
                 slaves: slaves.map(positionOf)
@@ -88,7 +99,7 @@ export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
         role,
         names,
         configuration: origin.configuration,
-        partitionCount: origin.partitions,
+        ...initial,
         replicaSets,
         replicaCount: origin.replicas
       }

@@ -182,7 +182,13 @@ export class CoordinatorService implements ChangeReview {
     if (map === undefined || plan === undefined) return undefined
     const view = this.#toleranceView(map, nowMs)
     const neededZones = zoneTolerance(view, () => 'all').flatMap(({ name, mayFail }) => (mayFail === true ? [] : name))
-    return { plan, tolerance: failureTolerance(view) ?? 0, ...(neededZones.length === 0 ? {} : { neededZones }) }
+    const splitInMs = this.#coordinator.autoSplits.splitInMs(map, nowMs)
+    return {
+      plan,
+      tolerance: failureTolerance(view) ?? 0,
+      ...(neededZones.length === 0 ? {} : { neededZones }),
+      ...(splitInMs === undefined ? {} : { splitInMs })
+    }
   }
 
   /** The failure tolerance is computed from the reports that the partitions' leaders send to the coordinator. */

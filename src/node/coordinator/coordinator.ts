@@ -1,10 +1,11 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
-import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
+import type { Epoch, MemberId, PartitionId, PartitionSetting } from '../../base/index.js'
 import {
   hasSameReplicas,
   isInConfiguredGroup,
   isSystemVoter,
   memberById,
+  partitionCountFor,
   preferredZoneOf,
   rolesOf,
   runningPlan,
@@ -17,6 +18,7 @@ import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '..
 import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../protocols/cluster/index.js'
 import { AvailabilityTracker } from '../peers/availability-tracker.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
+import { AutoSplitPlanner } from './auto-split-planner.js'
 import { BrokenLinkTracker } from './broken-link-tracker.js'
 import { MapChangeValidator } from './map-change-validator.js'
 import { ReplicaPlacer } from './replica-placer.js'
@@ -83,6 +85,7 @@ export class Coordinator {
   /** Checks whether a change of the cluster, such as removing a member, is safe now, and says why not. */
   readonly validator: MapChangeValidator
   readonly replacements: ReplacementPolicy
+  readonly autoSplits: AutoSplitPlanner
   readonly #node: ClusterContext
   readonly #replaceAfterMs: number
   readonly #reports: MasterReportStore
@@ -118,7 +121,7 @@ export class Coordinator {
   readonly #presentSinceMs = new Map<MemberId, number>()
 
   constructor(node: ClusterContext) {
-    const { replaceAfterMs, planStallMsMax, smallPartitionBytes } = node.options.tuning
+    const { replaceAfterMs, planStallMsMax, smallPartitionBytes, splitAfterMs } = node.options.tuning
     this.#node = node
     this.#reports = new MasterReportStore(smallPartitionBytes)
     this.#replaceAfterMs = replaceAfterMs
@@ -131,6 +134,7 @@ export class Coordinator {
     this.#fullDisks = new FullDiskTracker(replaceAfterMs)
     this.validator = new MapChangeValidator(this.#reports, this.#availability, this.#unusable, this.#fullDisks)
     this.replacements = new ReplacementPolicy(node.health, this.#availability, this.#reports, replaceAfterMs)
+    this.autoSplits = new AutoSplitPlanner(node.health, this.#availability, this.#reports, splitAfterMs)
     this.#placer = new ReplicaPlacer({
       reports: this.#reports,
       availability: this.#availability,
@@ -213,6 +217,7 @@ export class Coordinator {
       // Test the size first, because `clear` allocates a new hash table each time, and this runs in every iteration of
       // the main loop.
       if (this.#undesiredSince.size > 0) this.#undesiredSince.clear()
+      this.autoSplits.reset()
       this.#trackAbsences(nowMs)
       return
     }
@@ -275,6 +280,7 @@ export class Coordinator {
     this.#links.tick(nowMs)
     this.#unusable.tick(nowMs)
     this.#trackPresence(nowMs)
+    this.autoSplits.update(map, nowMs)
     const candidates = this.#placer.candidates(map, nowMs)
     const plan = runningPlan(map)
     const commands: MapCommand[] = []
@@ -300,7 +306,16 @@ export class Coordinator {
       if (!member.leaving || this.#isDesired(map, member.id)) this.#undesiredSince.delete(member.id)
       else if (this.#isEmpty(map, member.id, nowMs)) commands.push({ kind: 'remove', member: member.id })
     }
-    return commands
+    return commands.length === 0 && plan === undefined ? this.#beginAutoSplit(map, nowMs) : commands
+  }
+
+  /** The command that begins an automatic plan, if one is due. */
+  #beginAutoSplit(map: ClusterMap, nowMs: number): MapCommand[] {
+    const partitionCount = this.autoSplits.dueCount(map, nowMs)
+    if (partitionCount === undefined || this.validator.validateScale(map) !== undefined) return []
+    this.#node.log.info('the cluster has grown, and splits into more partitions', { partitions: partitionCount })
+    const estimate = this.estimate(map, partitionCount, nowMs)
+    return [{ kind: 'scale', partitionCount, placement: undefined, ...estimate, isAutomatic: true }]
   }
 
   /**
@@ -469,9 +484,9 @@ export class Coordinator {
   plan(partitionCount: number | undefined, nowMs: number): PlanView | undefined {
     const map = this.#node.replicas.coordinatorMap
     if (map === undefined) return undefined
-    return partitionCount === undefined
-      ? this.#scaling.view(map, nowMs)
-      : this.#scaling.preview(map, partitionCount, nowMs)
+    const view =
+      partitionCount === undefined ? this.#scaling.view(map, nowMs) : this.#scaling.preview(map, partitionCount, nowMs)
+    return map.hasAutoPartitions === true ? { ...view, hasAutoPartitions: true } : view
   }
 
   /**
@@ -544,9 +559,9 @@ export class Coordinator {
   /** Estimates the number of steps, and the bytes to move, for scaling the cluster to `partitionCount` partitions. */
   estimate(
     map: ClusterMap,
-    partitionCount: number,
+    setting: PartitionSetting,
     nowMs: number
   ): { readonly stepCount: number; readonly sizeBytes: number } {
-    return this.#scaling.estimate(map, partitionCount, nowMs)
+    return this.#scaling.estimate(map, partitionCountFor(map, setting), nowMs)
   }
 }

@@ -44,7 +44,7 @@ export function editOutcome(
     return { outcome: 'accepted', detail: `the cluster already has ${kept}`, isWarning: false }
   const again =
     setting === 'partitions'
-      ? `to get the file's value, run "gokeydb scale ${value.replace(/\D/g, '')} HOST:PORT"`
+      ? `to get the file's value, run "gokeydb scale ${value.replace('nodes: ', '')} HOST:PORT"`
       : "to get the file's value, put the cluster's value into the file and restart this node, then repeat the edit and restart it again"
   return {
     outcome: 'dropped',

@@ -18,11 +18,13 @@ import { Coordinator } from './coordinator.js'
 import { LeaveCanceller } from './leave-canceller.js'
 import { ClusterVersionRaiser } from './cluster-version-raiser.js'
 import { ZoneUpdater } from './zone-updater.js'
+import { PendingSplitPoller } from './pending-split-poller.js'
 import { PlacementReporter } from './placement-reporter.js'
 import { PlacementReconciler } from './reconciler.js'
 import { QuorumRecovery } from './recovery.js'
 import { ReplicaRemovalGuard } from './replica-removal-guard.js'
 import { SettingsService } from './settings-service.js'
+import { StartCountProposer } from './start-count-proposer.js'
 import type { NeededZones } from './tolerance.js'
 import { UntaggedTransactionGate } from './untagged-transaction-gate.js'
 
@@ -43,6 +45,7 @@ export class Rebalancer {
   /** Queries the coordinator about the cluster's settings. */
   readonly settings: CoordinatorRpc<'settings'>
   readonly untagged: UntaggedTransactionGate
+  readonly pendingSplit: PendingSplitPoller
   readonly #settingsService: SettingsService
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
@@ -54,6 +57,7 @@ export class Rebalancer {
   readonly #joinPoller: JoinReadinessPoller
   readonly #tolerance: FailureToleranceCache
   readonly #file: ConfigEditProposer
+  readonly #startCount: StartCountProposer
   readonly #zoneUpdater: ZoneUpdater
   /**
    * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may
@@ -115,6 +119,8 @@ export class Rebalancer {
     this.#joinPoller = new JoinReadinessPoller(cluster, replicas, this.#plans)
     this.#tolerance = new FailureToleranceCache(this.#plans)
     this.#file = new ConfigEditProposer(node, this.settings)
+    this.#startCount = new StartCountProposer(node, this.settings)
+    this.pendingSplit = new PendingSplitPoller(node, this.#plans)
     this.#zoneUpdater = new ZoneUpdater(node, this.#changes)
     this.untagged = new UntaggedTransactionGate(node, this.#changes)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
@@ -183,6 +189,8 @@ export class Rebalancer {
       this.#joinPoller.nextDeadlineMs,
       this.#tolerance.nextDeadlineMs,
       this.#file.nextDeadlineMs,
+      this.#startCount.nextDeadlineMs,
+      this.pendingSplit.nextDeadlineMs,
       this.#zoneUpdater.nextDeadlineMs,
       this.untagged.nextDeadlineMs,
       this.#settingsService.nextDeadlineMs,
@@ -208,6 +216,8 @@ export class Rebalancer {
     this.#leaveCanceller.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#file.tick(nowMs)
+    this.#startCount.tick(nowMs)
+    this.pendingSplit.tick(nowMs)
     this.#zoneUpdater.tick(map, nowMs)
     this.untagged.tick(nowMs)
     this.#joinPoller.tick(nowMs)

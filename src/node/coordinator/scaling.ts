@@ -1,6 +1,7 @@
 import { Backoff, BUCKET_COUNT, exponentialDelays, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
 import {
+  breaksUntaggedTransactions,
   bucketCountOf,
   desiredShapeOf,
   goalOf,
@@ -184,7 +185,7 @@ export class ScalePlanExecutor {
       commands = this.#merge(map, plan, goal, progress, nowMs)
     else commands = this.#move(map, plan, goal, progress, nowMs)
     if (progress.waitingFor === '') progress.waitingFor = this.#nextStep(map)
-    if (plan.state === 'running' && nowMs - progress.advancedMs >= this.#stallMsMax) {
+    if (mayTimeOut(plan) && nowMs - progress.advancedMs >= this.#stallMsMax) {
       return [
         ...commands.filter(({ kind }) => kind === 'commit-merge' || kind === 'merged'),
         { kind: 'cancel', epoch: plan.epoch, reason: `it waited too long: ${progress.waitingFor}` }
@@ -544,9 +545,10 @@ export class ScalePlanExecutor {
     nowMs: number
   ): readonly MapCommand[] {
     const unsettled = this.#unsettled(map).filter((partition) => !this.#mayStayUnsettled(map, plan, partition, nowMs))
+    // An automatic plan ends with its splits. The coordinator balances afterwards, so a stalled move holds up no plan.
     const commands =
       goal.replicaCount !== PLACED_BY_FILE
-        ? this.#placeReplicas(map, plan, 'balance', nowMs)
+        ? this.#placeReplicas(map, plan, plan.isAutomatic === true ? 'repair' : 'balance', nowMs)
         : this.#placeGroups(map, plan, unsettled, { progress, nowMs })
     if (commands.length > 0) return commands
     if (unsettled.length > 0) progress.waitingFor = this.#whyUnsettled(map, unsettled)
@@ -705,7 +707,8 @@ export class ScalePlanExecutor {
       stepsTotal: steps.length,
       bytesTotal: bytesOf(steps),
       left: steps.slice(0, PLAN_STEP_COUNT_MAX),
-      stages: stagesOf(now, partitionCount, steps, undefined)
+      stages: stagesOf(now, partitionCount, steps, undefined),
+      ...(breaksUntaggedTransactions(map, partitionCount) ? { needsConfirmation: true } : {})
     }
   }
 
@@ -752,10 +755,9 @@ export class ScalePlanExecutor {
         progress === undefined
           ? undefined
           : {
-              deadlineMs:
-                plan.state === 'running'
-                  ? Math.max(0, Math.round(progress.advancedMs + this.#stallMsMax - nowMs))
-                  : undefined,
+              deadlineMs: mayTimeOut(plan)
+                ? Math.max(0, Math.round(progress.advancedMs + this.#stallMsMax - nowMs))
+                : undefined,
               retries: progress.retries
             }
       ),
@@ -763,6 +765,9 @@ export class ScalePlanExecutor {
     }
   }
 }
+
+/** Whether a plan is cancelled if it stalls. An automatic plan is not, because reverting it would merge partitions. */
+const mayTimeOut = (plan: ScalePlan): boolean => plan.state === 'running' && plan.isAutomatic !== true
 
 /** The stages of a plan in order: partitions are split or merged until their number is right, then replicas move. */
 function stagesOf(

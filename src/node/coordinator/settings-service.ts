@@ -2,6 +2,7 @@ import { toEpoch } from '../../base/index.js'
 import type { Logger, PeerId } from '../../base/index.js'
 import {
   decideOnFile,
+  decideOnStart,
   describeRequest,
   followedRequest,
   memberByPeer,
@@ -64,12 +65,13 @@ export class SettingsService {
 
   /**
    * Handles a node's `settings` request to the coordinator, and responds with the cluster-wide settings. If the request
-   * contains the node's configuration file, first decides whether edits of that file change the settings.
+   * contains the node's configuration file, or the number of partitions that the node was started with, first decides
+   * whether that changes the settings.
    * @param from the requesting node, or undefined if it is this one
    * @param callback is called at most once. It is not called if this node cannot respond now
    */
   consider(
-    { file }: RpcRequest<'settings'>,
+    { file, startPartitionCount }: RpcRequest<'settings'>,
     from: PeerId | undefined,
     callback: (response: SettingsResponse) => void,
     nowMs: number
@@ -77,15 +79,15 @@ export class SettingsService {
     const { replicas, cluster, options } = this.#node
     const map = replicas.coordinatorMap
     if (map === undefined || replicas.isMapOutdated) return
-    if (file === undefined) return callback(responseOf(map, ''))
+    const requested = file ?? startPartitionCount
+    if (requested === undefined) return callback(responseOf(map, ''))
     const node = from === undefined ? options.name : cluster.map && memberByPeer(cluster.map, from)?.name
     if (node === undefined || replicas.isMapChanging || this.#proposed !== undefined) return
-    const { requests, command, rejection } = decideOnFile(
-      map,
-      node,
-      file,
-      this.#coordinator.validator.validateScale(map)
-    )
+    const blocker = this.#coordinator.validator.validateScale(map)
+    const { requests, command, rejection } =
+      typeof requested === 'number'
+        ? decideOnStart(map, node, requested, blocker)
+        : decideOnFile(map, node, requested, blocker)
     if (requests === undefined) return callback(responseOf(map, rejection))
     const complete =
       command === undefined

@@ -1,3 +1,4 @@
+import type { PartitionSetting } from '../../base/index.js'
 import { SETTING_NAMES, valuesOf } from '../../core/cluster-map/index.js'
 import type { SettingValues } from '../../core/cluster-map/index.js'
 import type { NodeRecord } from '../../core/disk-format/index.js'
@@ -9,7 +10,7 @@ const NO_FILE = 'no file'
 
 /** The settings in the stored configuration (`NodeOrigin.configuration`) that can change while a cluster exists. */
 interface Section {
-  readonly nodes: number
+  readonly nodes: PartitionSetting
   readonly replicas: number
   readonly master_slaves: ReadonlyArray<{ readonly master: string; readonly slaves: readonly string[] }> | null
 }

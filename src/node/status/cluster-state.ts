@@ -61,7 +61,12 @@ export class ClusterStateCache {
       replaceAfterMs: options.tuning.replaceAfterMs,
       isPlacedByFile: map.replicaCount === PLACED_BY_FILE,
       preferredZone: preferredZoneOf(map),
-      plan: map.plan && { state: map.plan.state, from: map.plan.from.partitionCount, to: map.plan.to.partitionCount }
+      plan: map.plan && {
+        state: map.plan.state,
+        from: map.plan.from.partitionCount,
+        to: map.plan.to.partitionCount,
+        ...(map.plan.isAutomatic === true ? { automatic: true } : {})
+      }
     }
     return this.#state
   }

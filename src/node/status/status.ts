@@ -3,6 +3,7 @@ import { isClosed, memberById } from '../../core/cluster-map/index.js'
 import type { StatusReport } from '../../ports/index.js'
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { collectCounters } from './counters.js'
+import { partitioningReport } from './partitioning.js'
 import { checkAdmission, readinessReport } from './readiness.js'
 import { failureTolerance, zoneTolerance } from '../coordinator/tolerance.js'
 import { toleranceView } from './reports.js'
@@ -24,6 +25,7 @@ export function statusReport(view: NodeView): StatusReport {
     clusterName: cluster.map?.clusterName ?? options.clusterName,
     epoch: cluster.epoch,
     clusterVersion: cluster.clusterVersions.report,
+    partitioning: partitioningReport(view),
     time: view.time.report(view.nowMs),
     coordinator: coordinatorOf(view),
     generation: view.boot.generation,

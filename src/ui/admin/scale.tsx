@@ -1,13 +1,15 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { Json } from '../../health/index.js'
+import type { Json, Overview } from '../../health/index.js'
 import type { PlanReport, PlanStep } from '../../ports/index.js'
 import { live, requestJson, useAction, useJson, useStore } from '../api/index.js'
+import { withCommands } from '../cluster/health-summary.js'
 import { RunningPlan } from '../cluster/plan.js'
 import {
   Button,
   Card,
   type Column,
+  Confirm,
   Field,
   Notice,
   ErrorNotice,
@@ -42,6 +44,7 @@ export function Scale(): JSX.Element {
   return (
     <Card title="Scale">
       {wasRunning && <LastPlan key={overview?.epoch} />}
+      {overview !== undefined && <AutoSetting overview={overview} />}
       {overview === undefined ? (
         <p class="empty">Reading…</p>
       ) : (
@@ -75,9 +78,45 @@ function LastPlan(): JSX.Element | null {
   )
 }
 
+/** Says whether the cluster splits by itself, and turns that on or off. Neither changes the present partitions. */
+function AutoSetting({ overview: { autoPartitions, partitions } }: { readonly overview: Json<Overview> }): JSX.Element {
+  const { isBusy, error, run } = useAction()
+  const toggle = async (): Promise<void> => {
+    const query = { partitions: autoPartitions ? partitions.length : 'auto' }
+    await requestJson('/v1/cluster/scale', { method: 'POST', query })
+    announce(autoPartitions ? 'The number of partitions is fixed.' : 'The cluster splits by itself as nodes join.')
+  }
+  return (
+    <>
+      <div class="card-head">
+        <p class="muted">
+          {autoPartitions
+            ? 'The cluster splits by itself as nodes join, until you choose a number.'
+            : 'The number of partitions is fixed.'}
+        </p>
+        <Button
+          isBusy={isBusy}
+          onClick={() => {
+            run(toggle)
+          }}
+        >
+          {autoPartitions ? `Keep ${pluralize(partitions.length, 'partition')}` : 'Split automatically'}
+        </Button>
+      </div>
+      {autoPartitions?.advice && (
+        <Notice tone="info">
+          <p>{withCommands(autoPartitions.advice.replace(/^the /, 'The '))}.</p>
+        </Notice>
+      )}
+      <ErrorNotice error={error} />
+    </>
+  )
+}
+
 function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarted: () => void }): JSX.Element {
   const [partitions, setPartitions] = useState(PARTITION_COUNTS.find((count) => count > now) ?? now / 2)
   const [tried, setTried] = useState<Json<PlanReport>>()
+  const [isConfirming, setIsConfirming] = useState(false)
   const { isBusy, error, run } = useAction()
   const dryRun = (event: Event): void => {
     event.preventDefault()
@@ -86,7 +125,8 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
     })
   }
   const start = async (): Promise<void> => {
-    await requestJson('/v1/cluster/scale', { method: 'POST', query: { partitions } })
+    const query = isConfirming ? { partitions, confirm: 'true' } : { partitions }
+    await requestJson('/v1/cluster/scale', { method: 'POST', query })
     announce(`Scaling to ${pluralize(partitions, 'partition')}.`)
     setTried(undefined)
     onStarted()
@@ -127,28 +167,46 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
             kind="primary"
             isBusy={isBusy}
             onClick={() => {
-              run(start)
+              if (proposed.warning) setIsConfirming(true)
+              else run(start)
             }}
           >
             Scale to {pluralize(partitions, 'partition')}
           </Button>
         </div>
       )}
+      {isConfirming && (
+        <Confirm
+          title="Stop transactions without a hash tag?"
+          action={`Scale to ${pluralize(partitions, 'partition')}`}
+          onConfirm={start}
+          onClose={() => {
+            setIsConfirming(false)
+          }}
+        >
+          <p class="sentence">{proposed?.warning}.</p>
+        </Confirm>
+      )}
     </>
   )
 }
 
-function Summary({ plan: { steps, bytes, left, waitingFor } }: { readonly plan: Json<PlanReport> }): JSX.Element {
+function Summary({
+  plan: { steps, bytes, left, waitingFor, warning }
+}: {
+  readonly plan: Json<PlanReport>
+}): JSX.Element {
   const kinds = KINDS.map((kind) => [left.filter((step) => step.kind === kind).length, kind] as const).flatMap(
     ([count, kind]) => (count === 0 ? [] : pluralize(count, kind))
   )
   return (
-    <Notice tone={waitingFor === '' ? 'info' : 'warning'}>
+    <Notice tone={waitingFor === '' && !warning ? 'info' : 'warning'}>
       <p>
         It would take <b>{pluralize(steps.total, 'step')}</b> ({kinds.join(', ')}), and transfer{' '}
         <b>{bytes.total === 0 ? 'no data' : `about ${formatBytes(bytes.total)}`}</b>.
       </p>
       {waitingFor !== '' && <p>The plan would have to wait: {waitingFor}.</p>}
+      {warning && <p class="sentence">{warning}.</p>}
     </Notice>
   )
 }

@@ -11,7 +11,7 @@ const HEADLINES = {
 const BAR_COUNT_MAX = 5
 
 /** Splits a health message into plain text and `<code>` elements, one for each quoted `gokeydb` command in it. */
-const withCommands = (text: string): Array<string | JSX.Element> =>
+export const withCommands = (text: string): Array<string | JSX.Element> =>
   text.split(/"(gokeydb [^"]*)"/).map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))
 
 /** Shows the cluster's health, any findings, and what happens next. A stale status is marked as such. */
@@ -32,7 +32,9 @@ export function HealthSummary({
       <div>
         <h2>{isStale ? 'The state of the cluster is not known' : HEADLINES[status]}</h2>
         {isStale && <p class="muted">Last seen: {summary}</p>}
-        {!isStale && findings.length === 0 && <p class="muted sentence">{summary.replace(/^Healthy: /, '')}</p>}
+        {!isStale && findings.length === 0 && (
+          <p class="muted sentence">{withCommands(summary.replace(/^Healthy: /, ''))}</p>
+        )}
         {!isStale && findings.length > 0 && (
           <ul>
             {findings.map(({ what, next }) => (

@@ -31,7 +31,7 @@ const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
 
 /** Shows a scaling plan in progress. Its state comes from the live overview; only its progress is polled. */
 export function RunningPlan({
-  plan: { state, from, to }
+  plan: { state, from, to, automatic }
 }: {
   readonly plan: NonNullable<Json<Overview>['plan']>
 }): JSX.Element {
@@ -77,6 +77,7 @@ export function RunningPlan({
           <p>
             The steps that are done are reverted, until the cluster has {pluralize(from, 'partition')} as before. Keys
             can be read and written all the while.
+            {automatic === true && ' The cluster then no longer splits by itself.'}
           </p>
         </Confirm>
       )}

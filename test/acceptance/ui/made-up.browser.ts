@@ -38,6 +38,8 @@ const ACTIVITY: Json<Activity> = {
 const PLAN: Json<PlanReport> = {
   state: 'running',
   partitions: { from: 4, to: 8, now: 8 },
+  auto: false,
+  warning: '',
   steps: { done: 4, total: 10 },
   bytes: { done: 6 << 20, total: 10 << 20 },
   waitingFor: '',

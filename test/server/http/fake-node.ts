@@ -1,4 +1,4 @@
-import { type KvErrorDetail, toPartitionId, toRevision } from '../../../src/base/index.js'
+import { type KvErrorDetail, type PartitionSetting, toPartitionId, toRevision } from '../../../src/base/index.js'
 import type {
   ActivityCallback,
   ActivityReport,
@@ -42,7 +42,7 @@ export type FakeCall =
   | { readonly kind: 'delete'; readonly key: string; readonly timeoutMs: number }
   | { readonly kind: 'leave' | 'stay'; readonly key: string; readonly timeoutMs: number }
   | { readonly kind: 'plan'; readonly partitions: number | undefined; readonly timeoutMs: number }
-  | { readonly kind: 'scale'; readonly partitions: number; readonly timeoutMs: number }
+  | { readonly kind: 'scale'; readonly partitions: PartitionSetting; readonly timeoutMs: number }
   | { readonly kind: 'cancel'; readonly timeoutMs: number }
   | { readonly kind: 'recover'; readonly lost: readonly string[]; readonly timeoutMs: number }
   | { readonly kind: 'watch'; readonly after: number; readonly timeoutMs: number }
@@ -128,6 +128,8 @@ export class FakeNode implements NodeApi {
   plan_: PlanReport = {
     state: 'running',
     partitions: { from: 4, to: 8, now: 8 },
+    auto: false,
+    warning: '',
     stages: [
       { kind: 'split', state: 'done', deadlineMs: undefined, retries: 0 },
       { kind: 'move', state: 'running', deadlineMs: 600_000, retries: 1 }
@@ -145,7 +147,7 @@ export class FakeNode implements NodeApi {
     else callback({ kind: 'plan', plan: this.plan_ })
   }
 
-  scale(partitions: number, { timeoutMs }: { readonly timeoutMs: number }, callback: ChangeCallback): void {
+  scale(partitions: PartitionSetting, { timeoutMs }: { readonly timeoutMs: number }, callback: ChangeCallback): void {
     this.calls.push({ kind: 'scale', partitions, timeoutMs })
     callback(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
@@ -266,6 +268,7 @@ export class FakeNode implements NodeApi {
       clusterName: 'test',
       epoch: 1,
       time: { estimateMs: 1, source: 'own', clocks: 1, ownClockAheadMs: 0, warning: undefined },
+      partitioning: { auto: false, untaggedTransactions: false, pendingSplit: undefined, advice: undefined },
       clusterVersion: { current: 2, known: 2, heldBackBy: [], advice: undefined },
       coordinator: 'node1',
       generation: 1,

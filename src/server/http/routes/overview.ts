@@ -47,6 +47,12 @@ const overviewSchema = s.namedObject('Overview', {
   failureTolerance: s.nullable(s.integer('How many more nodes can fail.')),
   zones,
   preferredZone: s.optional(s.string('Where the masters are kept.')),
+  autoPartitions: s.optional(
+    s.object(
+      { advice: s.nullable(s.string('When new members will get data, or why they get none.')) },
+      'Only while the cluster splits by itself.'
+    )
+  ),
   health: healthSchema,
   members: s.array(
     s.object({
@@ -78,7 +84,9 @@ const overviewSchema = s.namedObject('Overview', {
       term: s.nullable(s.integer())
     })
   ),
-  plan: s.nullable(s.object({ state: planState, from: s.integer(), to: s.integer() }))
+  plan: s.nullable(
+    s.object({ state: planState, from: s.integer(), to: s.integer(), automatic: s.optional(s.boolean()) })
+  )
 })
 
 export const overviewRoutes = [

@@ -1,6 +1,7 @@
 import * as v from 'valibot'
 import { BUCKET_COUNT, validatePartitionCount } from '../../../base/index.js'
-import { respondToChange, changeResponses, changeRoute, route, s, timeout } from '../declaration/index.js'
+import type { ResponseOf } from '../../../ports/index.js'
+import { respondToChange, changeResponses, changeRoute, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
 import { quote } from '../request/request-error.js'
 import { reportsOverloaded } from '../response/reply.js'
@@ -14,6 +15,8 @@ const progress = s.object({ done: s.integer(), total: s.integer() })
 const planSchema = s.namedObject('Plan', {
   state: planState,
   partitions: s.object({ from: s.integer(), to: s.integer(), now: s.integer() }),
+  auto: s.boolean('Whether the cluster splits by itself as members join.'),
+  warning: s.string('In a preview: what would stop working. Such a plan needs `confirm=true`.'),
   stages: s.array(
     s.object({
       kind: stepKind,
@@ -37,21 +40,25 @@ const planSchema = s.namedObject('Plan', {
   )
 })
 
-const partitionCount = s.described(
-  v.message(
-    v.pipe(
-      v.number(),
-      v.integer(),
-      v.minValue(1),
-      v.maxValue(BUCKET_COUNT),
-      v.check((count) => validatePartitionCount(count) === undefined)
-    ),
-    ({ input }) =>
-      input === undefined
-        ? 'is absent; say how many there shall be: partitions=8'
-        : `${validatePartitionCount(typeof input === 'number' ? input : NaN)}, found ${quote(String(input as number | string))}`
+const describeWrongCount = ({ input }: { readonly input: unknown }): string =>
+  input === undefined
+    ? 'is absent; say how many there shall be: partitions=8'
+    : `${validatePartitionCount(typeof input === 'number' ? input : NaN)}, found ${quote(String(input as number | string))}`
+
+const powerOfTwo = v.message(
+  v.pipe(
+    v.number(),
+    v.integer(),
+    v.minValue(1),
+    v.maxValue(BUCKET_COUNT),
+    v.check((count) => validatePartitionCount(count) === undefined)
   ),
-  'The number of partitions, a power of two.',
+  describeWrongCount
+)
+const partitionCount = s.described(powerOfTwo, 'The number of partitions, a power of two.', 32)
+const partitionSetting = s.described(
+  v.message(v.union([powerOfTwo, s.picklist('auto')]), describeWrongCount),
+  'The number of partitions, a power of two. With `auto`, the cluster splits by itself as members join.',
   32
 )
 
@@ -60,10 +67,41 @@ export const planRoutes = [
     id: 'scale',
     endpoint: 'POST /v1/cluster/scale',
     summary: 'Start a plan that changes the number of partitions',
-    fields: { partitions: partitionCount, timeout },
-    responses: changeResponses({ partitions: s.integer(), scaling: s.boolean() }),
-    handle(exchange, { partitions, timeout: timeoutMs }) {
-      exchange.api.scale(partitions, { timeoutMs }, respondToChange(exchange, { partitions, scaling: true }))
+    fields: {
+      partitions: partitionSetting,
+      confirm: s.optional(
+        s.boolean('Even if transactions on keys without a common hash tag stop working.', false),
+        false
+      ),
+      timeout
+    },
+    responses: changeResponses({ partitions: s.union(s.integer(), s.picklist('auto')), scaling: s.boolean() }),
+    handle(exchange, { partitions, confirm: isConfirmed, timeout: timeoutMs }) {
+      const respond = respondToChange(exchange, { partitions, scaling: true })
+      exchange.api.scale(partitions, { timeoutMs, isConfirmed }, respond)
+    }
+  }),
+  changeRoute({
+    id: 'recordUntagged',
+    endpoint: 'POST /v1/cluster/untagged',
+    summary: 'Record that transactions on keys without a common hash tag are in use, as a restore does',
+    fields: { timeout },
+    responses: {
+      200: jsonResponse(
+        'It is recorded, so the cluster does not split by itself, unless it has several partitions already.',
+        s.object({
+          recorded: s.boolean('False if the cluster has several partitions, so that such transactions fail.')
+        })
+      )
+    },
+    handle(exchange, { timeout: timeoutMs }) {
+      exchange.api.recordUntagged(
+        { timeoutMs },
+        exchange.awaitResponse((outcome: ResponseOf<'recordUntagged'>) => {
+          if (typeof outcome === 'object') exchange.fail(outcome)
+          else exchange.succeedJson(JSON.stringify({ recorded: outcome === 'open' }))
+        })
+      )
     }
   }),
   changeRoute({

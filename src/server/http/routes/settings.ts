@@ -8,7 +8,7 @@ const setting = s.picklist('partitions', 'placement')
 const settingRequestSchema = s.namedObject('SettingRequest', {
   setting,
   value: s.string(),
-  source: s.picklist('bootstrap', 'file', 'command', 'unknown'),
+  source: s.picklist('bootstrap', 'file', 'command', 'start', 'unknown'),
   node: s.nullable(s.string()),
   from: s.string(),
   epoch: s.integer(),

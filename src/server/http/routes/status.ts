@@ -80,6 +80,12 @@ const statusSchema = s.namedObject('Status', {
     heldBackBy: s.array(s.object({ name: s.string(), reason: s.picklist('older', 'absent', 'unconnected') })),
     advice: s.nullable(s.string())
   }),
+  partitioning: s.object({
+    auto: s.boolean('Whether the cluster splits by itself as members join.'),
+    untaggedTransactions: s.boolean('Whether transactions on keys without a common hash tag have been used.'),
+    pendingSplit: s.nullable(s.object({ partitions: s.integer(), inMs: s.nullable(s.integer()) })),
+    advice: s.nullable(s.string('When new members will get data, or why they get none.'))
+  }),
   time: s.object({
     estimateMs: s.number('Unix time in ms.'),
     source: s.picklist('median', 'own', 'guess'),

@@ -1,0 +1,35 @@
+import { PARTITION_COUNT_MAX } from '../../base/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+
+/** The rules of `partitions: auto` (`src/node/coordinator/SCALING.md`, "Automatic partitions"). */
+
+/**
+ * The number of partitions after the first automatic split. It is enough for eight members, so that a growing cluster
+ * does not split again for each new one.
+ */
+const FIRST_SPLIT_COUNT = 16
+/** With fewer partitions for each member, the masters cannot be spread evenly. */
+const PARTITIONS_PER_MEMBER_MIN = 2
+
+/** The number of partitions that `auto` gives a cluster of this size. One while every member holds all data anyway. */
+export function autoPartitionCount(memberCount: number, replicaCount: number): number {
+  if (memberCount <= replicaCount) return 1
+  let count = FIRST_SPLIT_COUNT
+  while (count < PARTITIONS_PER_MEMBER_MIN * memberCount && count < PARTITION_COUNT_MAX) count *= 2
+  return count
+}
+
+/** Whether a change to `partitionCount` would stop untagged transactions, which are in use, from working. */
+export const breaksUntaggedTransactions = (map: ClusterMap, partitionCount: number): boolean =>
+  map.hasUntaggedTransactions === true && map.partitions.length === 1 && partitionCount > 1
+
+/** The number of partitions that the cluster splits into if `memberCount` members stay, or undefined if it does not. */
+export function autoSplitTarget(map: ClusterMap, memberCount: number): number | undefined {
+  if (map.hasAutoPartitions !== true) return undefined
+  const count = autoPartitionCount(memberCount, map.replicaCount)
+  return count > map.partitions.length && !breaksUntaggedTransactions(map, count) ? count : undefined
+}
+
+/** What stops working if a cluster with untagged transactions gets several partitions, as text for operators. */
+export const UNTAGGED_WARNING =
+  'clients have used transactions, scripts or multi-key commands on keys without a common hash tag; with several partitions these fail (CROSSSLOT, keys_apart), and pipelines, MSET and backups are no longer ordered or atomic across keys'

@@ -1,0 +1,75 @@
+import type { Generation, MemberId } from '../../base/index.js'
+import { autoSplitTarget, stayingMembers } from '../../core/cluster-map/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { AvailabilityTracker } from '../peers/availability-tracker.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import type { MasterReportStore } from './master-report-store.js'
+
+/**
+ * Decides when a cluster with `partitions: auto` splits (`SCALING.md`, "Automatic partitions"). It runs on the
+ * coordinator, and counts only members that this node has seen running for `splitAfterMs` while it was the coordinator.
+ */
+export class AutoSplitPlanner {
+  readonly #health: MemberHealth
+  readonly #availability: AvailabilityTracker
+  readonly #reports: MasterReportStore
+  readonly #splitAfterMs: number
+  /** The members that are present and not leaving, and since when each one's current process has been. */
+  #present = new Map<MemberId, { readonly generation: Generation | undefined; readonly sinceMs: number }>()
+
+  constructor(
+    health: MemberHealth,
+    availability: AvailabilityTracker,
+    reports: MasterReportStore,
+    splitAfterMs: number
+  ) {
+    this.#health = health
+    this.#availability = availability
+    this.#reports = reports
+    this.#splitAfterMs = splitAfterMs
+  }
+
+  /** Updates the members' timers. Called at each of the coordinator's checks. */
+  update(map: ClusterMap, nowMs: number): void {
+    const before = this.#present
+    this.#present = new Map()
+    for (const { id } of stayingMembers(map)) {
+      if (!this.#health.isPresent(id)) continue
+      const generation = this.#health.generationOf(id)
+      const known = before.get(id)
+      this.#present.set(
+        id,
+        known !== undefined && known.generation === generation ? known : { generation, sinceMs: nowMs }
+      )
+    }
+  }
+
+  /** Stops the timers while another node coordinates: this node may be isolated then, and miss absences. */
+  reset(): void {
+    if (this.#present.size > 0) this.#present.clear()
+  }
+
+  /** The number of partitions that the cluster should split into now, or undefined if it should not. */
+  dueCount(map: ClusterMap, nowMs: number): number | undefined {
+    const steady = [...this.#present.values()].filter(({ sinceMs }) => nowMs - sinceMs >= this.#splitAfterMs)
+    const count = autoSplitTarget(map, steady.length)
+    return count !== undefined && this.#isAtRest(map, nowMs) ? count : undefined
+  }
+
+  /** The time until enough of the present members count for a split, in ms. Undefined if there are too few. */
+  splitInMs(map: ClusterMap, nowMs: number): number | undefined {
+    const sinceMs = [...this.#present.values()]
+      .map((member) => member.sinceMs)
+      .sort((a, b) => a - b)
+      .find((_, index) => autoSplitTarget(map, index + 1) !== undefined)
+    return sinceMs === undefined ? undefined : Math.max(0, Math.ceil(sinceMs + this.#splitAfterMs - nowMs))
+  }
+
+  /** Whether no replica moves, and every member that is expected back runs. A deploy may be in progress otherwise. */
+  #isAtRest(map: ClusterMap, nowMs: number): boolean {
+    return (
+      map.members.every(({ id }) => this.#health.isRunning(id) || !this.#availability.isAwaited(map, id, nowMs)) &&
+      map.partitions.every((partition) => this.#reports.isSettled(partition))
+    )
+  }
+}
