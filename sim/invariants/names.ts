@@ -70,6 +70,10 @@ export const INVARIANTS = {
   /** A node has to obey this invariant as soon as the cluster map on its disk contains the revocation. */
   'revoked-shut-out': 'a revoked peer is sent nothing but handshakes and rejections',
   'token-stays-revoked': 'a revoked token never returns',
+  /** The flag is `ClusterMap.hasUntaggedTransactions`. It may be set once an operator has cancelled the plan. */
+  'auto-spares-untagged': 'no automatic plan splits the only partition of a cluster that uses untagged transactions',
+  /** Reverting a split is a merge too, so only an operator may cancel an automatic plan. */
+  'auto-only-splits': 'no automatic plan merges partitions',
   /** At the end all replicas of a partition are equal byte by byte. */
   'replicas-equal': 'all replicas are equal in the end'
 } as const
@@ -95,6 +99,8 @@ export const RUN_GUARANTEES = {
    * reverted, and every node has the replicas that the cluster map assigns to it.
    */
   plan: 'a healed cluster completes or reverts its plans',
+  /** Checked only in scenarios with `auto`. */
+  growth: 'a healed cluster splits for its size, and every member gets its share of replicas and masters',
   /**
    * The remaining nodes take over the replica and voter roles of lost machines, in the data partitions and in the
    * cluster map's Raft group.

@@ -1,5 +1,6 @@
 import { BUCKET_COUNT } from '../../src/base/index.js'
 import type { MapView } from './node-model.js'
+import type { ViolationReporter } from './reporter.js'
 
 /**
  * Checks a node's cluster map after all plans have ended. (A plan changes the number of partitions.) The map must show
@@ -21,4 +22,16 @@ export function findPlanViolation({ partitions, plan }: MapView): string | undef
   return odd === undefined
     ? undefined
     : `partition ${odd.id} has buckets ${odd.range.first} to ${odd.range.last}, which is not its range when there are ${partitions.length} equal partitions`
+}
+
+/** Checks a cluster map that has become durable on a node against the invariants of automatic plans. */
+export function checkAutomaticPlan(reporter: ViolationReporter, node: string, map: MapView): void {
+  const { plan, epoch } = map
+  if (plan?.isAutomatic !== true || plan.cancelledByOperator === true) return
+  const [from, to] = [plan.from.partitionCount, plan.to.partitionCount]
+  const subject = `in epoch ${epoch}, the automatic plan from ${from} to ${to} partitions is ${plan.state}`
+  if (from === 1 && map.hasUntaggedTransactions)
+    reporter.report('auto-spares-untagged', node, undefined, `${subject}, although untagged transactions are in use`)
+  if (to <= from || plan.state === 'cancelling' || plan.state === 'cancelled')
+    reporter.report('auto-only-splits', node, undefined, subject)
 }

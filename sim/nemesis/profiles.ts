@@ -25,6 +25,7 @@ import {
 import type { DrawOptions } from './draw-scenario.js'
 import { editingScenario } from './edits.js'
 import { expectingScenario } from './expect.js'
+import { growthScenario } from './growth.js'
 import { losingScenario } from './losses.js'
 import { namingScenario } from './names.js'
 import { addPubSub, pubSubScenario } from './pubsub.js'
@@ -138,6 +139,14 @@ const ROWS = [
     isCostly: true,
     nodesMin: 3,
     excludes: { damage: LAST_REPLICA }
+  },
+  {
+    name: 'growth',
+    help: 'members join a cluster with partitions: auto, which splits unless untagged transactions come first; at least 8s',
+    generate: growthScenario,
+    seeds: 8,
+    isCostly: true,
+    rejects: ['nodes']
   },
   {
     name: 'edits',
@@ -274,6 +283,7 @@ const ROWS = [
       access: FIXED_MEMBERS,
       losses: FIXED_MEMBERS,
       deploys: FIXED_MEMBERS,
+      growth: FIXED_MEMBERS,
       leases: 'the checks of publish/subscribe need clocks that do not drift'
     }
   },

@@ -5,7 +5,7 @@ import { AccessChecker } from '../invariants/access-checker.js'
 import { ClusterChecker } from '../invariants/cluster-checker.js'
 import type { InvariantName } from '../invariants/names.js'
 import { NodeModel } from '../invariants/node-model.js'
-import { findPlanViolation } from '../invariants/plan-violation.js'
+import { checkAutomaticPlan, findPlanViolation } from '../invariants/plan-violation.js'
 import { compareReplicas } from '../invariants/replicas-equal.js'
 import type { ReplicaDifference } from '../invariants/replicas-equal.js'
 import { ViolationReporter } from '../invariants/reporter.js'
@@ -199,7 +199,10 @@ export class ClusterObserver implements Watcher {
         this.#unreadable(error)
       }
     }
-    if (model.map !== undefined && model.map !== map) this.access.onMapStored(node, model.map)
+    if (model.map !== undefined && model.map !== map) {
+      this.access.onMapStored(node, model.map)
+      checkAutomaticPlan(this.#reporter, node, model.map)
+    }
     // Operations that the node never submitted as one batch are the surviving part of a torn write. Skip the checks
     // below for them, because the disk is to blame. Whether the node notices the damage becomes clear at its next
     // start.

@@ -132,9 +132,21 @@ export class AdminCommandRunner {
     }
     this.#world.events.after(CHECK_EVERY_US, watch)
     const decided = this.settings.recordScale(partitions, through.name)
-    through.driver?.scale(partitions, { timeoutMs: TIMEOUT_MS }, (failure) => {
+    through.driver?.scale(partitions, { timeoutMs: TIMEOUT_MS, isConfirmed: true }, (failure) => {
       settle(command, failure, decided)
       if (failure === undefined) check(RETRY_US)
+    })
+  }
+
+  /** Has a node record the use of untagged transactions, as it does before the first one runs. */
+  recordUntagged(through: VirtualNode): void {
+    const command = this.#recordCommand('record untagged transactions', through, (nodes) => {
+      const lacking = nodes.find(({ driver }) => driver?.status().partitioning.untaggedTransactions === false)
+      return lacking && `the map of ${lacking.name} does not have the flag`
+    })
+    through.driver?.recordUntagged({ timeoutMs: TIMEOUT_MS }, (outcome) => {
+      if (outcome === 'partitioned') command.response = outcome
+      else settle(command, outcome === 'open' ? undefined : outcome)
     })
   }
 

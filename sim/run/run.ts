@@ -318,7 +318,8 @@ class ScenarioRun {
    * the initial nodes.
    */
   #origin(name: string): NodeOrigin {
-    const { partitions, groups, replicas, joiners, alike } = this.#scenario
+    const { groups, replicas, joiners, alike } = this.#scenario
+    const partitions = this.#scenario.auto ? 'auto' : this.#scenario.partitions
     if (joiners.includes(name)) return { kind: 'joiner' }
     if (alike !== undefined) return { kind: 'expecting', count: alike.expected, partitions, replicas }
     const named = this.#names.filter((each) => !joiners.includes(each))

@@ -7,6 +7,7 @@ import type { Scenario } from '../scenario/scenario.js'
 import type { StoreRun } from '../store/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { keyIn, findExcessiveAge } from './ages.js'
+import { findGrowthViolation } from './auto-partitions.js'
 import { describeLag } from './checks.js'
 import type { ClientWorkload } from './client-workload.js'
 import type { AdminCommandRunner } from './admin-command-runner.js'
@@ -99,6 +100,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
   if (expect.heals) {
     await checkWrites(context)
     await checkSettings(context)
+    await checkGrowth(context)
     await checkPlanEnds(context)
     await checkFaultTolerance(context)
     if (!(await world.until(() => clients.waitingCount === 0, 60_000)))
@@ -307,6 +309,20 @@ async function checkSettings({ world, scenario, commands, lost, violate }: Verif
   if (violation !== undefined) violate('newest-request', `after healing, ${violation}`)
 }
 
+/** Checks that a cluster with `partitions: auto` splits and balances by itself. Must run before any check scales it. */
+async function checkGrowth({ world, scenario, lost, violate }: VerifyContext): Promise<void> {
+  if (!scenario.auto) return
+  const { splitAfterMs, replaceAfterMs } = { ...defaultTuning, ...scenario.tuning }
+  const limitMs = splitAfterMs + replaceAfterMs + BROKEN_LINK_MS
+  const findViolation = (): string | undefined =>
+    findGrowthViolation(
+      world.running().filter(({ name }) => !lost.has(name)),
+      !hasZones(scenario)
+    )
+  if (!(await settles(world, () => findViolation() === undefined, limitMs)))
+    violate('growth', `${limitMs / 1000} s after healing, ${findViolation()}`)
+}
+
 /**
  * Checks that the scenario's plans were completed or reverted despite all faults, that every running node knows this,
  * and that a new plan works. A plan that makes no progress must report what it is waiting for.
@@ -358,7 +374,7 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
     const through = world.running().find(({ name }) => !lost.has(name))
     if (world.nowMs >= requestAtMs && findViolation() === undefined && !isPresent()) {
       requestAtMs = world.nowMs + POLL_EVERY_MS
-      through?.driver?.scale(goal, { timeoutMs: POLL_EVERY_MS }, (failure) => {
+      through?.driver?.scale(goal, { timeoutMs: POLL_EVERY_MS, isConfirmed: true }, (failure) => {
         response = failure === undefined ? 'accepted' : JSON.stringify(failure)
       })
     }

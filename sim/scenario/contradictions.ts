@@ -44,6 +44,8 @@ export function findContradictions(
     (scenario.replicas === 0 || scenario.alike.expected > nodes - scenario.joiners.length)
   )
     report(at('alike'), 'nodes that start alike need replicas, and there must be as many of them as they expect')
+  if (scenario.auto && (scenario.partitions > 1 || nodes - scenario.joiners.length > scenario.replicas))
+    report(at('auto'), 'auto needs one partition, and at least as many replicas as nodes that are not joiners')
   reportLate(scenario, (message) => {
     report(at('late'), message)
   })

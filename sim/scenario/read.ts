@@ -3,8 +3,8 @@ import { calmLink } from '../network/link-options.js'
 import { findContradictions } from './contradictions.js'
 import { defaulted, form, YamlMappingReader, partialForm, perNode } from './form.js'
 import type { Fields } from './form.js'
-import { count, listOf, optional, partitionCount, PARTITIONS_MAX, period, text } from './kinds.js'
-import type { Context } from './kinds.js'
+import { count, listOf, optional, partitionCount, PARTITIONS_MAX, period, text, yesNo } from './kinds.js'
+import type { Context, Kind } from './kinds.js'
 import { collectErrors } from './scenario-error.js'
 import type { ScenarioError, Report } from './scenario-error.js'
 import type { Scenario } from './scenario.js'
@@ -53,6 +53,15 @@ export const sizeFields: Fields<Sizes> = {
   partitions: defaulted('partitions', partitionCount, 1)
 }
 
+/** A switch that is absent from the scenario unless it is on. */
+const yes: Kind<true | undefined> = {
+  read(located, name, context) {
+    const read = yesNo.read(located, name, context)
+    return read && { value: read.value || undefined }
+  },
+  write: (value) => yesNo.write(value === true)
+}
+
 export const setupFields: Fields<Setup> = {
   groups: defaulted(
     'groups',
@@ -60,6 +69,7 @@ export const setupFields: Fields<Setup> = {
     undefined
   ),
   replicas: defaulted('replicas', count(0, PARTITION_REPLICA_COUNT_MAX), 0),
+  auto: defaulted('auto', yes, undefined),
   tuning: defaulted('tuning', partialForm(tuningFields), {}),
   addresses: defaulted('addresses', count(1, MULTIADDR_COUNT_MAX), 1),
   network: defaulted('network', form(linkFields), calmLink),
@@ -113,7 +123,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
   mapping.finish(context)
   if (nodes === undefined || partitions === undefined || name === undefined || about === undefined) return undefined
   if (setup === undefined || duration === undefined || expect === undefined) return undefined
-  const { alike: starts, ...common } = setup.value
+  const { alike: starts, auto, ...common } = setup.value
   const scenario: Scenario = {
     name: name.value,
     about: about.value,
@@ -121,6 +131,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
     partitions: partitions.value,
     ...common,
     ...(starts === undefined ? {} : { alike: starts }),
+    ...(auto === undefined ? {} : { auto }),
     durationUs: duration.value,
     steps: read.map(({ step }) => step),
     expect: expect.value,

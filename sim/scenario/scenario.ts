@@ -20,6 +20,11 @@ export interface Scenario {
   /** The number of partitions: a power of two. */
   readonly partitions: number
   /**
+   * Set if the nodes start with `partitions: auto`. `partitions` is then 1, and no more nodes bootstrap the cluster than
+   * it has `replicas`.
+   */
+  readonly auto?: true | undefined
+  /**
    * The nodes of each replica group, with the preferred master first. Partition i belongs to group
    * `i % groups.length`. If undefined, all nodes form one group.
    */

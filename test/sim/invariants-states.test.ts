@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { INVARIANT_NAMES } from '../../sim/invariants/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { toEpoch, toMemberId, toPartitionId } from '../../src/base/index.js'
+import type { ClusterMap, ScalePlan } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import {
   append,
@@ -276,5 +277,43 @@ suite('the invariants of access', ({ test }) => {
     expectViolations(script)
     script.write('node2', withToken(4))
     expectViolations(script, 'token-stays-revoked')
+  })
+})
+
+suite('the invariants of automatic plans', ({ test }) => {
+  const shape = (partitionCount: number) => ({ partitionCount, replicaCount: 3, groups: [] })
+  const withPlan = (epoch: number, change: Partial<ScalePlan>, more: Partial<ClusterMap> = {}) =>
+    map(NAMES, {
+      epoch: toEpoch(epoch),
+      clusterVersion: 3,
+      plan: {
+        epoch: toEpoch(2),
+        state: 'running',
+        from: shape(1),
+        to: shape(16),
+        stepCount: 0,
+        sizeBytes: 0,
+        reason: '',
+        isAutomatic: true,
+        ...change
+      },
+      ...more
+    })
+
+  test('the flag of untagged transactions may only follow a plan that an operator has cancelled', () => {
+    const script = new ScriptedCluster()
+    const flag = { hasUntaggedTransactions: true } as const
+    script.write('node1', withPlan(4, { state: 'cancelling', cancelledByOperator: true }, flag))
+    expectViolations(script)
+    script.write('node2', withPlan(3, {}, flag))
+    expectViolations(script, 'auto-spares-untagged')
+  })
+
+  test('the coordinator may not revert one', () => {
+    const script = new ScriptedCluster()
+    script.write('node1', withPlan(2, {}))
+    expectViolations(script)
+    script.write('node1', withPlan(3, { state: 'cancelling' }))
+    expectViolations(script, 'auto-only-splits')
   })
 })

@@ -1,0 +1,25 @@
+about: |-
+  Given one node with partitions: auto under load,
+  when two more nodes join, then a fourth, and then five more,
+  then it keeps one partition for three members, splits into 16 for four and into 32 for nine, and balances by itself.
+nodes: 9
+auto: true
+replicas: 3
+joiners: [node2, node3, node4, node5, node6, node7, node8, node9]
+tuning: {split-after: 3s, heartbeat: 200ms}
+clients: {rate: 10/s, keys: 50, retries: 2}
+steps:
+  - {at: 0s, start: node2}
+  - {at: 0s, start: node3}
+  - {at: 7s, check: {partitions: 1}}
+  - {at: 7s, start: node4}
+  - {at: 9500ms, check: {partitions: 1}}
+  - {at: 10s, check: {partitions: 16, within: 8s}}
+  - {at: 18s, start: node5}
+  - {at: 18s, start: node6}
+  - {at: 18s, start: node7}
+  - {at: 18s, start: node8}
+  - {at: 18s, start: node9}
+  - {at: 20s, check: {partitions: 32, within: 10s}}
+duration: 30s
+expect: {acknowledged-min: 100}
