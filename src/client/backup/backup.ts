@@ -249,13 +249,21 @@ async function write(
         // partly restored data.
         if ((await readRestoreMark(cluster)) !== undefined) throw incompleteRestoreError()
       },
-      visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
+      visit: async ({ partition, first, last, index, revision, timeMs, untaggedTransactions }, { live, saved }) => {
         const [tally, doneCount] = [new KeyDigest(), sum('keys')]
         const count = (page: Buffer): void => {
           tally.add(page, countKeys(page))
           observer.progress('saving', doneCount + tally.count, keyCount, 'keys')
         }
-        await writer.begin({ partition, first, last, index, revision, timeMs })
+        await writer.begin({
+          partition,
+          first,
+          last,
+          index,
+          revision,
+          timeMs,
+          ...(untaggedTransactions === true && { untaggedTransactions })
+        })
         let records = 0
         const found = withLostNoted(live)
         if (chain.length === 0) {

@@ -189,3 +189,17 @@ export async function readRestoreMark(cluster: Cluster): Promise<string | undefi
   })
   return mark.status === 404 ? undefined : Buffer.from(mark.body).toString()
 }
+
+/**
+ * Tells the cluster that untagged transactions are in use, so that it does not split by itself.
+ * @returns false if they cannot work there: the cluster has several partitions, or runs an older release
+ */
+export async function recordUntagged(cluster: Cluster): Promise<boolean> {
+  const { body } = await cluster.request({
+    method: 'POST',
+    path: '/v1/cluster/untagged',
+    effect: 'repeatable',
+    allowedErrorCodes: ['route_unknown']
+  })
+  return parseObject(body)?.['recorded'] === true
+}

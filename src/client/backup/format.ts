@@ -43,6 +43,8 @@ export interface SectionBegin {
   readonly index: number
   readonly revision: number
   readonly timeMs: number
+  /** True if this was the only partition, and clients had used transactions on keys without a common hash tag. */
+  readonly untaggedTransactions?: boolean
 }
 
 export interface SectionClose {

@@ -6,7 +6,7 @@ import { BlockWriter } from './block-writer.js'
 import type { BlockTotals, BlockWriterOptions } from './block-writer.js'
 import { openChain, readChainPages } from './chain.js'
 import type { Chain } from './chain.js'
-import { isMark, RESTORE_MARK, survey } from './cluster.js'
+import { isMark, recordUntagged, RESTORE_MARK, survey } from './cluster.js'
 import type { Cluster, Survey } from './cluster.js'
 import { BackupError } from './errors.js'
 import type { BackupFileManager } from './backup-file-manager.js'
@@ -19,6 +19,9 @@ import { walk } from './walk.js'
 
 /** Maximum number of rejected keys to remember, so that the verification after a restore can skip them. */
 const REJECTED_COUNT_MAX = 10_000
+
+const UNTAGGED_NOTE =
+  'warning: the clients of this backup used transactions on keys without a common hash tag, which fail in this cluster, because they need a single partition; "gokeydb scale 1" makes them work'
 
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
@@ -60,6 +63,9 @@ export async function restore(
       `${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted`
     )
   }
+  // Record this before the keys are written: the cluster could split by itself during a long restore.
+  if (chain.at(-1)!.sections[0]?.untaggedTransactions === true && !(await recordUntagged(cluster)))
+    observer.note(UNTAGGED_NOTE)
   const text = `the restore of ${chain.at(-1)!.name} that began at ${timeText(found.timeMs)}`
   let isMarked = false
   try {

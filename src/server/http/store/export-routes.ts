@@ -76,7 +76,8 @@ export const exportRoutes = [
           timeMs: s.integer('The time of the partition, as Unix time in ms.'),
           aheadMs: s.integer('By how much that is ahead of the clocks, after they were set back.'),
           keys: s.integer('Keys that have ended are counted until they are removed.'),
-          databases: s.array(s.integer(), 'The databases that have keys in these buckets.')
+          databases: s.array(s.integer(), 'The databases that have keys in these buckets.'),
+          untaggedTransactions: s.boolean('Whether this is the only partition, and clients depend on that.')
         })
       )
     },
@@ -113,6 +114,7 @@ function requestExport(exchange: Exchange, request: ExportRequest, timeoutMs: nu
           return exchange.succeed(response.keys, pageHeaders, ['X-Checksum', response.checksum, 'X-Cursor', cursor])
         }
         const { id, clusterId, partition, buckets, index, revision, timeMs, aheadMs, keyCount, databases } = response
+        const isWhole = buckets.first === 0 && buckets.last === BUCKET_COUNT - 1
         exchange.succeedJson(
           JSON.stringify({
             id,
@@ -124,7 +126,8 @@ function requestExport(exchange: Exchange, request: ExportRequest, timeoutMs: nu
             timeMs,
             aheadMs,
             keys: keyCount,
-            databases
+            databases,
+            untaggedTransactions: isWhole && exchange.api.status()?.partitioning.untaggedTransactions === true
           })
         )
       })
