@@ -4037,6 +4037,7 @@ export function writeCommandEntry(writer: Writer, message: CommandEntry): void {
     writeComparing(writer, message.compare)
     writer.end(begun6)
   }
+  if (message.hasScaledLimit !== undefined) writer.bool(7, message.hasScaledLimit)
 }
 
 export function readCommandEntry(reader: Reader): CommandEntry {
@@ -4047,6 +4048,7 @@ export function readCommandEntry(reader: Reader): CommandEntry {
   let removals: Removal[] | undefined
   let forgetMs: number | undefined
   let compare: Comparing | undefined
+  let hasScaledLimit: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -4072,6 +4074,13 @@ export function readCommandEntry(reader: Reader): CommandEntry {
       case 6:
         compare = readComparing(reader.message())
         break
+      case 7: {
+        const item = reader.bool()
+        if (item) {
+          hasScaledLimit = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -4084,6 +4093,7 @@ export function readCommandEntry(reader: Reader): CommandEntry {
   if (removals !== undefined) message.removals = removals
   if (forgetMs !== undefined) message.forgetMs = forgetMs
   if (compare !== undefined) message.compare = compare
+  if (hasScaledLimit !== undefined) message.hasScaledLimit = hasScaledLimit
   throwIfInvalid(validateCommandCount(message))
   return message
 }

@@ -808,6 +808,11 @@ export interface CommandEntry {
    */
   readonly forgetMs?: number
   readonly compare?: Comparing
+  /**
+   * Applies the entry with a limit on idempotency records that grows with the partition's buckets. Only from
+   * `CLUSTER_VERSION_ATOMIC_PARTITIONS` on. It is in the log because all replicas must use the same limit.
+   */
+  readonly hasScaledLimit?: true
 }
 
 /**

@@ -39,7 +39,7 @@ export {
 export { hasExpired, locateKey, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './entry-write-set.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
-export { IDEMPOTENCY_BYTES_MAX, KvState, type AppliedCommands } from './state.js'
+export { IDEMPOTENCY_BYTES_MAX, KvState, limitFactorOf, type AppliedCommands } from './state.js'
 export {
   SESSION_LIMITS,
   type AppliedCommand,

@@ -1,7 +1,12 @@
 /** How a master executes a block (a bulk write) that contains collections (`src/core/kv/BLOCKS.md`, "Collections"). */
 import { keyText, textHash, toRevision } from '../../../base/index.js'
 import { crc32 } from '../../../core/disk-format/index.js'
-import { checkBlockPreconditions, encodeFirstResult, IDEMPOTENCY_BYTES_MAX } from '../../../core/kv/index.js'
+import {
+  checkBlockPreconditions,
+  encodeFirstResult,
+  IDEMPOTENCY_BYTES_MAX,
+  limitFactorOf
+} from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { bytesOf, writeParts } from '../../../core/redis/index.js'
 import type { Keyspace } from '../../../core/redis/index.js'
@@ -60,7 +65,7 @@ export function runBlock(
     block,
     machine.idempotencyRecord(program.bucket, block),
     now,
-    IDEMPOTENCY_BYTES_MAX
+    IDEMPOTENCY_BYTES_MAX * limitFactorOf(machine.counts)
   )
   if (blocker !== undefined) return { output: resultOutput(blocker) }
   if (state.freeSpace !== 'ample') return { output: 'disk-full' }

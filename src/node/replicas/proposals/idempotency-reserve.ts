@@ -1,11 +1,10 @@
 import { crc32 } from '../../../core/disk-format/index.js'
-import { IDEMPOTENCY_BYTES_MAX, IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX } from '../../../core/kv/index.js'
+import { IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX } from '../../../core/kv/index.js'
 import { returnsValue, transactionBytes } from '../../../../protocols/kv/index.js'
 import type { Transaction } from '../../../../protocols/kv/index.js'
 import { fitsReserve, limitWithin } from '../../../ports/index.js'
 import type { Holder } from '../../../ports/index.js'
 
-const LIMIT_BYTES = limitWithin(IDEMPOTENCY_BYTES_MAX)
 /**
  * An idempotency record stores a write's results, for retries. `RECORD_BYTES` is an upper bound on its size without the
  * results. `RESULT_BYTES` is one on each result, excluding the value that it returns.
@@ -41,13 +40,13 @@ export class IdempotencyReserve {
    * Whether there is room for this client to store a transaction's result under its idempotency key (an idempotency
    * record). If so, the record's size is counted.
    * @param storedValueBytes the size of the stored values that the transaction returns
-   * @param log its `storedBytes` is the size of all idempotency records as of `appliedIndex`
+   * @param log its `storedBytes` is the size of all idempotency records as of `appliedIndex`, and `bytesMax` their limit
    */
   admits(
     client: number,
     transaction: Transaction,
     storedValueBytes: number,
-    log: { storedBytes: number; appliedIndex: number; lastIndex: number },
+    log: { storedBytes: number; bytesMax: number; appliedIndex: number; lastIndex: number },
     nowMs: number
   ): boolean {
     while ((this.#proposed[0]?.index ?? Infinity) <= log.appliedIndex)
@@ -58,21 +57,25 @@ export class IdempotencyReserve {
       : 0
     const bytes = RECORD_BYTES + RESULT_BYTES * operations.length + valueBytes
     const allBytes = log.storedBytes + this.#proposedBytes + bytes
-    if (allBytes > LIMIT_BYTES && !this.#takes(client, bytes, allBytes, nowMs)) return false
+    const limitBytes = limitWithin(log.bytesMax)
+    if (allBytes > limitBytes && !this.#takes(client, { bytes, allBytes, limitBytes }, nowMs)) return false
     this.#proposed.push({ index: log.lastIndex + 1, bytes })
     this.#proposedBytes += bytes
     return true
   }
 
-  #takes(client: number, bytes: number, allBytes: number, nowMs: number): boolean {
+  #takes(
+    client: number,
+    { bytes, allBytes, limitBytes }: Record<'bytes' | 'allBytes' | 'limitBytes', number>,
+    nowMs: number
+  ): boolean {
     if (nowMs >= this.#periodEndsMs) {
       this.#takenBefore = nowMs < this.#periodEndsMs + IDEMPOTENCY_MS ? this.#taken : new Map<number, number>()
       this.#taken = new Map()
       this.#periodEndsMs = nowMs + IDEMPOTENCY_MS
     }
     const taken = (this.#taken.get(client) ?? 0) + bytes
-    if (!fitsReserve(LIMIT_BYTES, taken + (this.#takenBefore.get(client) ?? 0), allBytes, client % 2 === 1))
-      return false
+    if (!fitsReserve(limitBytes, taken + (this.#takenBefore.get(client) ?? 0), allBytes, client % 2 === 1)) return false
     this.#taken.set(client, taken)
     return true
   }

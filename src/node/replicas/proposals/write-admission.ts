@@ -1,9 +1,10 @@
 import type { Bucket } from '../../../base/index.js'
 import { DecodeError } from '../../../base/index.js'
-import { locateKey, valueBytesOf } from '../../../core/kv/index.js'
+import { IDEMPOTENCY_BYTES_MAX, limitFactorOf, locateKey, valueBytesOf } from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import {
   blockKeyCount,
+  CLUSTER_VERSION_ATOMIC_PARTITIONS,
   commandSizeGuess,
   decodeSavedKeys,
   definitionOf,
@@ -123,7 +124,7 @@ export interface ProposingQueue {
 /** The write limits that all partitions of the node share. */
 export interface WriteLimits {
   readonly largeWrites: Pick<LargeWriteThrottle, 'admits'>
-  readonly services: Pick<QueueServices, 'revokedEpoch'>
+  readonly services: Pick<QueueServices, 'revokedEpoch' | 'clusterVersion'>
 }
 
 /** Decides which writes may enter the log of one partition. Only used at a master. */
@@ -157,6 +158,12 @@ export class WriteAdmission {
   /** Whether all writes have to wait at the moment (back-pressure), instead of being appended to the Raft log. */
   holdsWrites(nowMs: number): boolean {
     return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
+  }
+
+  /** The factor by which the limits on idempotency records are multiplied in the entries that are proposed now. */
+  get limitFactor(): number {
+    const isKnown = this.#limits.services.clusterVersion >= CLUSTER_VERSION_ATOMIC_PARTITIONS
+    return isKnown ? limitFactorOf(this.#queue.machine.counts) : 1
   }
 
   get #unappliedReadBytes(): number {
@@ -299,7 +306,8 @@ export class WriteAdmission {
     const { client } = work
     if (client === undefined) return true
     const { appliedIndex, lastIndex } = this.#queue.replica.group
-    const log = { storedBytes: this.#queue.machine.counts.idempotencyBytes, appliedIndex, lastIndex }
+    const bytesMax = IDEMPOTENCY_BYTES_MAX * this.limitFactor
+    const log = { storedBytes: this.#queue.machine.counts.idempotencyBytes, bytesMax, appliedIndex, lastIndex }
     this.#reserve ??= new IdempotencyReserve()
     return this.#reserve.admits(client, transaction, keptBytes, log, nowMs)
   }
@@ -323,14 +331,12 @@ export class WriteAdmission {
   /** Whether a write has to be rejected on a full disk because its idempotency record would take up space. */
   #needsSpaceForKey(work: PendingWrite): boolean {
     const { bucket, operation } = work
-    if (operation.op === 'block')
-      return hasSlot(operation.block) && this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX
+    const areSlotsFull = this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX * this.limitFactor
+    if (operation.op === 'block') return hasSlot(operation.block) && areSlotsFull
     if (operation.op !== 'transaction' || !hasIdempotencyKey(operation) || this.#shrinksState(work)) return false
     const { transaction } = operation
     if (transaction.idempotencySequence === undefined) return true
-    return (
-      this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX && !this.#reusesSlot(bucket, transaction)
-    )
+    return areSlotsFull && !this.#reusesSlot(bucket, transaction)
   }
 
   /**

@@ -257,11 +257,10 @@ export class WriteProposer implements ProgramProposer {
     } = this.#queue
     if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
     const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
-    return toLongLivedBytes(
-      encodeCommandEntry(
-        isStamped ? { origins, ...(needed ?? clock.stamp(machine.counts.timeMs, nowMs)) } : { origins }
-      )
-    )
+    const entry = isStamped ? { origins, ...(needed ?? clock.stamp(machine.counts.timeMs, nowMs)) } : { origins }
+    // A write that adds an idempotency record always needs a timestamp, so no other entry depends on the limit.
+    const isScaled = needed !== undefined && this.admission.limitFactor > 1
+    return toLongLivedBytes(encodeCommandEntry(isScaled ? { ...entry, hasScaledLimit: true } : entry))
   }
 
   timeLogged(): void {
