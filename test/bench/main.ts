@@ -15,7 +15,7 @@ import { DEFAULT_WORKLOADS, RATCHET_WORKLOADS, WORKLOADS } from './workloads.js'
 
 interface Flags extends Readonly<Record<'nodes' | 'clusters' | 'rounds' | 'seconds' | 'warmUp', number>> {
   readonly systems: readonly string[]
-  readonly partitions: readonly number[]
+  readonly partitions: ReadonlyArray<Layout['partitions']>
   readonly oneMaster?: true
   readonly memory?: string
   readonly ratchet?: true
@@ -27,6 +27,7 @@ const integer =
     if (!/^\d+$/.test(text) || Number(text) < min) throw new InvalidArgumentError(`Give an integer from ${min}.`)
     return Number(text)
   }
+const partitionCount = (text: string): Layout['partitions'] => (text === 'auto' ? text : integer(1)(text))
 const list =
   <Item>(parse: (text: string) => Item) =>
   (text: string): Item[] =>
@@ -42,14 +43,16 @@ const TABLES_HELP = [
   helpLine('FILE', 'the dist/src/main.js of a built checkout')
 ].join('\n')
 
-/** The number of partitions with which the published results and the recorded baselines were measured. */
-const PARTITIONS_DEFAULT = 16
-
 const command = new Command('npm run bench --')
   .description('Measures rate, p99 and CPU time per operation, in alternating rounds.')
   .argument('[workload...]', `default: ${DEFAULT_WORKLOADS.join(' ')}`)
   .option('--systems <a,b>', 'the first is compared with the others', list(String), ['gokeydb', 'etcd', 'redis'])
-  .option('--partitions <n,m>', 'a cluster of GoKeyDB for each count', list(integer(1)), [PARTITIONS_DEFAULT])
+  .option(
+    '--partitions <n,m>',
+    'a cluster of GoKeyDB for each count; with a number, Redis clients use database 1',
+    list(partitionCount),
+    ['auto']
+  )
   .option('--nodes <n>', 'of GoKeyDB', integer(1), 3)
   .addOption(new Option('--one-master', 'one node is the master of 4 partitions').implies({ partitions: [4] }))
   .option('--memory <size>', 'the limit of each node, such as 256MiB')

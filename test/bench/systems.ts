@@ -51,7 +51,10 @@ function buildRow(about: string, findBuild: () => Promise<Build>): SystemRow {
     async prepare(layouts) {
       const { title, version, main } = await findBuild()
       return layouts.map((layout) => ({
-        title: layouts.length === 1 ? title : `${title}, ${countText(layout.partitions, 'partition')}`,
+        title:
+          layouts.length === 1
+            ? title
+            : `${title}, ${layout.partitions === 'auto' ? 'default' : countText(layout.partitions, 'partition')}`,
         version: `GoKeyDB ${version}`,
         start: () => startGoKeyDb(temporaryDirectory(), { ...layout, main })
       }))

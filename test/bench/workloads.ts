@@ -27,8 +27,8 @@ const pipelined =
 
 const command =
   (words: string): Prepare =>
-  ({ redisPorts }) =>
-    redisPorts && commandLoad(redisPorts[0], `--dbnum 1 -c 50 -r 100000 ${words}`)
+  ({ redisPorts, redisDatabase = 0 }) =>
+    redisPorts && commandLoad(redisPorts[0], `--dbnum ${redisDatabase} -c 50 -r 100000 ${words}`)
 
 const library =
   (operation: 'set' | 'get'): Prepare =>
@@ -56,7 +56,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   lpush: { title: 'LPUSH, 50 connections', prepare: command('lpush l value') },
   jobs: {
     title: 'BullMQ jobs, added and completed',
-    prepare: ({ redisPorts }) => redisPorts && jobsLoad(redisPorts[0])
+    prepare: ({ redisPorts, redisDatabase = 0 }) => redisPorts && jobsLoad(redisPorts[0], redisDatabase)
   },
   pubsub: {
     title: 'Messages received by 100 subscribers',

@@ -126,7 +126,11 @@ export class Cluster {
    * Writes a configuration file with free ports on loopback.
    * @param nodes the names, or a count for node1, node2, and so on
    */
-  async configure(nodes: number | readonly string[], partitions: number, options: ConfigOptions = {}): Promise<void> {
+  async configure(
+    nodes: number | readonly string[],
+    partitions: number | 'auto',
+    options: ConfigOptions = {}
+  ): Promise<void> {
     const { isAutomatic = false, masterIndex = 0, cluster, tuning } = options
     const names = typeof nodes === 'number' ? Array.from({ length: nodes }, (_, index) => `node${index + 1}`) : nodes
     const port = await freePorts(2 * names.length)

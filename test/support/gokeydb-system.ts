@@ -1,3 +1,4 @@
+import { autoPartitionCount } from '../../src/core/cluster-map/index.js'
 import { databaseBucket, partitionOf } from '../../src/core/placement/index.js'
 import { each, eventually, MAIN, setKey } from '../process/processes.js'
 import type { System } from './system.js'
@@ -10,10 +11,11 @@ export interface GoKeyDb extends Required<System> {
 
 export interface Layout {
   readonly nodes: number
-  readonly partitions: number
+  /** With `auto`, Redis clients use database 0. With a number they use database 1, which lies in one partition. */
+  readonly partitions: number | 'auto'
   /** With `one-master`, every node holds all partitions, and the first is the master of all. */
   readonly placement: 'automatic' | 'one-master'
-  /** Whether clients connect to the master of database 1, or to the next node, which forwards their requests. */
+  /** Whether clients connect to the master of their database, or to the next node, which forwards their requests. */
   readonly via: 'master' | 'other'
   /** The path of the GoKeyDB executable to run. Default: the one in this checkout. */
   readonly main?: string
@@ -31,7 +33,7 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
   await cluster.startAll()
   const { names, pids, ports } = cluster
   const masters = await waitForMasters(cluster.at(0), layout)
-  const master = names.indexOf(masters[partitionOf(databaseBucket(1), partitions)] ?? '')
+  const master = names.indexOf(masters[partitionOf(databaseBucket(1), masters.length)] ?? '')
   const entryPort = ports[(master + Number(via === 'other')) % names.length]!
   const base = `http://127.0.0.1:${entryPort}`
   return {
@@ -43,6 +45,7 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
       get: { base, method: 'GET', path: '/get?key={key}', body: undefined }
     },
     redisPorts: [entryPort, ...ports.filter((each) => each !== entryPort)],
+    redisDatabase: partitions === 'auto' ? 0 : 1,
     main,
     logLines: () => cluster.processes.flatMap(({ err }) => err.split('\n')),
     stop: () => cluster.killAll()
@@ -53,7 +56,8 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
  * Waits until every partition has a master and, with automatic placement, the masters are spread evenly.
  * @returns the name of each partition's master
  */
-async function waitForMasters(url: string, { nodes, partitions, placement }: Layout): Promise<string[]> {
+async function waitForMasters(url: string, { nodes, partitions: setting, placement }: Layout): Promise<string[]> {
+  const partitions = setting === 'auto' ? autoPartitionCount(nodes, Math.min(3, nodes)) : setting
   // The most partitions that one node may lead once the cluster has settled. Without this check the wait could end too
   // early, because the first node starts as the preferred master of all partitions.
   const shareMax = placement === 'automatic' ? Math.ceil(partitions / nodes) : partitions

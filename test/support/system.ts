@@ -15,6 +15,8 @@ export interface System {
   readonly http?: Readonly<Record<'set' | 'get', RequestTemplate>>
   /** The ports of all servers for the Redis protocol, that of `url` first. */
   readonly redisPorts?: readonly [number, ...number[]]
+  /** The lowest database in which a Redis transaction may use any keys. Default: 0. */
+  readonly redisDatabase?: number
   /** The path of the GoKeyDB build's executable. */
   readonly main?: string
   stop(): Promise<void>

@@ -71,9 +71,9 @@ export async function libraryLoad(system: System, operation: 'set' | 'get', conc
 /**
  * Creates the job queue benchmark. Each measurement adds jobs in bulk to a new BullMQ queue, and then completes them.
  */
-export async function jobsLoad(port: number): Promise<Load> {
+export async function jobsLoad(port: number, database: number): Promise<Load> {
   const { Queue, Worker } = await loadBullMq()
-  const connection = { host: '127.0.0.1', port, db: 1 }
+  const connection = { host: '127.0.0.1', port, db: database }
   const jobs = range(BULK_JOB_COUNT).map((index) => ({ name: 'job', data: { index }, opts: {} }))
   return {
     async run(length) {
