@@ -66,13 +66,11 @@ export class LaneScheduler implements LaneHost {
   }
 
   #routeBacklog(): void {
-    let count = 0
-    for (const { database, job } of this.#backlog) {
-      if (this.#mustDrain(database)) break
+    const backlog = this.#backlog
+    while (backlog.length > 0 && !this.#mustDrain(backlog[0]!.database)) {
+      const { database, job } = backlog.shift()!
       this.#route(database, job)
-      count++
     }
-    this.#backlog.splice(0, count)
     this.start()
   }
 
