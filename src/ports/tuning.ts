@@ -251,7 +251,10 @@ const MEMORY_TUNING = {
    * exceed its share.
    */
   logBytesMax: 4 * 1024 * 1024,
-  /** Bytes of uncommitted entries above which a master rejects the writes to a partition. */
+  /**
+   * Bytes of uncommitted entries above which a master rejects the writes to a partition. With fewer than 16 partitions,
+   * the limit is up to five times as high.
+   */
   uncommittedBytesMax: 16 * 1024 * 1024,
   /**
    * A request waits while its partition has no known master. Once the values in all such requests add up to this many

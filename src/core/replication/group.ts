@@ -86,12 +86,13 @@ export class ReplicationGroup extends GroupView {
    * Appends an entry to the log, if this replica leads.
    * @param mayLag whether voters that are not needed to commit it may get it up to half a heartbeat later, because
    * nothing on their nodes waits for the entry
+   * @param limitFactor multiplies `uncommittedBytesMax` for this entry
    */
-  propose(kind: EntryKind, payload: Uint8Array, mayLag = false): Proposal {
+  propose(kind: EntryKind, payload: Uint8Array, mayLag = false, limitFactor = 1): Proposal {
     const role = this.#roles.current
     if (role.role !== 'leader') return { kind: 'rejected', reason: 'not_leader' }
     if (role.leadershipTransfer.isInProgress) return { kind: 'rejected', reason: 'transferring' }
-    const index = role.propose(kind, payload, mayLag)
+    const index = role.propose(kind, payload, mayLag, limitFactor)
     if (index === undefined) return { kind: 'rejected', reason: 'overloaded' }
     this.#hasEffects = true
     return { kind: 'accepted', term: this.#state.term, index }

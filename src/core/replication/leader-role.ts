@@ -398,10 +398,10 @@ export class LeaderRole {
   }
 
   /** Returns the new entry's index, or undefined if too many bytes are uncommitted. */
-  propose(kind: EntryKind, payload: Uint8Array, mayLag = false): LogIndex | undefined {
+  propose(kind: EntryKind, payload: Uint8Array, mayLag = false, limitFactor = 1): LogIndex | undefined {
     assert(!this.leadershipTransfer.isInProgress, 'a leader that is transferring leadership accepts no proposals')
     this.wake()
-    const { uncommittedBytesMax } = this.#state.options
+    const uncommittedBytesMax = limitFactor * this.#state.options.uncommittedBytesMax
     if (this.#uncommittedBytes > 0 && this.#uncommittedBytes + payload.length > uncommittedBytesMax) return undefined
     const index = this.#append(kind, payload, mayLag)
     if (kind === 'configuration') this.#updateFollowers()

@@ -244,6 +244,30 @@ suite('a transaction', ({ test }) => {
     expect.ok(encodeSession([...store.state.sessions()][0]!).length < 64 * 1024)
   })
 
+  test('has more room for idempotency keys in a large partition, but only in entries that say so', () => {
+    const store = new InMemoryPartition()
+    const slice = emptySlice({ first: toBucket(0), last: toBucket(127) })
+    store.state = new KvState({ revision: toRevision(0), slice, sessions: [], bucketOf, idempotencyBytesMax: 100 })
+    const run = (name: string, entry: Partial<CommandEntry>): string | undefined => {
+      const transaction = {
+        database: 0,
+        checks: [],
+        onFailure: 'abort',
+        operations: [add('n', 1n)],
+        idempotencyKey: key(name)
+      } as const
+      return store.write({ op: 'transaction', transaction }, entry)?.kind
+    }
+    expect.equal(
+      [...'abc'].map((name) => run(name, {})),
+      ['committed', 'committed', 'rejected']
+    )
+    expect.equal(
+      [...'cd'].map((name) => run(name, { hasScaledLimit: true })),
+      ['committed', 'rejected']
+    )
+  })
+
   test('with an idempotency key is applied once in ten minutes, and none is forgotten to make room', () => {
     const store = new InMemoryPartition(100)
     const run = (name: string, timeMs: number, by = 1n): string =>

@@ -1,5 +1,6 @@
 import { assert, DecodeError, toLogIndex, toTerm } from '../../../base/index.js'
 import type { BatchNumber, Logger, LogIndex, MemberId, PartitionId, Prng, Term } from '../../../base/index.js'
+import { limitFactorOf } from '../../../core/kv/index.js'
 import { DamagedReplica, ReplicationGroup } from '../../../core/replication/index.js'
 import type {
   ConfigurationChange,
@@ -35,6 +36,12 @@ import { UnreadableRecord } from '../state-machine/stored-values.js'
 import { WriteBackTimer } from './write-back-timer.js'
 import type { WriteBack } from '../state-machine/write-back.js'
 import type { WriteBackScheduler } from './write-back-scheduler.js'
+
+/**
+ * A partition with many buckets may have up to this many times `uncommittedBytesMax`. A cluster's only partition can then
+ * take all the large values that one node accepts at a time (`HttpOptions.bodiesBytesMax`), with their overhead.
+ */
+const UNCOMMITTED_FACTOR_MAX = 5
 
 /** The set of all replicas of the node. `ReplicaSet` implements this interface. */
 export interface ReplicaOwner {
@@ -296,7 +303,11 @@ export class Replica {
   propose(kind: EntryKind, payload: Uint8Array, mayLag = false): ReturnType<ReplicationGroup['propose']> {
     assert(this.#failure === undefined, 'a stopped replica proposes nothing')
     this.#retention.proposed()
-    return this.#touch().propose(kind, payload, mayLag)
+    const proposal = this.#touch().propose(kind, payload, mayLag)
+    // The partition's size is looked up only at the usual limit, to keep it off the path of every write.
+    const slice = proposal.kind === 'rejected' && proposal.reason === 'overloaded' ? this.machine.slice : undefined
+    if (slice === undefined) return proposal
+    return this.#group.propose(kind, payload, mayLag, Math.min(UNCOMMITTED_FACTOR_MAX, limitFactorOf(slice.range)))
   }
 
   /** Begins one step of a membership change, if this replica is the group's master. */
