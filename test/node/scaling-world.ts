@@ -1,4 +1,4 @@
-import type { KvErrorDetail } from '../../src/base/index.js'
+import type { KvErrorDetail, PartitionSetting } from '../../src/base/index.js'
 import { mapKey, verifiedPayload } from '../../src/core/disk-format/index.js'
 import type { PlanReport } from '../../src/ports/index.js'
 import { World } from '../../sim/world/world.js'
@@ -42,7 +42,7 @@ export async function waitUntilReady(world: World, name: string, limitMs = 20_00
 export async function requestScaling(
   world: World,
   at: string,
-  what: number | 'cancel'
+  what: PartitionSetting | 'cancel'
 ): Promise<KvErrorDetail | undefined> {
   let responded = false
   let failure: KvErrorDetail | undefined

@@ -11,6 +11,7 @@ import { durabilityMutants } from './durability.js'
 import { electionMutants } from './election.js'
 import { filterMutants } from './filters.js'
 import { fitnessMutants } from './fitness.js'
+import { growthMutants } from './growth.js'
 import { lastReplicaMutants } from './last-replica.js'
 import { leaseMutants } from './leases.js'
 import { logMutants } from './log.js'
@@ -60,6 +61,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...bootstrapMutants,
   ...otherClusterMutants,
   ...scalingMutants,
+  ...growthMutants,
   ...availabilityMutants,
   ...zoneMutants,
   ...fitnessMutants,

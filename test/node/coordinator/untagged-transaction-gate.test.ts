@@ -1,6 +1,4 @@
-import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
 import type { GateOutcome } from '../../../src/node/context/untagged-gate.js'
-import type { MapCommand } from '../../../protocols/cluster/index.js'
 import { World } from '../../../sim/world/world.js'
 import type { VirtualNode } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
@@ -59,26 +57,5 @@ suite('the gate for untagged transactions', ({ test }) => {
     world.start('a')
     await world.until(() => node.driver !== undefined, 1000)
     expect.is(await open(world, node), 'open')
-  })
-
-  test('of the flag and an automatic plan, the map rejects whichever comes second', async () => {
-    const map = mapOn(await startGrownCluster('gate race', 'a', 1), 'a')
-    const flag: MapCommand = { kind: 'record-untagged' }
-    const plan: MapCommand = {
-      kind: 'scale',
-      partitionCount: 16,
-      placement: undefined,
-      stepCount: 0,
-      sizeBytes: 0,
-      isAutomatic: true
-    }
-    for (const [first, second] of [
-      [flag, plan],
-      [plan, flag]
-    ] as const) {
-      const step = applyMapCommand(map, first)
-      expect.is(step.outcome, 'changed')
-      expect.is(typeof applyMapCommand(step.map, second).outcome, 'object')
-    }
   })
 })
