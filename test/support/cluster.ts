@@ -54,7 +54,8 @@ interface ConfigOptions {
 interface Status {
   readonly admitted: boolean
   readonly failureTolerance: number
-  readonly partitions: { readonly replicas: number }
+  readonly partitions: { readonly count: number; readonly replicas: number; readonly masters: number }
+  readonly partitioning: { readonly advice: string | null }
 }
 
 /** One partition in the response of `/v1/partitions`. */

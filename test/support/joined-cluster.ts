@@ -17,10 +17,10 @@ const SEEDS_MAX = 2
 export class JoinedCluster extends Cluster {
   /** The multiaddr of each admitted node. */
   readonly #admitted = new Map<string, string>()
-  readonly #partitions: number
+  readonly #partitions: number | undefined
 
-  /** @param partitions the number of partitions with which the first node bootstraps the cluster */
-  constructor(partitions: number, environment: Readonly<Record<string, string>> = {}, logLevel = 'warn') {
+  /** @param partitions the number of partitions with which the first node bootstraps the cluster. Default: `auto` */
+  constructor(partitions: number | undefined, environment: Readonly<Record<string, string>> = {}, logLevel = 'warn') {
     super({ environment, flags: ['--log-level', logLevel] })
     this.#partitions = partitions
   }
@@ -36,7 +36,8 @@ export class JoinedCluster extends Cluster {
    */
   async start(name: string): Promise<void> {
     const seeds = this.names.slice(0, SEEDS_MAX).flatMap((member) => ['--join', this.#admitted.get(member)!])
-    const origin = seeds.length === 0 ? ['--partitions', String(this.#partitions)] : seeds
+    const isFixed = seeds.length === 0 && this.#partitions !== undefined
+    const origin = isFixed ? ['--partitions', String(this.#partitions)] : seeds
     this.#admitted.delete(name)
     const { http, multiaddr } = await this.startNode(name, ...origin)
     await eventually(`${name} is admitted`, async () => (await getStatus(http)).admitted, 60_000, CHECK_EVERY_MS)
