@@ -27,8 +27,10 @@ const shown = (result: LocalResult): string =>
 
 suite('local without a file', ({ test }) => {
   test('runs three nodes from a file beside their data', () => {
-    const result = start(new Map())
-    expect.is(shown(result), 'node1 node2 node3, 16 partitions')
+    const files = new Map<string, string>()
+    const result = start(files)
+    expect.is(shown(result), 'node1 node2 node3, 1 partitions')
+    expect.match(files.get('/d/local.yaml') ?? '', 'nodes: auto')
     expect.equal(result.ok && result.nodes[2]?.args, ['-config=/d/local.yaml', '-node=node3', '--drain=0', '--data=/d'])
   })
 

@@ -186,7 +186,7 @@ const PRECEDENCE: ReadonlyArray<{
     fromFlag: [32, 32],
     fromEnv: [2, 2],
     fromFile: 4,
-    byDefault: 16
+    byDefault: 'auto'
   },
   {
     key: 'cluster.secret_file',

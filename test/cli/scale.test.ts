@@ -1,7 +1,7 @@
 import { MIB } from '../../src/base/index.js'
 import { scaleCluster } from '../../src/cli/commands/scale.js'
 import { Terminal } from '../../src/cli/output/terminal.js'
-import type { ScaleAction } from '../../src/cli/commands/scale.js'
+import type { ScaleAction, ScaleIo } from '../../src/cli/commands/scale.js'
 import { formatHeadline, progressBar, formatProgress, stepsTable, formatSummary } from '../../src/cli/output/plan.js'
 import type { Plan } from '../../src/cli/output/plan.js'
 import { expect, suite } from '../harness.js'
@@ -62,6 +62,8 @@ class ScaleCommandFixture {
   readonly requests: string[] = []
   readonly lines: string[] = []
   drawn: string[] | undefined
+  preview = PROPOSED
+  confirm: ScaleIo['confirm']
   #nowMs = 0
 
   async run(
@@ -75,7 +77,7 @@ class ScaleCommandFixture {
         if (request === 'GET /v1/members') return [200, { members: [{ http: url, health: 'alive' }] }]
         this.requests.push(request)
         if (request.startsWith('POST')) return callback(request)
-        return [200, request.includes('?') ? PROPOSED : plans[Math.min(responseCount++, plans.length - 1)]]
+        return [200, request.includes('?') ? this.preview : plans[Math.min(responseCount++, plans.length - 1)]]
       },
       (url) => this.runAt(url, action)
     )
@@ -95,6 +97,7 @@ class ScaleCommandFixture {
             : (line) => {
                 drawn.push(line)
               },
+        confirm: this.confirm,
         nowMs: () => this.#nowMs,
         wait: async (ms) => {
           this.#nowMs += ms
@@ -357,5 +360,34 @@ suite('a terminal', ({ test }) => {
 
   test('is required for a redrawn line', () => {
     expect.is(new Terminal({ write: () => {} }).redraw, undefined)
+  })
+})
+
+suite('gokeydb scale and automatic partitions', ({ test }) => {
+  const posts = ({ requests }: ScaleCommandFixture): string[] => requests.filter((each) => each.startsWith('POST'))
+  const AUTO: Plan = { ...NONE, auto: true }
+
+  test('a plan that stops untagged transactions needs --yes, or a yes at the prompt', async () => {
+    const CONFIRMED = ['POST /v1/cluster/scale?partitions=8&confirm=true']
+    for (const [flag, reply, expected, lastLine] of [
+      [{}, undefined, [], 'failed: nothing was changed; to scale anyway, add --yes'],
+      [{}, false, [], 'failed: nothing was changed'],
+      [{}, true, CONFIRMED, END],
+      [{ isConfirmed: true }, false, CONFIRMED, END]
+    ] as const) {
+      const fixture = new ScaleCommandFixture()
+      fixture.preview = { ...PROPOSED, warning: 'they fail' }
+      fixture.confirm = reply === undefined ? undefined : async () => reply
+      await fixture.run({ kind: 'begin', partitions: 8, ...flag }, [NONE, DONE])
+      expect.equal([posts(fixture), fixture.lines[1], fixture.lines.at(-1)], [expected, 'warning: they fail', lastLine])
+    }
+  })
+
+  test('the present number turns auto off, and "auto" turns it on', async () => {
+    const off = await new ScaleCommandFixture().run({ kind: 'begin', partitions: 4 }, [AUTO, NONE])
+    expect.equal(posts(off), ['POST /v1/cluster/scale?partitions=4'])
+    expect.equal(off.lines, ['the cluster keeps 4 partitions, and no longer splits by itself'])
+    const on = await new ScaleCommandFixture().run({ kind: 'auto' }, [AUTO])
+    expect.equal(posts(on), ['POST /v1/cluster/scale?partitions=auto'])
   })
 })

@@ -33,10 +33,18 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; er
     errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found -4']
   },
   {
+    name: 'auto beside master_slaves',
+    from: 'nodes: 4',
+    to: 'nodes: auto',
+    errors: [
+      '2:10 cluster.nodes is auto, which needs the coordinator to place the replicas, but master_slaves places them; otherwise give a number of partitions'
+    ]
+  },
+  {
     name: 'a count in text',
     from: 'nodes: 4',
     to: 'nodes: "4"',
-    errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found "4"']
+    errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024, or auto, found "4"']
   },
   {
     name: 'a count that is not a number',
@@ -48,7 +56,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; er
     name: 'an empty count',
     from: 'nodes: 4 #',
     to: 'nodes: #',
-    errors: ['2:3 cluster.nodes must be a power of two from 1 to 1024, found nothing']
+    errors: ['2:3 cluster.nodes must be a power of two from 1 to 1024, or auto, found nothing']
   },
   {
     name: 'a missing count',

@@ -119,7 +119,7 @@ suite('the settings of a node without a file', ({ test }) => {
         settings.partitions,
         settings.replicas
       ],
-      [undefined, resolve('data'), '127.0.0.1', 8080, 16, 3]
+      [undefined, resolve('data'), '127.0.0.1', 8080, 'auto', 3]
     )
     expect.equal(
       [settings.listen, settings.announce, settings.join, settings.nodes],

@@ -51,7 +51,7 @@ suite('the options of open', ({ test }) => {
 
   test('use no file and no port by default', () => {
     const { isInMemory, hasNoHttpPort, redisPort, listen, partitions } = openSettings({ join: [] })
-    expect.equal([isInMemory, hasNoHttpPort, redisPort, listen, partitions], [true, true, undefined, [], 1])
+    expect.equal([isInMemory, hasNoHttpPort, redisPort, listen, partitions], [true, true, undefined, [], 'auto'])
   })
 
   test('take the types that are natural in JavaScript', () => {

@@ -690,7 +690,7 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
       ...rest,
       ...shared,
       ...(clusterVersion > 1 ? { clusterVersion } : {}),
-      ...(clusterVersion > 2 ? { hasUntaggedTransactions: true as const } : {}),
+      ...(clusterVersion > 2 ? { hasUntaggedTransactions: true as const, hasAutoPartitions: true as const } : {}),
       ...(token === null ? {} : { tokens: [token], revokedEpoch: rest.epoch }),
       ...(admission === null ? {} : { admission })
     }))
@@ -729,7 +729,8 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
   fc.record(
     {
       kind: fc.constant('scale' as const),
-      partitionCount,
+      partitionCount: fc.oneof(partitionCount, fc.constant('auto' as const)),
+      isConfirmed: fc.constant(true as const),
       stepCount: count,
       sizeBytes: count,
       placement: fc.option(placement, { nil: undefined }),

@@ -406,7 +406,7 @@ suite('numbers and texts out of range', ({ test }) => {
     }
     const at = 'scale.placement'
     rejected(scale, [
-      ...each('scale.partitionCount', [0, 3, 2048, 2 ** 31]),
+      ...each('scale.partitionCount', [undefined, 3, 2048, 2 ** 31]),
       ...each('scale.sizeBytes', [TOO_LARGE]),
       ...each(`${at}.replicaCount`, [3, 8]),
       ...each(`${at}.names`, [['a'], ['a', 'a'], ['a', '/']]),
@@ -421,7 +421,7 @@ suite('numbers and texts out of range', ({ test }) => {
       { [`${at}.replicaCount`]: 8, [`${at}.groups`]: [] }
     ])
     legal(scale, [
-      ...each('scale.partitionCount', [1, 1024]),
+      ...each('scale.partitionCount', [0, 1, 1024]), // 0 is `auto`
       ...each(at, [undefined]),
       { [`${at}.replicaCount`]: 7, [`${at}.groups`]: [] },
       { [`${at}.replicaCount`]: 1, [`${at}.groups`]: [], [`${at}.names`]: [] }

@@ -1,5 +1,5 @@
 import { expect } from '../../harness.js'
-import { eventually, NodeProcess, temporaryDirectory, standaloneFlags } from '../../process/processes.js'
+import { eventually, NodeProcess, sendHttp, temporaryDirectory, standaloneFlags } from '../../process/processes.js'
 import { browserSuite, type BrowserTab } from './browser.js'
 import {
   button,
@@ -158,6 +158,25 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await expectText(tab, 'The plan is done.')
     await expectFocus(tab.page.getByRole('heading', { name: 'Scale' }))
     expect.is(await partitionCount(), 4)
+  })
+
+  test('automatic splits are turned on and off, and a split under untagged transactions needs confirmation', async () => {
+    const single = await startLocal(1, 1, [], 1)
+    try {
+      await sendHttp(single.urls[0], 'POST', '/v1/cluster/untagged')
+      const tab = await open(`${single.urls[0]}/#/admin`)
+      await button(tab, 'Split automatically').click()
+      await button(tab, 'Keep 1 partition').click()
+      await button(tab, 'Split automatically').waitFor()
+      await button(tab, 'Dry run').click()
+      await expectText(tab, 'CROSSSLOT')
+      await button(tab, 'Scale to 2 partitions').click()
+      await tab.checkAccessibility('the confirmation')
+      await dialogButton(tab, 'Scale to 2 partitions').click()
+      await expectText(tab, 'The cluster has 2 partitions')
+    } finally {
+      await single.stop()
+    }
   })
 
   test('the first invite warns, an invite lets a node join, and unused ones are cancelled', async () => {

@@ -25,7 +25,17 @@ async function printed(...args: readonly string[]): Promise<string> {
 export async function loseZone(screenshot: string | undefined): Promise<string> {
   const port = await freePorts(2 * NAMES.length)
   const cluster = new Cluster({
-    flags: ['--prefer-zone', 'a', '--expect', '3', '--join', `127.0.0.1:${port}`, '--join', `127.0.0.1:${port + 2}`],
+    flags: [
+      '--prefer-zone',
+      'a',
+      '--expect',
+      '3',
+      `--partitions=${PARTITIONS}`,
+      '--join',
+      `127.0.0.1:${port}`,
+      '--join',
+      `127.0.0.1:${port + 2}`
+    ],
     environment: { GOKEYDB_TUNING_REPLACE_AFTER_MS: '10000' }
   })
   const urls = NAMES.map((_, index) => `http://127.0.0.1:${port + NAMES.length + index}`)

@@ -156,7 +156,6 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     const failed = await db.atomic().check(entry, { key: '{t}:n', value: '6' }).set('{t}:a', 'y').commit()
     equal(failed, { ok: false, check: 1, revision })
     await rejects(db.atomic().set('{t}:b', 'y').incr('{t}:a').commit(), 'operation_invalid')
-    await rejects(db.atomic().set('{t}:b', 'y').set('{u}:b', 'y').commit(), 'keys_apart', /\{tag\}/)
     await rejects(
       range(129)
         .reduce<ReturnType<Database['atomic']>>((all) => wrong(all.set('{t}:b', 'y')), db.atomic())

@@ -1,7 +1,7 @@
 import { connect, open } from '../../../src/index.js'
 import type { Database } from '../../../src/index.js'
 import { startCluster } from '../../../src/testing.js'
-import { suite } from '../../harness.js'
+import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { CASES } from './cases.js'
 
@@ -36,3 +36,21 @@ for (const [way, start] of Object.entries(WAYS)) {
     for (const [name, body] of Object.entries(CASES)) test(name, () => body(opened.db))
   })
 }
+
+suite('keys with different tags', ({ test }) => {
+  test('work together in a transaction by default, and not with several partitions', async () => {
+    const outcomes: unknown[] = []
+    for (const options of [{}, { partitions: 4 }]) {
+      const db = await open(options)
+      const commit = db.atomic().set('{t}:b', 'y').set('{u}:b', 'y').commit()
+      outcomes.push(
+        await commit.then(
+          ({ ok }) => ok,
+          (error: unknown) => (error as { code: string }).code
+        )
+      )
+      await db.close()
+    }
+    expect.equal(outcomes, [true, 'keys_apart'])
+  })
+})

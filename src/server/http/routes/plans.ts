@@ -43,7 +43,7 @@ const planSchema = s.namedObject('Plan', {
 const describeWrongCount = ({ input }: { readonly input: unknown }): string =>
   input === undefined
     ? 'is absent; say how many there shall be: partitions=8'
-    : `${validatePartitionCount(typeof input === 'number' ? input : NaN)}, found ${quote(String(input as number | string))}`
+    : `${validatePartitionCount(typeof input === 'number' ? input : NaN)}, found ${quote(String(input))}`
 
 const powerOfTwo = v.message(
   v.pipe(
