@@ -67,7 +67,6 @@ spec:
             - --join=gokeydb-peers:9080
             - --bind=0.0.0.0
             - --data=/data/node
-            - --partitions=16
             - --drain=5s # a stopping node serves for this long, while the Service stops sending clients to it
           env:
             - name: GOKEYDB_NAME
