@@ -66,9 +66,13 @@ await runMain(USAGE, async () => {
     load.begin(`3 to ${nodes} nodes`)
     await check('a fourth node says when it will get data', async () => {
       await growTo(REPLICA_COUNT + 1)
-      const { advice } = (await getStatus(cluster.at('node4'))).partitioning
-      assert.match(advice ?? '', /^node4 will get data/)
-      return advice ?? ''
+      let advice = ''
+      await eventually('the status of node4 has advice', async () => {
+        advice = (await getStatus(cluster.at('node4'))).partitioning.advice ?? ''
+        return advice !== ''
+      })
+      assert.match(advice, /^node4 will get data/)
+      return advice
     })
     const partitions = autoPartitionCount(nodes, REPLICA_COUNT)
     await check(`${nodes} nodes share ${partitions} partitions`, async () => {
@@ -78,12 +82,12 @@ await runMain(USAGE, async () => {
     await load.stop()
     await check('no key is wrong', async () => {
       assert.deepEqual((await findLost(cluster.urls, ledger)).slice(0, 10), [])
-      for (const { name, wrong, failedTwice, reasons } of load.phases)
-        assert.deepEqual(
-          { wrong, failedTwice },
-          { wrong: 0, failedTwice: 0 },
-          `${name}: ${[...reasons.keys()].join('; ')}`
-        )
+      for (const { name, wrong } of load.phases) assert.equal(wrong, 0, `wrong reads from ${name}`)
+      return `${keys} keys`
+    })
+    await check('no request fails twice', async () => {
+      for (const { name, failedTwice, reasons } of load.phases)
+        assert.equal(failedTwice, 0, `${failedTwice} from ${name}: ${[...reasons.keys()].join('; ')}`)
       return load.phases
         .map(
           (phase) =>
