@@ -42,7 +42,8 @@ export async function waitUntilReady(world: World, name: string, limitMs = 20_00
 export async function requestScaling(
   world: World,
   at: string,
-  what: PartitionSetting | 'cancel'
+  what: PartitionSetting | 'cancel',
+  { isConfirmed = false } = {}
 ): Promise<KvErrorDetail | undefined> {
   let responded = false
   let failure: KvErrorDetail | undefined
@@ -52,7 +53,7 @@ export async function requestScaling(
   }
   const driver = world.node(at).driver
   if (what === 'cancel') driver?.cancelPlan({ timeoutMs: 10_000 }, respond)
-  else driver?.scale(what, { timeoutMs: 10_000 }, respond)
+  else driver?.scale(what, { timeoutMs: 10_000, isConfirmed }, respond)
   expect.ok(await world.until(() => responded, 15_000), 'there is a response')
   return failure
 }

@@ -14,7 +14,7 @@ const isFlagSet = ({ node }: RedisFixture): boolean => mapOn(node.world, 'a').ha
 const numbered = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 
 function scale({ node }: RedisFixture, partitions: number): void {
-  node.world.node('a').driver!.scale(partitions, { timeoutMs: 10_000 }, () => {})
+  node.world.node('a').driver!.scale(partitions, { timeoutMs: 10_000, isConfirmed: true }, () => {})
   const isDone = (): boolean => {
     const map = mapOn(node.world, 'a')
     return map.partitions.length === partitions && map.plan?.state === 'done'
