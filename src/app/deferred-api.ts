@@ -71,6 +71,6 @@ export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi
     ...reportMethods(() => driver() ?? STARTING),
     // These two reports call the driver directly, for speed: they are read on the path of requests.
     accessList: () => driver()?.accessList(),
-    isSinglePartition: () => driver()?.isSinglePartition() ?? false
+    isSinglePartition: () => driver()?.isSinglePartition() ?? true
   }
 }
