@@ -15,7 +15,10 @@ export interface GoKeyDbLevelOptions<K, V>
   readonly urls: readonly string[]
   /** The timeout of each request, including retries, in ms. Default: 15,000. */
   readonly timeoutMs?: number | undefined
-  /** The database number, 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
+  /**
+   * The database number, 0 to 65,535. Prefer one above 0: its iterators are faster, and its batches and `getMany` keep
+   * working if the cluster has several partitions.
+   */
   readonly database: number
   /**
    * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `reject`. With
@@ -58,7 +61,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   readonly #running = new Set<Promise<unknown>>()
 
   /**
-   * @throws {TypeError} if `database` is not an integer from 1 to 65,535, or `largeBatches` is invalid
+   * @throws {TypeError} if `database` is not an integer from 0 to 65,535, or `largeBatches` is invalid
    * @throws {GoKeyDbError} if `urls`, `token`, `certificate` or `ca` is invalid
    */
   constructor({
@@ -71,8 +74,8 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
     largeBatches,
     ...options
   }: GoKeyDbLevelOptions<K, V>) {
-    if (!Number.isInteger(database) || database < 1 || database > DATABASE_MAX)
-      throw new TypeError(`database must be an integer from 1 to ${DATABASE_MAX}`)
+    if (!Number.isInteger(database) || database < 0 || database > DATABASE_MAX)
+      throw new TypeError(`database must be an integer from 0 to ${DATABASE_MAX}`)
     if (![undefined, 'reject', 'split'].includes(largeBatches))
       throw new TypeError("largeBatches must be 'reject' or 'split'")
     const backend = new HttpBackend({ urls, token, certificate, ca, timeoutMs })
