@@ -526,3 +526,28 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     await rejects(take(db.watch({ since: 'nonsense' })), 'bad_request', /since/)
   }
 }
+
+/** Conformance cases for a store with one partition, in which the keys of a transaction need no common tag. */
+export const UNTAGGED_CASES: typeof CASES = {
+  async 'commits all of a transaction on keys without a tag, or nothing'(db) {
+    const move = db.atomic().check({ key: 'closed', absent: true }).incr('from', -5).incr('to', 5)
+    const moved = await move.commit()
+    equal(moved, { ok: true, revision: moved.revision, results: [-5, 5] })
+    const { revision } = await db.set('closed', 'yes')
+    equal(await move.commit(), { ok: false, check: 0, revision })
+    await rejects(db.atomic().delete('from').incr('closed').commit(), 'operation_invalid')
+    const read = await db.atomic().get('from').get('to').commit()
+    equal(read.ok && read.results.map((entry) => entry?.revision), [moved.revision, moved.revision])
+  },
+
+  async 'fences writes of any key by a lock'(db) {
+    const old = await db.lock('guard', async (fence) => {
+      await db.set('guarded', '1', { fence })
+      await db.atomic().incr('guarded').set('also guarded', 'a').commit({ fence })
+      return fence
+    })
+    await rejects(db.set('guarded', 'late', { fence: old }), 'lock_lost')
+    await rejects(db.atomic().delete('guarded').delete('also guarded').commit({ fence: old }), 'lock_lost')
+    equal(await db.getMany(['guarded', 'also guarded']), ['2', 'a'])
+  }
+}

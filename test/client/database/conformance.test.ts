@@ -1,29 +1,22 @@
 import { connect, open } from '../../../src/index.js'
-import type { Database } from '../../../src/index.js'
+import type { ConnectOptions, Database } from '../../../src/index.js'
 import { startCluster } from '../../../src/testing.js'
-import { expect, suite } from '../../harness.js'
-import { temporaryDirectory } from '../../process/processes.js'
-import { CASES } from './cases.js'
+import { suite } from '../../harness.js'
+import { eventually, json, sendHttp, temporaryDirectory } from '../../process/processes.js'
+import { CASES, UNTAGGED_CASES } from './cases.js'
+import { equal, rejects } from './check.js'
 
 interface Opened {
   readonly db: Database
   readonly beside?: { close(): Promise<void> }
 }
 
-const WAYS: Readonly<Record<string, () => Promise<Opened>>> = {
-  'in memory': async () => ({ db: await open() }),
-  'on disk': async () => ({ db: await open({ path: temporaryDirectory() }) }),
-  async 'that is a member of three'() {
-    const cluster = await startCluster({ nodes: 3 })
-    return { db: cluster.nodes[1]!, beside: cluster }
-  },
-  async 'that is connected'() {
-    const node = await open({ port: 0, partitions: 4 })
-    return { db: await connect(node.url ?? ''), beside: node }
-  }
+async function connectToNewNode(partitions: number | 'auto', options?: ConnectOptions): Promise<Opened> {
+  const node = await open({ port: 0, partitions })
+  return { db: await connect(node.url ?? '', options), beside: node }
 }
 
-for (const [way, start] of Object.entries(WAYS)) {
+function runCases(way: string, start: () => Promise<Opened>, cases: typeof CASES): void {
   suite(`a database ${way}`, ({ test, before, after }) => {
     let opened: Opened
     before(async () => {
@@ -33,24 +26,58 @@ for (const [way, start] of Object.entries(WAYS)) {
       await opened.db.close()
       await opened.beside?.close()
     })
-    for (const [name, body] of Object.entries(CASES)) test(name, () => body(opened.db))
+    for (const [name, body] of Object.entries(cases)) test(name, () => body(opened.db))
   })
 }
 
-suite('keys with different tags', ({ test }) => {
-  test('work together in a transaction by default, and not with several partitions', async () => {
-    const outcomes: unknown[] = []
-    for (const options of [{}, { partitions: 4 }]) {
-      const db = await open(options)
-      const commit = db.atomic().set('{t}:b', 'y').set('{u}:b', 'y').commit()
-      outcomes.push(
-        await commit.then(
-          ({ ok }) => ok,
-          (error: unknown) => (error as { code: string }).code
-        )
-      )
-      await db.close()
+const ALL_CASES = { ...CASES, ...UNTAGGED_CASES }
+runCases('in memory', async () => ({ db: await open() }), ALL_CASES)
+runCases('on disk', async () => ({ db: await open({ path: temporaryDirectory() }) }), ALL_CASES)
+runCases(
+  'that is a member of three',
+  async () => {
+    const cluster = await startCluster({ nodes: 3 })
+    return { db: cluster.nodes[1]!, beside: cluster }
+  },
+  ALL_CASES
+)
+runCases('that is connected to four partitions', () => connectToNewNode(4), CASES)
+
+/**
+ * A `fetch` that sends each batch of transactions twice, as a client does whose first response was lost.
+ * @param between runs after the first response
+ */
+const fetchTwice =
+  (between: (origin: string) => Promise<void>) =>
+  async (url: string, init: RequestInit): Promise<Response> => {
+    const { origin, pathname } = new URL(url)
+    if (pathname === '/v1/transactions') {
+      await (await fetch(url, init)).text()
+      await between(origin)
     }
-    expect.equal(outcomes, [true, 'keys_apart'])
-  })
+    return fetch(url, init)
+  }
+
+runCases(
+  'whose transactions are retried',
+  () => connectToNewNode('auto', { fetch: fetchTwice(async () => {}) }),
+  UNTAGGED_CASES
+)
+
+async function split(url: string): Promise<void> {
+  await sendHttp(url, 'POST', '/v1/cluster/scale?partitions=2&confirm=true')
+  await eventually(
+    'the partition has split',
+    async () => ((await json(url, '/v1/cluster/plan')) as { state: string }).state === 'done'
+  )
+}
+
+runCases('that splits before a retry', () => connectToNewNode('auto', { fetch: fetchTwice(split) }), {
+  async 'gets the result of a transaction on keys without a tag, and rejects the next one'(db) {
+    const move = db.atomic().check({ key: 'closed', absent: true }).incr('from', -5).incr('to', 5)
+    const moved = await move.commit()
+    equal(moved.ok && moved.results, [-5, 5])
+    await rejects(move.commit(), 'keys_apart', /gokeydb scale 1.*\{tag\}/)
+    equal(await db.getMany(['from', 'to']), ['-5', '5'])
+  }
 })
