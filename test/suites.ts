@@ -159,8 +159,8 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   'queue-backlog': row('rest', 60, acceptance('queues/backlog'), 'a million waiting jobs on nodes with 512 MiB'),
   'redis-types': row(
     'rest',
-    40,
-    `${acceptance('redis/main')} all-redis-tests`,
+    80,
+    `${acceptance('redis/main')} all-redis-tests tagged-redis-tests`,
     "Redis' own tests of the types, also the slow ones (needs tcl)"
   ),
   'against-redis': row(

@@ -97,17 +97,18 @@ export class Cluster {
   /**
    * Starts nodes that each hold all partitions. Returns when the cluster accepts transactions and, with three or more
    * nodes, tolerates the loss of one.
+   * @param partitions with `auto`, the cluster has default settings: it chooses its master, and ignores `masterIndex`
    * @param masterIndex the node that is the preferred master of all partitions
    * @param flags further flags for every node
    */
   static async start(
     nodeCount: number,
-    partitions: number,
+    partitions: number | 'auto',
     masterIndex = 0,
     flags: readonly string[] = []
   ): Promise<Cluster> {
     const cluster = new Cluster({ flags: ['--log-level=warn', ...flags] })
-    await cluster.configure(nodeCount, partitions, { masterIndex })
+    await cluster.configure(nodeCount, partitions, { masterIndex, isAutomatic: partitions === 'auto' })
     await cluster.startAll()
     const client = cluster.client()
     await eventually('the cluster accepts transactions', async () => {

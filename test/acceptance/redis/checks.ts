@@ -14,6 +14,8 @@ export interface Target {
 /** One check of the Redis suite. Checks run one after another, and each may empty the server. */
 export interface Check {
   readonly claim: string
+  /** Set if the check runs on a cluster with default settings, and so one partition. Otherwise it gets several. */
+  readonly usesDefaults?: boolean
   /**
    * Runs the check against `target`, and returns a short summary of the result. @throws {Error} if `claim` does not
    * hold

@@ -1,6 +1,7 @@
 /**
  * `npm run suite -- redis`: Redis' own tests, real clients, libraries and tools, and the guide's examples, on the HTTP
- * ports of three real nodes. All parts share one cluster. The last line is `N passed, N failed`.
+ * ports of three real nodes. The parts share two clusters: one with default settings, and one with four partitions. The
+ * last line is `N passed, N failed`.
  */
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { Cluster } from '../../support/cluster.js'
@@ -13,12 +14,13 @@ import { LIMITER_CHECKS } from './limiters.js'
 import { LOCK_CHECKS } from './locks.js'
 import { LOST_WATCH_CHECKS } from './lost-watch.js'
 import { PHPREDIS_CHECK } from './phpredis.js'
-import { ALL_REDIS_TESTS, PUBSUB_TESTS, REDIS_TESTS } from './redis-tests.js'
+import { ALL_REDIS_TESTS, PUBSUB_TESTS, REDIS_TESTS, TAGGED_REDIS_TESTS } from './redis-tests.js'
 import { KEYV_CHECK, SESSION_CHECK } from './suites.js'
 import { BENCHMARK_DEFAULT_REQUEST_COUNT, benchmarkCheck, CLI_CHECKS } from './tools.js'
 
 const USAGE = `npm run suite -- redis [redis-tests] [pubsub-tests] [keyv] [sessions] [clients] [phpredis] [cli] [benchmark] [limiters] [locks] [guide] [lost-watch] [scaling] [failover]
-  Without a name: all of these. The part all-redis-tests adds Redis' tests of collections, and its slow ones.
+  Without a name: all of these. The part all-redis-tests adds Redis' tests of collections and its slow ones, with default settings;
+  tagged-redis-tests runs them on four partitions.
   It needs Debian's redis-tools, tcl, php-cli and php-redis, and fetches the npm clients and Redis' source into node_modules/.cache.
   --requests 10000      of each command in redis-benchmark; its own default is ${BENCHMARK_DEFAULT_REQUEST_COUNT}
   --kills 3             of masters, in the part "failover"
@@ -44,6 +46,7 @@ function readChecks(): { address: string | undefined; checks: Check[] } {
   const parts = new Map<string, readonly Check[]>([
     ['redis-tests', REDIS_TESTS],
     ['all-redis-tests', ALL_REDIS_TESTS],
+    ['tagged-redis-tests', TAGGED_REDIS_TESTS],
     ['pubsub-tests', PUBSUB_TESTS],
     ['keyv', [KEYV_CHECK]],
     ['sessions', [SESSION_CHECK]],
@@ -59,7 +62,7 @@ function readChecks(): { address: string | undefined; checks: Check[] } {
     ['failover', [failoverCheck(given.kills)]]
   ])
   const all = [...parts.keys()].filter(
-    (name) => name !== 'all-redis-tests' && (hasCluster || !['phpredis', 'scaling', 'failover'].includes(name))
+    (name) => !name.endsWith('-redis-tests') && (hasCluster || !['phpredis', 'scaling', 'failover'].includes(name))
   )
   const checks = (names.length > 0 ? names : all).flatMap((name) => {
     const checks = parts.get(name)
@@ -70,12 +73,13 @@ function readChecks(): { address: string | undefined; checks: Check[] } {
 }
 
 /**
- * Starts three nodes. The master is node2, so that node1, which most clients use, has to forward, and survives the
- * kills.
+ * Starts three nodes. With four partitions the master is node2, so that node1, which most clients use, has to forward,
+ * and survives the kills.
  */
-async function startCluster(): Promise<Target> {
-  const cluster = await Cluster.start(3, PARTITION_COUNT, 1)
-  return { cluster, addresses: cluster.urls.map((url) => new URL(url).host) as [string, string, string] }
+async function startCluster(usesDefaults: boolean): Promise<Target> {
+  const cluster = await Cluster.start(3, usesDefaults ? 'auto' : PARTITION_COUNT, 1)
+  const urls = usesDefaults ? cluster.urlsFrom((await cluster.masterOf(0)) + 2) : cluster.urls
+  return { cluster, addresses: urls.map((url) => new URL(url).host) as [string, string, string] }
 }
 
 /** Runs a check with a time limit, because Redis clients wait for ever. */
@@ -90,15 +94,23 @@ function runWithTimeout({ run }: Check, target: Target): Promise<string> {
 
 await runMain(USAGE, async () => {
   const { address, checks } = readChecks()
-  const target: Target =
-    address === undefined ? await startCluster() : { cluster: undefined, addresses: [address, address, address] }
-  const { cluster } = target
-  if (cluster !== undefined)
-    checks.push({
-      claim: 'no node has ended by itself',
-      run: () => cluster.stop().then(() => 'all three ran to the end')
-    })
-  const describe = (): string => cluster?.describe() ?? ''
-  for (const check of checks) await reportCheck(check.claim, () => runWithTimeout(check, target), describe)
+  const runOnOneCluster = async (usesDefaults: boolean): Promise<void> => {
+    const own = checks.filter((check) => (check.usesDefaults ?? false) === usesDefaults)
+    if (own.length === 0) return
+    const target: Target =
+      address === undefined
+        ? await startCluster(usesDefaults)
+        : { cluster: undefined, addresses: [address, address, address] }
+    const { cluster } = target
+    if (cluster !== undefined)
+      own.push({
+        claim: 'no node has ended by itself',
+        run: () => cluster.stop().then(() => 'all three ran to the end')
+      })
+    const describe = (): string => cluster?.describe() ?? ''
+    for (const check of own) await reportCheck(check.claim, () => runWithTimeout(check, target), describe)
+  }
+  await runOnOneCluster(true)
+  await runOnOneCluster(false)
   return exitWithTotals()
 })

@@ -11,43 +11,54 @@ const RUN = resolve('test/acceptance/redis/redis-tests/run')
 const NODE_INDEXES = { 'a slave': 0, 'the master': 1 } as const
 
 /**
- * A file in Redis' `tests/unit`, and how many of its tests pass, so that none is skipped unnoticed. `slow` matches the
- * tests that send thousands of commands one by one, or only sleep. The pattern must also be valid in Tcl.
+ * A file in Redis' `tests/unit`, and how many of its tests pass, so that none is skipped unnoticed: with default
+ * settings, and with several partitions. `slow` matches the tests that send thousands of commands one by one, or only
+ * sleep. The pattern must also be valid in Tcl.
  */
-type File = readonly [name: string, passedCount: number, slow?: RegExp]
+type File = readonly [name: string, defaultCount: number, partitionedCount: number, slow?: RegExp]
 
 const FILES: readonly File[] = [
-  ['type/string', 63, /random access|10000 numeric keys|^DBSIZE should be 10000|^SETNX against expired/],
-  ['type/incr', 23],
-  ['keyspace', 40, /^COPY basic usage for stream$/],
-  ['scan', 17, /issue #(2175|4906)|under write load|SCAN with encoding/],
-  ['expire', 58, /^EXPIRE precision|^EXPIRE - After 2.1|^SETEX - Wait/],
-  ['multi', 25],
-  ['scripting', 80, /^EVAL does not leak/],
-  ['protocol', 19],
-  ['quit', 3]
+  ['type/string', 63, 63, /random access|10000 numeric keys|^DBSIZE should be 10000|^SETNX against expired/],
+  ['type/incr', 23, 23],
+  ['keyspace', 41, 40, /^COPY basic usage for stream$/],
+  ['scan', 17, 17, /issue #(2175|4906)|under write load|SCAN with encoding/],
+  ['expire', 58, 58, /^EXPIRE precision|^EXPIRE - After 2.1|^SETEX - Wait/],
+  ['multi', 26, 25],
+  ['scripting', 83, 80, /^EVAL does not leak/],
+  ['protocol', 19, 19],
+  ['quit', 3, 3]
 ]
 /**
  * These files fill large collections one element at a time, which takes minutes. Only the suite redis-types runs them.
  */
 const COLLECTION_FILES: readonly File[] = [
-  ['type/hash', 70],
-  ['type/list', 217],
-  ['type/list-2', 2],
-  ['type/list-3', 11],
-  ['type/set', 95],
-  ['type/zset', 307],
-  ['type/stream', 58]
+  ['type/hash', 70, 70],
+  ['type/list', 217, 217],
+  ['type/list-2', 2, 2],
+  ['type/list-3', 11, 11],
+  ['type/set', 95, 95],
+  ['type/zset', 308, 307],
+  ['type/stream', 58, 58]
 ]
+/** Its keys have no tags, so it runs only with default settings. */
+const SORT_FILE: File = ['sort', 49, 0]
 const PUBSUB_FILES: readonly File[] = [
-  ['pubsub', 17],
-  ['pubsubshard', 8]
+  ['pubsub', 17, 17],
+  ['pubsubshard', 8, 8]
 ]
 
-function check([name, passedCount, slow]: File, via: keyof typeof NODE_INDEXES, withSlow: boolean): Check {
+interface Setup {
+  readonly via: keyof typeof NODE_INDEXES
+  readonly usesDefaults: boolean
+  readonly withSlow: boolean
+}
+
+function check([name, defaultCount, partitionedCount, slow]: File, { via, usesDefaults, withSlow }: Setup): Check {
   const omitted = withSlow ? undefined : slow
+  const passedCount = usesDefaults ? defaultCount : partitionedCount
   return {
-    claim: `Redis' unit/${name}, through ${via}`,
+    claim: `Redis' unit/${name}, ${usesDefaults ? 'without tags' : 'on several partitions'}, through ${via}`,
+    usesDefaults,
     async run(target) {
       requireProgram('tclsh')
       const basePort = (await freePorts(1)) + 32 // Redis' runner listens 32 ports below its base
@@ -57,6 +68,7 @@ function check([name, passedCount, slow]: File, via: keyof typeof NODE_INDEXES, 
         join(CACHE, 'redis-source'),
         '--baseport',
         String(basePort),
+        ...(usesDefaults ? [] : ['--cluster-mode']),
         ...(omitted === undefined ? [] : ['--skiptest', `/${omitted.source}`])
       ])
       const code = await tests.exited
@@ -74,8 +86,16 @@ function check([name, passedCount, slow]: File, via: keyof typeof NODE_INDEXES, 
   }
 }
 
-export const REDIS_TESTS: readonly Check[] = FILES.map((file) => check(file, 'a slave', false))
-export const PUBSUB_TESTS: readonly Check[] = PUBSUB_FILES.map((file) => check(file, 'a slave', true))
-export const ALL_REDIS_TESTS: readonly Check[] = [...FILES, ...COLLECTION_FILES].map((file) =>
-  check(file, 'the master', true)
+/** To save time, each file runs once: with default settings if more of its tests can run that way. */
+export const REDIS_TESTS: readonly Check[] = FILES.map((file) =>
+  check(file, { via: 'a slave', usesDefaults: file[1] > file[2], withSlow: false })
+)
+export const PUBSUB_TESTS: readonly Check[] = PUBSUB_FILES.map((file) =>
+  check(file, { via: 'a slave', usesDefaults: false, withSlow: true })
+)
+export const ALL_REDIS_TESTS: readonly Check[] = [...FILES, ...COLLECTION_FILES, SORT_FILE].map((file) =>
+  check(file, { via: 'the master', usesDefaults: true, withSlow: true })
+)
+export const TAGGED_REDIS_TESTS: readonly Check[] = [...FILES, ...COLLECTION_FILES].map((file) =>
+  check(file, { via: 'the master', usesDefaults: false, withSlow: true })
 )

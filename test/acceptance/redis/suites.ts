@@ -11,6 +11,7 @@ import { run } from '../../support/programs.js'
 function upstreamSuite(claim: string, file: string, testCount: number): Check {
   return {
     claim,
+    usesDefaults: true,
     async run(target) {
       const cwd = await packagesFolder()
       const report = join(temporaryDirectory(), 'report.json')
@@ -33,11 +34,7 @@ function upstreamSuite(claim: string, file: string, testCount: number): Check {
   }
 }
 
-export const KEYV_CHECK = upstreamSuite(
-  '@keyv/test-suite 2.1.2 passes on @keyv/redis 5.1.6, in database 1',
-  'keyv.test.js',
-  42
-)
+export const KEYV_CHECK = upstreamSuite('@keyv/test-suite 2.1.2 passes on @keyv/redis 5.1.6', 'keyv.test.js', 42)
 /**
  * Runs the two tests of connect-redis. Earlier versions of connect-redis have four, because they start and stop the
  * server in tests instead of hooks.

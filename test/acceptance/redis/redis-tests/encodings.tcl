@@ -8,4 +8,10 @@ proc r {args} {
 }
 
 set ::curfile tests/unit/$::env(REDIS_TEST_FILE).tcl
-source $::curfile
+set file [open $::curfile]
+set tests [read $file]
+close $file
+# Redis' tests put keys that are used together under the tag {t}. Without it, those keys lie in different buckets.
+# The replacement has the same length and sorts alike, because some tests depend on that.
+if {!$::cluster_mode} {set tests [string map {{{t}} ~t~} $tests]}
+eval $tests
