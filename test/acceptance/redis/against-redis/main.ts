@@ -3,6 +3,8 @@
  * needs `redis-server`. Usage: `npm run suite -- against-redis [COMMANDS [FIRST_ROUND]]`. Commands are generated in
  * rounds, and a round's number is its seed. The exit code is 1 if a reply differs.
  *
+ * Two clusters get the commands. One has default settings, and gets keys without a tag. The other has four partitions.
+ *
  * Commands that `docs/reference/redis.md` lists as different are not sent. Times in replies, such as TTLs, may differ
  * slightly, because the two servers run a command at different moments.
  */
@@ -27,20 +29,22 @@ const KINDS: ReadonlyArray<Elements | 'strings'> = [
   'many'
 ]
 /**
- * How many sequences of random commands (rounds) run concurrently, each in a database of its own. Running them together
- * overlaps their waits for the disks.
+ * The cluster and database of the rounds that run concurrently, which overlaps their waits for the disks. Each round
+ * has a database of its own in Redis too: its index in this list. The length is no multiple of three, so each uses all
+ * nodes.
  */
-const DATABASE_COUNT = 8
+const PLACES = [
+  { isPartitioned: true, database: 0 },
+  { isPartitioned: false, database: 0 },
+  { isPartitioned: true, database: 1 },
+  { isPartitioned: true, database: 2 },
+  { isPartitioned: false, database: 1 }
+] as const
 /** The batches per round, and the commands per batch. After each batch, the whole state is compared. */
 const BATCH = { count: 3, commandCount: 400 } as const
-/**
- * The keys of string commands, for database 0 and for the others. In database 0, only keys with a common tag can be in
- * one transaction.
- */
-const STRING_KEYS = [
-  ['{t}a', '{t}b', '{t}\xff\r\n'],
-  ['a', 'b', '\xff\r\n']
-] as const
+/** The beginning of a round's keys. Only database 0 of a cluster with several partitions needs a common tag. */
+const [TAG, NO_TAG] = ['{t}', '(t)']
+const STRING_KEYS = ['a', 'b', '\xff\r\n']
 const SHOWN = { count: 6, length: 300 } as const
 
 interface Round {
@@ -48,17 +52,18 @@ interface Round {
   agrees(exchange: Exchange, before: Exchange | undefined): boolean
 }
 
-function generateRound(number: number): Round {
+/** @param prefix the beginning of all keys */
+function generateRound(number: number, prefix: string): Round {
   const [kind = 'strings', seed] = [KINDS[number % KINDS.length], `round ${number}`]
   if (kind === 'strings') {
-    const keys = STRING_KEYS[number % DATABASE_COUNT === 0 ? 0 : 1]
+    const keys = STRING_KEYS.map((key) => prefix + key)
     const random = new RandomCommandGenerator(seed, { keys, timeMs: Date.now(), isForRedis: true })
     return {
       batches: [[...random.take(BATCH.commandCount), ...random.inspection].map((words) => words.map(String))],
       agrees: ({ ours, theirs }) => isSameReply(ours, theirs)
     }
   }
-  const random = new CollectionCommandGenerator(seed, kind, Date.now())
+  const random = new CollectionCommandGenerator(seed, kind, Date.now(), prefix)
   return {
     batches: Array.from({ length: BATCH.count }, () => random.batch(BATCH.commandCount)),
     agrees: (exchange, before) => agrees(exchange, before, kind === 'short')
@@ -69,9 +74,9 @@ function generateRound(number: number): Round {
  * Sends the commands of one random test case (`Round`) to a server, and returns the raw replies. One case in 101 is
  * sent command by command, and the others as pipelines.
  */
-async function collectReplies(port: number, number: number, { batches }: Round): Promise<string[]> {
-  const [client, protocol] = [new RespClient(port), 2 + (Math.floor(number / DATABASE_COUNT) % 2)]
-  await client.pipeline([['HELLO', protocol], ['SELECT', number % DATABASE_COUNT], ['FLUSHDB']])
+async function collectReplies(port: number, database: number, number: number, { batches }: Round): Promise<string[]> {
+  const [client, protocol] = [new RespClient(port), 2 + (Math.floor(number / PLACES.length) % 2)]
+  await client.pipeline([['HELLO', protocol], ['SELECT', database], ['FLUSHDB']])
   const isPipelined = number % 101 !== 30
   const replies: string[] = []
   for (const batch of batches) {
@@ -94,7 +99,7 @@ function report(number: number, exchanges: readonly Exchange[], at: number): voi
   if (shownKinds.has(kind)) return
   shownKinds.add(kind)
   const cut = (text: string): string => text.replace(/(.)\1{40,}/g, '$1…').slice(0, SHOWN.length)
-  const keys = words.filter((word) => word.startsWith('{t}'))
+  const keys = words.filter((word) => word.startsWith(TAG) || word.startsWith(NO_TAG))
   const related = exchanges
     .slice(0, at + 1)
     .filter((each) => keys.length === 0 || keys.some((key) => each.words.includes(key)))
@@ -109,16 +114,22 @@ function report(number: number, exchanges: readonly Exchange[], at: number): voi
 const [wantedCount = 1_000_000, firstRound = 0] = process.argv.slice(2).map(Number)
 requireProgram('redis-server')
 // Raise `hz`, so that blocking commands time out promptly: Redis checks timeouts `hz` times a second.
-const [redis, cluster] = await Promise.all([startRedis('redis-server', () => '--hz 500'), Cluster.start(3, 4, 1)])
-const ports = cluster.urls.map((url) => Number(new URL(url).port))
+const [redis, partitioned, withDefaults] = await Promise.all([
+  startRedis('redis-server', () => '--hz 500'),
+  Cluster.start(3, 4, 1),
+  Cluster.start(3, 'auto')
+])
 const startMs = Date.now()
 let [nextRound, commandCount, failedCount] = [firstRound, 0, 0]
 
 async function runRound(number: number): Promise<void> {
-  const round = generateRound(number)
+  const index = number % PLACES.length
+  const { isPartitioned, database } = PLACES[index]!
+  const { ports } = isPartitioned ? partitioned : withDefaults
+  const round = generateRound(number, isPartitioned && database === 0 ? TAG : NO_TAG)
   const [theirs, ours] = await Promise.all([
-    collectReplies(redis.port, number, round),
-    collectReplies(ports[number % ports.length]!, number, round)
+    collectReplies(redis.port, index, number, round),
+    collectReplies(ports[number % ports.length]!, database, number, round)
   ])
   commandCount += theirs.length
   const exchanges = unpackTransactions(
@@ -132,7 +143,7 @@ async function runRound(number: number): Promise<void> {
 
 for (let done = 0; done < wantedCount; done = commandCount) {
   showProgress(done / wantedCount, `${done} commands; ${failedCount} rounds differ`)
-  await Promise.all(Array.from({ length: DATABASE_COUNT }, () => runRound(nextRound++)))
+  await Promise.all(PLACES.map(() => runRound(nextRound++)))
 }
 showProgress()
 const seconds = Math.round((Date.now() - startMs) / 1000)
@@ -140,5 +151,5 @@ console.log(
   `${commandCount} commands in rounds ${firstRound} to ${nextRound - 1}, ${seconds} s; ${failedCount} rounds differ`
 )
 redis.client.socket.destroy()
-await Promise.all([redis.stop(), cluster.stop()])
+await Promise.all([redis.stop(), partitioned.stop(), withDefaults.stop()])
 process.exitCode = failedCount === 0 ? 0 : 1

@@ -22,10 +22,6 @@ const LISTINGS = {
 type Type = keyof typeof LISTINGS
 const TYPES = Object.keys(LISTINGS) as Type[]
 const ENDINGS = ['0', '1', '\xff\r\n']
-/** The hash tag of all keys. In database 0, the keys of a command need a common tag. */
-const TAG = '{t}'
-const TYPED_KEYS = TYPES.flatMap((type) => ENDINGS.map((ending) => TAG + type + ending))
-const [WORDS_KEY, SCRATCH_KEY] = [`${TAG}words`, `${TAG}scratch`]
 
 const split = (text: string): string[] => text.split(' ')
 const INT64_EDGES = split('9223372036854775807 -9223372036854775807 -9223372036854775808 4294967296 -2147483649')
@@ -48,13 +44,18 @@ export class CollectionCommandGenerator {
   readonly #chance: Prng
   readonly #elements: Elements
   readonly #timeMs: number
+  /** The beginning of all keys, such as a hash tag. */
+  readonly #prefix: string
+  readonly #typedKeys: readonly string[]
   #lastKey = ''
   #lastId = 0
 
-  constructor(seed: string, elements: Elements, timeMs: number) {
+  constructor(seed: string, elements: Elements, timeMs: number, prefix: string) {
     this.#chance = new Prng(seed)
     this.#elements = elements
     this.#timeMs = timeMs
+    this.#prefix = prefix
+    this.#typedKeys = TYPES.flatMap((type) => ENDINGS.map((ending) => prefix + type + ending))
   }
 
   /** Generates about `count` commands, followed by commands that read the complete state. */
@@ -63,7 +64,7 @@ export class CollectionCommandGenerator {
     if (this.#elements === 'many') {
       // Delete some keys now and then. Otherwise a key that holds the wrong type would reject the commands below, and
       // stay small.
-      commands.push(['DEL', ...this.#times(4, () => this.#pick(TYPED_KEYS))])
+      commands.push(['DEL', ...this.#times(4, () => this.#pick(this.#typedKeys))])
       for (const template of ADDING)
         for (let left = template.startsWith('X') ? 600 : 30; left > 0; left--) commands.push(...this.#expand(template))
     }
@@ -71,7 +72,7 @@ export class CollectionCommandGenerator {
       if (this.#oneIn(20)) commands.push(...this.#transaction())
       else commands.push(...(this.#oneIn(200) ? this.#expand(this.#pick(BLOCKING)) : this.#commands(USUAL)))
     }
-    for (const key of [...TYPED_KEYS, WORDS_KEY]) {
+    for (const key of [...this.#typedKeys, `${this.#prefix}words`]) {
       commands.push(['PEXPIRETIME', key])
       for (const [name, ...args] of Object.values(LISTINGS))
         commands.push(name === 'XINFO' ? [name, 'STREAM', key, ...args] : [name, key, ...args])
@@ -106,10 +107,10 @@ export class CollectionCommandGenerator {
     ...Object.fromEntries(TYPES.map((type) => [type, () => this.#key(type)])),
     key: () => this.#key(this.#pick(TYPES)),
     it: () => this.#lastKey,
-    sameType: () => this.#key(TYPES.find((type) => this.#lastKey.startsWith(TAG + type))!),
-    words: () => WORDS_KEY,
-    scratch: () => SCRATCH_KEY,
-    lookup: () => TAG + this.#pick(['string*', 'hash*->1', 'hash*->', 'list*']),
+    sameType: () => this.#key(TYPES.find((type) => this.#lastKey.startsWith(this.#prefix + type))!),
+    words: () => `${this.#prefix}words`,
+    scratch: () => `${this.#prefix}scratch`,
+    lookup: () => this.#prefix + this.#pick(['string*', 'hash*->1', 'hash*->', 'list*']),
     lists: () => this.#counted(() => this.#key('list')),
     sets: () => this.#counted(() => this.#key('set')),
     zsets: () => this.#counted(() => this.#key(this.#oneIn(6) ? 'set' : 'zset')),
@@ -139,7 +140,7 @@ export class CollectionCommandGenerator {
   /** Picks a key for `type`, or occasionally a key of another type. */
   #key(type: Type): string {
     const isStray = this.#oneIn(this.#elements === 'many' ? 200 : 40)
-    return (this.#lastKey = isStray ? this.#pick(TYPED_KEYS) : TAG + type + this.#pick(ENDINGS))
+    return (this.#lastKey = isStray ? this.#pick(this.#typedKeys) : this.#prefix + type + this.#pick(ENDINGS))
   }
 
   #counted(key: () => string): Words {
@@ -189,7 +190,7 @@ export class CollectionCommandGenerator {
     if (this.#oneIn(4)) args.length = this.#chance.between(0, args.length)
     else args.splice(this.#chance.between(1, args.length), this.#chance.below(2), odd)
     const spoiled = [name.toLowerCase(), ...args]
-    return keysOfCommand(spoiled).every((key) => key.startsWith(TAG)) ? spoiled : words
+    return keysOfCommand(spoiled).every((key) => key.startsWith(this.#prefix)) ? spoiled : words
   }
 
   #oneIn(count: number): boolean {
