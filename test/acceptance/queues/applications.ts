@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
+import { MAIN } from '../../process/processes.js'
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { installPackages } from '../fetched.js'
-import { ExternalProcess } from '../../support/programs.js'
+import { ExternalProcess, run } from '../../support/programs.js'
 import type { RunOptions } from '../../support/programs.js'
 import { Cluster } from '../../support/cluster.js'
 
@@ -44,19 +45,25 @@ export function examplesUnder(heading: string, addresses: readonly string[]): st
 export const expectedOutput = (code: string): string[] =>
   [...code.matchAll(/(?:\/\/|#) prints (.*)$/gm)].map(([, line = '']) => line)
 
-export const urlsOf = (addresses: readonly string[], database: number): string[] =>
-  addresses.map((address) => `redis://${address}/${database}`)
+export const urlsOf = (addresses: readonly string[], path = ''): string[] =>
+  addresses.map((address) => `redis://${address}${path}`)
 
-/** Runs the checks that the command line names on three new nodes, and exits. */
+/**
+ * Runs the checks that the command line names on three new nodes with default settings, and exits.
+ * @param checksAt gets `split`, which scales the cluster to four partitions for this check and all later ones
+ */
 export async function runOnThreeNodes(
   suite: string,
-  checksAt: (addresses: readonly string[]) => Record<string, Check>
+  checksAt: (addresses: readonly string[], split: () => Promise<unknown>) => Record<string, Check>
 ): Promise<never> {
-  const usage = `npm run suite -- ${suite} [${Object.keys(checksAt([])).join('] [')}]
+  const usage = `npm run suite -- ${suite} [${Object.keys(checksAt([], async () => {})).join('] [')}]
   --address HOST:PORT   uses this server, such as a Redis, which must be empty`
   const { address, words } = parseOptions({ address: option.text('--address') }, { allowWords: true })
-  const [cluster] = await Promise.all([address === undefined ? Cluster.start(3, 4) : undefined, appsFolder()])
-  const checks = checksAt(cluster?.urls.map((url) => new URL(url).host) ?? Array<string>(3).fill(address!))
+  const [cluster] = await Promise.all([address === undefined ? Cluster.start(3, 'auto') : undefined, appsFolder()])
+  let scaled: Promise<unknown> | undefined
+  const split = async (): Promise<unknown> =>
+    cluster && (scaled ??= run(process.execPath, [MAIN, 'scale', '4', cluster.at(0), '--yes']))
+  const checks = checksAt(cluster?.urls.map((url) => new URL(url).host) ?? Array<string>(3).fill(address!), split)
   if (cluster !== undefined)
     checks['nodes'] = ['no node has ended by itself', () => cluster.stop().then(() => 'all three ran to the end')]
   return runChecks(usage, () => ({ checks, names: words }))

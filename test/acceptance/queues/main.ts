@@ -19,7 +19,7 @@ const application = (name: string, urls: readonly string[], environment = {}): P
 async function inMemory(): Promise<string> {
   const db = await open({ port: 0 })
   try {
-    return await application('bullmq', [db.database(1).redisUrl ?? ''])
+    return await application('bullmq', [db.redisUrl ?? ''])
   } finally {
     await db.close()
   }
@@ -58,23 +58,27 @@ async function peersExample(addresses: readonly string[]): Promise<string> {
   return workerExample(code, { GOKEYDB_TOKEN: out.trim() })
 }
 
-await runOnThreeNodes('queues', (addresses) => {
-  const inDatabase1 = (claim: string, name: string): Check => [claim, () => application(name, urlsOf(addresses, 1))]
+await runOnThreeNodes('queues', (addresses, split) => {
+  const atPlainUrl = (claim: string, name: string): Check => [claim, () => application(name, urlsOf(addresses))]
+  const afterSplit = (claim: string, check: Check[1]): Check => [
+    `${claim}, on four partitions`,
+    () => split().then(check)
+  ]
   return {
-    bullmq: inDatabase1('BullMQ', 'bullmq'),
-    tags: ['BullMQ with tags in database 0', () => application('bullmq', urlsOf(addresses, 0), { TAGS: '1' })],
+    bullmq: atPlainUrl('BullMQ', 'bullmq'),
     memory: ['BullMQ on open({ port: 0 })', inMemory],
     'full-disk': ['BullMQ on a full disk', () => application('full-disk', [LIBRARY])],
-    bull: inDatabase1('Bull', 'bull'),
-    'socket-io': inDatabase1("Socket.IO's streams adapter", 'socket-io'),
-    semaphore: inDatabase1('redis-semaphore', 'semaphore'),
-    'rate-limit': inDatabase1('@fastify/rate-limit', 'rate-limit'),
-    keyv: inDatabase1('@keyv/valkey', 'keyv'),
+    bull: atPlainUrl('Bull', 'bull'),
+    'socket-io': atPlainUrl("Socket.IO's streams adapter", 'socket-io'),
+    semaphore: atPlainUrl('redis-semaphore', 'semaphore'),
+    'rate-limit': atPlainUrl('@fastify/rate-limit', 'rate-limit'),
+    keyv: atPlainUrl('@keyv/valkey', 'keyv'),
     'guide-test': ["the guide's test", testExample],
     'guide-peers': ["the guide's example in Sentinel mode", () => peersExample(addresses)],
-    'guide-tags': [
-      "the guide's example with tags",
-      () => workerExample(examplesUnder('Many queues', addresses).join(''))
-    ]
+    database: afterSplit('Bull in database 1', () => application('bull', urlsOf(addresses, '/1'))),
+    tags: afterSplit('BullMQ with tags', () => application('bullmq', urlsOf(addresses), { TAGS: '1' })),
+    'guide-tags': afterSplit("the guide's example with tags", () =>
+      workerExample(examplesUnder('Several partitions', addresses).join(''))
+    )
   }
 })

@@ -23,7 +23,7 @@ async function example(heading: string, addresses: readonly string[]): Promise<s
 }
 
 await runOnThreeNodes('python-queues', (addresses) => {
-  const application = (file: string) => () => runApplication('python', [file, ...urlsOf(addresses, 1)], { environment })
+  const application = (file: string) => () => runApplication('python', [file, ...urlsOf(addresses)], { environment })
   return {
     celery: ['Celery', application('celery_app.py')],
     rq: ['RQ', application('rq_app.py')],

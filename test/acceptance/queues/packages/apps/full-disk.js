@@ -8,8 +8,8 @@ const { FreeSpaceMeter } = await import(new URL('disk/level/free-space.js', URLS
 let level = 'ample'
 FreeSpaceMeter.prototype.freeSpace = () => level
 
-const node = await startRealNode('full', '--partitions=1')
-const connection = { url: `${node.http.replace('http', 'redis')}/1` }
+const node = await startRealNode('full')
+const connection = { url: node.http.replace('http', 'redis') }
 const [COUNT, DATA, RESULT, REJECTION] = [50, '.'.repeat(1000), '.'.repeat(30_000), /nothing was changed/]
 const probe = new Queue('probe', { connection }).on('error', fail)
 const storedBytes = async () =>
