@@ -35,7 +35,7 @@ export const validateDatabase = (database: number): KvErrorDetail | undefined =>
 
 /**
  * Why a transaction is rejected, or undefined if it is within the limits. Does not check that all its keys are in the
- * same bucket.
+ * same partition.
  */
 export function validateTransaction(transaction: Transaction): KvErrorDetail | undefined {
   const { database, checks, operations, idempotencyKey, idempotencySequence: sequence } = transaction

@@ -27,11 +27,11 @@ export interface BatchAction {
 export const batchCommand = defineDataCommand({
   usage: 'batch [FILE]',
   summary: 'runs checks and operations as one transaction, from JSON',
-  details: `The JSON is that of POST /v1/batch, from FILE or stdin. Its keys need the same {tag}, or a database
-above 0:
-  {"checks": [{"key": "{a}:owner", "absent": true}],
-   "operations": [{"op": "set", "key": "{a}:owner", "value": "me", "ttl": 60},
-                  {"op": "add", "key": "{a}:claims", "by": 1}]}`,
+  details: `The JSON is that of POST /v1/batch, from FILE or stdin. If the cluster has several partitions, keys
+of database 0 need the same {tag}.
+  {"checks": [{"key": "owner", "absent": true}],
+   "operations": [{"op": "set", "key": "owner", "value": "me", "ttl": 60},
+                  {"op": "add", "key": "claims", "by": 1}]}`,
   completes: 'file',
   flags: { fenced: FENCED_FLAG, json: JSON_FLAG },
   wordCountMax: 1,

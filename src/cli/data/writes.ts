@@ -17,9 +17,7 @@ export interface Condition {
   readonly check: Check
 }
 
-export const FENCED_FLAG: Flag = {
-  help: 'only if the "gokeydb lock" around this command still has its lock, in the same {tag} or database'
-}
+export const FENCED_FLAG: Flag = { help: 'only if the "gokeydb lock" around this command still has its lock' }
 
 /** The flags of a command that writes one key. */
 export const WRITE_FLAGS = {

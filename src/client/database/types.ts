@@ -51,9 +51,9 @@ export interface ReadOptions extends CallOptions {
 /** Options of single-key writes and transactions. */
 export interface FenceOptions extends CallOptions {
   /**
-   * Writes only while this lock is held, or else rejects with `lock_lost`. The lock must be colocated with the key: in
-   * the same database above 0, or under the same `{tag}`. The lock `report` is colocated with `{report}:text`.
-   * Undefined is an error.
+   * Writes only while this lock is held, or else rejects with `lock_lost`. The lock must be in the key's database. In
+   * database 0 of a cluster with several partitions, both also need the same `{tag}`, as the lock `report` and the key
+   * `{report}:text` have. Undefined is an error.
    */
   readonly fence?: { readonly key: KeyInput; readonly database: number; readonly token: number }
 }
