@@ -84,10 +84,10 @@ async function withServers(code: string, target: Target, use: (urls: string[]) =
   }
 }
 
-/** Runs the guide's first code block, with the test cluster in place of its `npm start`. */
+/** Runs the guide's first code block, with the test cluster in place of the node that it starts. */
 async function firstCommands(code: string, target: Target): Promise<string> {
   const [start = '', command = '', ...more] = code.trimEnd().split('\n')
-  expect.equal([start.replace(/ *#.*/, ''), more], ['npm ci && npm start', []])
+  expect.equal([start.replace(/ *#.*/, ''), more], ['npm ci && npx gokeydb --data ./practice', []])
   expect.match(command, NODE_FLAGS)
   requireProgram('redis-cli')
   const { output } = await run('sh', [
@@ -146,6 +146,7 @@ const TRIALS = new Map<string, (code: string, target: Target) => Promise<string>
 
 export const GUIDE_CHECKS: readonly Check[] = [...TRIALS].map(([heading, trial]) => ({
   claim: `the guide's example "${heading}"`,
+  usesDefaults: true,
   async run(target) {
     const examples = readExamples()
     expect.equal([...examples.keys()], [...TRIALS.keys()], 'each example has its trial')
