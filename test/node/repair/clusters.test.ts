@@ -3,7 +3,7 @@ import { decodeRecordHeader, encodeHole, isDataKey, isHole } from '../../../src/
 import type { ScanResponse } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { startGrownCluster } from '../scaling-world.js'
+import { requestScaling, startGrownCluster, waitForPlanEnd } from '../scaling-world.js'
 import { nodeWith, recordOn, recordsOn, valueOn } from '../scrub/scrub-world.js'
 import { callStore, transact, valueAt } from '../store-world.js'
 
@@ -102,6 +102,30 @@ suite('a damaged record with a good copy', ({ test }) => {
 })
 
 suite('a record without a good copy', ({ test }) => {
+  test('fails a transaction that is routed to the other half of a merge, and stops no replica', async () => {
+    const world = await startFilledCluster('abc')
+    await requestScaling(world, 'a', 2)
+    await world.run(100)
+    await waitForPlanEnd(world)
+    flip(world, 'abc', 'w') // `x` is in the left half, and `w` in the right one
+    expect.match(await valueAt(world, 'a', 'w'), 'value_lost')
+    const operations = ['x', 'w'].map((key) => ({ op: 'add', key: Buffer.from(key), by: 1n }) as const)
+    const outcomes = new Set<string>()
+    const { driver } = world.node(nodeWith(world, 'master'))
+    driver!.scale(1, { timeoutMs: 5000 }, () => {})
+    for (let count = 0; count < 2000 && !outcomes.has('value_lost'); count++) {
+      const idempotencyKey = Buffer.from(String(count))
+      driver!.store.transact(
+        { database: 0, checks: [], operations, onFailure: 'abort', idempotencyKey },
+        { timeoutMs: 1000 },
+        (response) => outcomes.add(response.kind === 'failed' ? response.detail.code : response.kind)
+      )
+      await world.run(1)
+    }
+    expect.equal([...outcomes], ['keys_apart', 'value_lost'])
+    expect.equal([await valueAt(world, 'a', 'x'), (await world.set('a', 'w', '2')).kind], ['1', 'set'])
+  })
+
   for (const names of ['a', 'abc']) {
     test(`fails what needs it, and is healed by a set or delete, on ${names.length} nodes`, async () => {
       const world = await startFilledCluster(names)

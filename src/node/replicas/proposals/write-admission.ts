@@ -72,6 +72,7 @@ export const NO_TIME = reject(
 )
 export const SHORT_OF_MEMORY = reject('overloaded', 'the master is short of memory, and takes only a few large values')
 const WAIT_FOR_READS: Admission = { kind: 'wait', reason: 'unapplied transactions touch many large values' }
+const WAIT_FOR_MERGE: Admission = { kind: 'wait', reason: 'an unapplied merge may add the buckets of its keys' }
 const WAIT_FOR_SLAVES: Admission = { kind: 'wait', reason: 'the log keeps entries for a slave that catches up' }
 
 /**
@@ -201,6 +202,7 @@ export class WriteAdmission {
 
     const prior = this.precheck(work)
     if (prior !== undefined) return prior
+    if (write.op === 'transaction' && this.#mayGainKeysOf(write.transaction)) return WAIT_FOR_MERGE
     if (!entry.hasFreeSpace && (needsFreeSpace(write) || this.#needsSpaceForKey(work)))
       return this.#findDuplicate(work) ?? NO_FREE_SPACE
     if (entry.needsFullLog && !this.#shrinksState(work)) return this.#findDuplicate(work) ?? LOG_FULL
@@ -261,6 +263,16 @@ export class WriteAdmission {
   }
 
   /**
+   * Whether a transaction has a key of another partition, and the unapplied log may have a merge. It would then run on
+   * records that this master has not checked, and one with a lost value would stop every replica.
+   */
+  #mayGainKeysOf({ database, checks, operations }: Transaction): boolean {
+    const { machine, replica } = this.#queue
+    if (!replica.hasUnappliedSlice && replica.group.appliedIndex >= (this.#inheritedIndex ?? 0)) return false
+    return [...checks, ...operations].some(({ key }) => !machine.owns(bucketOf(key, database)))
+  }
+
+  /**
    * Reads the stored values that a transaction touches, to learn their size and whether any may have expired. Stops at
    * `UNAPPLIED_READ_BYTES_MAX`, since later writes then have to wait anyway. This also caches small and missing values
    * for when the entry is applied. Unapplied writes are not seen, so until a new master has applied its predecessors'
@@ -275,8 +287,6 @@ export class WriteAdmission {
     }
     const read = (key: Uint8Array, isKept: boolean): void => {
       const bucket = bucketOf(key, database)
-      // A key of another partition needs the time too, because a merge may be applied before the transaction.
-      if (!machine.owns(bucket)) stored.mayHaveExpired = true
       if (!machine.owns(bucket) || stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
       const { record, text } = locateKey(machine.counts, bucket, database, key)
       const found = machine.peekRecord(bucket, record, text)

@@ -136,6 +136,7 @@ export class Replica {
    * Normally undefined.
    */
   #heldIndex: LogIndex | undefined
+  #proposedSliceIndex = 0
   /** Whether the replica's buckets on the disk are empty, or hold only part of a snapshot. */
   #isBlank: boolean
   readonly #warnings: ReplicaWarningLogger
@@ -303,11 +304,18 @@ export class Replica {
   propose(kind: EntryKind, payload: Uint8Array, mayLag = false): ReturnType<ReplicationGroup['propose']> {
     assert(this.#failure === undefined, 'a stopped replica proposes nothing')
     this.#retention.proposed()
-    const proposal = this.#touch().propose(kind, payload, mayLag)
+    let proposal = this.#touch().propose(kind, payload, mayLag)
     // The partition's size is looked up only at the usual limit, to keep it off the path of every write.
     const slice = proposal.kind === 'rejected' && proposal.reason === 'overloaded' ? this.machine.slice : undefined
-    if (slice === undefined) return proposal
-    return this.#group.propose(kind, payload, mayLag, Math.min(UNCOMMITTED_FACTOR_MAX, limitFactorOf(slice.range)))
+    if (slice !== undefined)
+      proposal = this.#group.propose(kind, payload, mayLag, Math.min(UNCOMMITTED_FACTOR_MAX, limitFactorOf(slice.range)))
+    if (kind === 'slice' && proposal.kind === 'accepted') this.#proposedSliceIndex = proposal.index
+    return proposal
+  }
+
+  /** Whether a split or a step of a merge that this replica has proposed may be in the log, but not applied yet. */
+  get hasUnappliedSlice(): boolean {
+    return this.#group.appliedIndex < Math.min(this.#proposedSliceIndex, this.#group.lastIndex)
   }
 
   /** Begins one step of a membership change, if this replica is the group's master. */
