@@ -21,7 +21,8 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   slots: ['slots'],
   blocks: ['blocks', 'transactions', 'expiry', 'scans', 'watches', 'backups'],
   collections: ['collections'],
-  queues: ['queues']
+  queues: ['queues'],
+  untagged: ['untagged', 'transactions', 'expiry', 'counters', 'slots', 'watches', 'backups']
 }
 
 /** The possible errors of a wall clock, in µs: from 300 ms to a month. */

@@ -459,6 +459,7 @@ class ScenarioRun {
 
   #onEvent(occurrence: Occurrence): void {
     this.#triggers.onEvent(occurrence, this.#world.events.nowUs)
+    this.#store?.onEvent(occurrence.event, occurrence.node)
   }
 
   /**

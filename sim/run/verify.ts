@@ -3,6 +3,7 @@ import { defaultTuning } from '../../src/ports/index.js'
 import type { KvResponse, NodeCounts, PlanResponse } from '../../src/ports/index.js'
 import { checkByKey } from '../linearizability/index.js'
 import type { ClusterObserver } from '../observe/index.js'
+import { BRIEF_WORKLOADS } from '../scenario/scenario.js'
 import type { Scenario } from '../scenario/scenario.js'
 import type { StoreRun } from '../store/index.js'
 import type { VirtualNode, World } from '../world/world.js'
@@ -80,7 +81,7 @@ const RECOVERY_MS = 60_000
 const RECONNECT_MS = 15_000
 
 const hasCheapLoad = ({ store }: Scenario): boolean =>
-  store?.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues') === true
+  store?.workloads.some((each) => BRIEF_WORKLOADS.includes(each)) === true
 
 /**
  * Whether the run skips the slow final checks (membership, read staleness, one more split or merge), which would
@@ -484,8 +485,7 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
       action.do === 'scale' || action.do === 'edit' ? (action.partitions ?? 0) : 0
     )
   )
-  // With the workloads `blocks`, `collections` or `queues`, write through only one node, because their clients have
-  // just written through all nodes.
+  // With one of `BRIEF_WORKLOADS`, write through only one node: its clients have just written through all nodes.
   for (const node of world.running().slice(0, hasCheapLoad(scenario) ? 1 : undefined)) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)

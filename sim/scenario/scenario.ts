@@ -158,9 +158,13 @@ export const WORKLOADS = [
   'slots',
   'blocks',
   'collections',
-  'queues'
+  'queues',
+  'untagged'
 ] as const
 export type Workload = (typeof WORKLOADS)[number]
+
+/** Runs with one of these workloads leave out the final checks that only wait, so that thousands of seeds can run. */
+export const BRIEF_WORKLOADS: readonly Workload[] = ['blocks', 'collections', 'queues', 'untagged']
 
 export interface StoreLoad {
   /** Random transactions per second. The other workloads' rates are proportional to this. */

@@ -19,6 +19,7 @@ import type {
 import type { Block, Transaction } from '../../protocols/kv/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { DEADLINE_MS_MAX } from './model/blocks.js'
+import { spansBuckets } from './model/buckets.js'
 import { show } from './text.js'
 import { trueWallMs } from './wall-time.js'
 
@@ -49,9 +50,14 @@ export type TransactionCall = Call<Transaction, TransactionResponse>
 export type BlockCall = Call<Block, BlockResponse>
 /**
  * A program (a sequence of Redis commands) as a client sent it. A blocking command such as `BLPOP` is a program of its
- * own. If `isRead`, the program only reads, and does not enter the Raft log.
+ * own. If `isRead`, the program only reads, and does not enter the Raft log. If `isUntagged`, its keys may lie
+ * outside its routing bucket, `bucket`.
  */
-export type SentProgram = ProgramRequest & { readonly bucket: number; readonly isRead: boolean }
+export type SentProgram = ProgramRequest & {
+  readonly bucket: number
+  readonly isRead: boolean
+  readonly isUntagged: boolean
+}
 export type ProgramCall = Call<SentProgram, ProgramResponse>
 export type ScanCall = Call<ScanRequest, ScanResponse>
 export type ClearCall = Call<ClearRequest, ClearResponse>
@@ -80,14 +86,24 @@ export const UNEXPECTED_ERRORS: ReadonlySet<KvErrorCode> = new Set([
   'not_implemented'
 ])
 
+/** Whether a request was rejected, or a program has stopped, because its keys have no common hash tag. */
+export const isApart = ({ response }: Call): boolean =>
+  response?.kind === 'failed'
+    ? response.detail.code === 'keys_apart'
+    : response?.kind === 'ran' && response.stop?.kind === 'key'
+
 /**
- * Whether a bulk write was rejected because the workload deliberately gave it a deadline too far ahead. This is the
- * only case in which an error in `UNEXPECTED_ERRORS` is correct.
+ * Whether an error in `UNEXPECTED_ERRORS` is correct. That is so for a bulk write whose deadline the workload has
+ * deliberately set too far ahead, and for a request on keys without a common hash tag.
  */
-const isRightlyRejected = ({ request, response, calledUs }: Call): boolean =>
-  response?.kind === 'failed' &&
-  response.detail.code === 'bad_request' &&
-  ((request as Partial<Block>).deadlineMs ?? 0) > trueWallMs(calledUs) + DEADLINE_MS_MAX
+function isRightlyRejected(call: Call): boolean {
+  const { response, calledUs } = call
+  const request = Object(call.request) as Partial<Block & Pick<BlockingRequest, 'hasUntaggedKeys'>> | Transaction
+  if ('operations' in request) return isApart(call) && spansBuckets(request)
+  if (isApart(call)) return request.hasUntaggedKeys === true
+  const isTooFarAhead = (request.deadlineMs ?? 0) > trueWallMs(calledUs) + DEADLINE_MS_MAX
+  return isTooFarAhead && response?.kind === 'failed' && response.detail.code === 'bad_request'
+}
 
 /** Sends the workloads' requests to nodes, and records them with their responses and times. */
 export class RecordingStoreClient {

@@ -2,8 +2,10 @@ import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { logRange, parseMetaKey, verifiedPayload } from '../../src/core/disk-format/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import { decodeCommandEntry } from '../../protocols/kv/index.js'
+import type { LoggedWrite } from '../../protocols/kv/index.js'
 import { decodeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
+import { spansBuckets } from './model/buckets.js'
 
 export interface LoggedEntry extends LogEntry {
   /** When the entry was first passed to a disk, in virtual µs. */
@@ -12,17 +14,21 @@ export interface LoggedEntry extends LogEntry {
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
 
-/**
- * Whether a Raft log entry encodes its changes with features that only nodes of cluster version 2 or later understand.
- */
-export const needsVersion2 = ({ kind, payload }: LogEntry): boolean =>
+/** Whether a Raft log entry has a write that nodes of cluster version 1 cannot apply. */
+export const needsUpgrade = ({ kind, payload }: LogEntry): boolean =>
   kind === 'commands' &&
-  decodeCommandEntry(payload)
-    .origins.flatMap(({ commands }) => commands)
-    .flatMap(({ write }) => (write.op === 'effects' ? [...write.effects.keys, ...write.effects.trees] : []))
-    .some(
-      (effect) => effect.patch?.overwrites !== undefined || ('key' in effect && effect.revisionOffsets !== undefined)
-    )
+  decodeCommandEntry(payload).origins.some(({ commands }) => commands.some(({ write }) => isAboveVersion1(write)))
+
+function isAboveVersion1(write: LoggedWrite): boolean {
+  if (write.op === 'transaction') return spansBuckets(write.transaction)
+  if (write.op !== 'effects') return false
+  const { keys, trees, otherBuckets } = write.effects
+  return (
+    otherBuckets.length > 0 ||
+    keys.some(({ revisionOffsets }) => revisionOffsets !== undefined) ||
+    [...keys, ...trees].some(({ patch }) => patch?.overwrites !== undefined)
+  )
+}
 
 /**
  * Every entry that any node has written to a partition's log. Nodes drop the heads of their logs, so entries are copied

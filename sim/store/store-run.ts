@@ -1,20 +1,22 @@
+import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../protocols/kv/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { ClusterObserver } from '../observe/index.js'
-import type { Scenario, StoreLoad, Workload } from '../scenario/index.js'
+import type { Scenario, StoreLoad, TriggerEvent, Workload } from '../scenario/index.js'
 import { NEXT_CLUSTER_VERSION } from '../world/world.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { checkResponses } from './checks/responses.js'
 import { DiskStateChecker } from './checks/disks.js'
 import type { Report } from './checks/check-context.js'
 import { findOvertakingPop, findMissedWakeUp } from './checks/programs.js'
-import { checkCounter, checkFencing } from './checks/guarantees.js'
+import { checkAudit, checkCounter, checkExportedBalances, checkFencing, isAuditable } from './checks/guarantees.js'
 import type { FinalValues } from './checks/guarantees.js'
 import { ExpiryTimeChecker } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
 import { outcomeOf, RecordingStoreClient } from './clients.js'
 import type { ProgramCall } from './clients.js'
-import { needsVersion2, LogEntryArchive } from './log-entry-archive.js'
-import { bucketFor, StoreModel } from './model/model.js'
+import { needsUpgrade, LogEntryArchive } from './log-entry-archive.js'
+import { bucketFor } from './model/buckets.js'
+import { StoreModel } from './model/model.js'
 import { show } from './text.js'
 import { EventCounters } from './event-counters.js'
 import type { WorkloadContext } from './workloads/simulated-client.js'
@@ -33,6 +35,7 @@ import { runScans } from './workloads/scans.js'
 import type { Scan } from './workloads/scans.js'
 import { runSlots } from './workloads/slots.js'
 import { runClears, runTransactions } from './workloads/transactions.js'
+import { TransferWorkload } from './workloads/transfers.js'
 import { runWatches } from './workloads/watches.js'
 import type { StoreWatcher } from './workloads/watches.js'
 
@@ -58,6 +61,8 @@ const SETTLE_MS = 120_000
  * missed wake-up.
  */
 const WAKE_MS = 30_000
+/** The minimum interval between two calls of `WorkloadContext.racers`, in µs. Each replica reports the same event. */
+const RACE_GAP_US = 100_000
 /** Maximum number of reported violations per guarantee. */
 const VIOLATIONS_PER_GUARANTEE_MAX = 5
 
@@ -78,6 +83,8 @@ export class StoreRun {
   #blockClients: BlockWorkload | undefined
   #collectionClients: CollectionWorkload | undefined
   #queueClients: QueueWorkload | undefined
+  #transferClients: TransferWorkload | undefined
+  #racedUs = -Infinity
   #watchers: StoreWatcher[] = []
   #counters: readonly Counter[] = []
   #locks: readonly Lock[] = []
@@ -92,6 +99,7 @@ export class StoreRun {
       paddedOneIn: scenario.segments?.paddedOneIn ?? 0,
       clients: new RecordingStoreClient(world, this.#broken),
       totals: this.totals,
+      racers: [],
       isClosing: false,
       busyCount: 0
     }
@@ -156,6 +164,7 @@ export class StoreRun {
     if (this.#collectionClients !== undefined) this.#watchers.push(this.#collectionClients.startWatcher(this.#broken))
     if (this.#has('queues'))
       this.#queueClients = new QueueWorkload(stage, isOrderly(this.#context.scenario), this.#report)
+    if (this.#has('untagged')) this.#transferClients = new TransferWorkload(stage)
     const sample = (): void => {
       for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)
       if (this.#has('upgrade')) this.#checkClusterVersion()
@@ -194,7 +203,20 @@ export class StoreRun {
   /** Called when a node passes a write batch to its disk. */
   submitted(atUs: number, operations: readonly DiskOperation[]): void {
     const entries = this.#logs.submitted(atUs, operations)
-    if (this.#has('upgrade') && entries.some(needsVersion2)) this.#reportOldMember('the cluster logs a kind of effect')
+    if (this.#has('upgrade') && entries.some(needsUpgrade)) this.#reportOldMember('the cluster logs a kind of effect')
+  }
+
+  /** Has the clients race the split of the only partition, and the merge of the last two. */
+  onEvent(event: TriggerEvent, node: string): void {
+    const partitionCount = event === 'map-split-appended' ? 1 : event === 'absorb-appended' ? 2 : undefined
+    if (this.#transferClients === undefined || partitionCount === undefined) return
+    const { world } = this.#context
+    world.events.after(1, () => {
+      if (this.#nowUs < this.#racedUs + RACE_GAP_US) return
+      if (world.nodes.get(node)?.driver?.partitions().length !== partitionCount) return
+      this.#racedUs = this.#nowUs
+      for (const race of this.#stage.racers) race()
+    })
   }
 
   onNodeEnded(node: VirtualNode): void {
@@ -237,6 +259,7 @@ export class StoreRun {
     if (violation !== undefined) this.#violate(violation.invariant, this.#nowUs, violation.text)
     if (isHealed && this.#collectionClients !== undefined) await this.#endCollections(this.#collectionClients, lost)
     if (isHealed && this.#queueClients !== undefined) await this.#endQueues(this.#queueClients, lost)
+    if (isHealed && this.#transferClients !== undefined) await this.#endTransfers(this.#transferClients)
     const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
     if (isHealed && (await this.#blockClients?.deliverOldDuplicates(SETTLE_MS)) === false)
       this.#violate('liveness', this.#nowUs, `a calm cluster does not accept blocks: ${stage.clients.lastFailure}`)
@@ -246,6 +269,7 @@ export class StoreRun {
     this.#model.advance()
     time.check(this.#model, stage.clients, this.#report, leapUs)
     if (isHealed && violation === undefined) this.#checkGuarantees(finalClient.values)
+    if (this.#transferClients !== undefined) this.#checkBalances(this.#transferClients)
     for (const lock of this.#locks) this.#reportAny('fencing', checkFencing(lock))
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     if (isHealed) await this.#settles('expiry', () => this.#findUnremoved(time))
@@ -326,6 +350,33 @@ export class StoreRun {
         this.#nowUs,
         `a calm cluster does not execute programs: ${this.#stage.clients.lastFailure}`
       )
+  }
+
+  /** Checks that a calm cluster executes reads of untagged keys if it has one partition, and otherwise rejects them. */
+  async #endTransfers(clients: TransferWorkload): Promise<void> {
+    const { world } = this.#context
+    const isSingle = (): boolean => this.#model.singlePeriods.includes(Infinity)
+    for (const endUs = this.#nowUs + 1000 * SETTLE_MS; this.#nowUs < endUs; await world.run(500)) {
+      // A lost member can keep the cluster at a version without untagged transactions.
+      const versions = world.running().map(({ driver }) => driver?.status().clusterVersion.current ?? Infinity)
+      if (this.#has('upgrade') && Math.min(...versions) < CLUSTER_VERSION_ATOMIC_PARTITIONS) return
+      const isRejected = await clients.probe(SETTLE_MS)
+      this.#model.advance()
+      if (isRejected === !isSingle()) return
+    }
+    const text = isSingle() ? 'one partition does not execute' : 'several partitions does not reject'
+    this.#reportAny('untagged', `a calm cluster of ${text} untagged reads: ${this.#stage.clients.lastFailure}`)
+  }
+
+  /** Checks the sum of the accounts, until a clear has deleted some of them. */
+  #checkBalances({ audits }: TransferWorkload): void {
+    const clear = this.#model.clears.filter(({ emptied }) => emptied.includes(0))
+    const untilUs = Math.min(...clear.map(({ loggedUs }) => loggedUs))
+    const reads = audits.filter(({ call }) => call.returnedUs < untilUs)
+    const backups = untilUs < Infinity ? [] : this.#readExports.filter(isAuditable)
+    for (const audit of reads) this.#reportAny('balance', checkAudit(audit))
+    for (const backup of backups) this.#reportAny('balance', checkExportedBalances(backup))
+    this.totals.addAll({ 'transfers: sums read': reads.length, 'transfers: sums in backups': backups.length })
   }
 
   /**

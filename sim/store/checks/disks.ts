@@ -165,6 +165,7 @@ function difference(
       item.value !== textOf(stored.value)
     )
       return `${show(name)} is ${show(stored)} instead of ${show(item)}`
+    if (expected.get(name)?.bucket !== bucket) return `${show(name)} is stored in bucket ${bucket}`
     expected.delete(name)
   }
   const [missing] = expected.values()

@@ -2,9 +2,14 @@
  * Guarantees that are checked from the clients' responses alone, without the model. They would notice a mistake that
  * the store and the model share.
  */
+import { BUCKET_COUNT } from '../../../src/base/index.js'
+import { describeCall } from '../clients.js'
 import { nameOf, show, textOf } from '../text.js'
+import type { ReadExport } from '../workloads/backups.js'
 import type { Counter } from '../workloads/counters.js'
 import type { Lock } from '../workloads/locks.js'
+import { ACCOUNTS } from '../workloads/transfers.js'
+import type { Audit } from '../workloads/transfers.js'
 
 /** The values that were read at the end of a run, keyed by database and key (`nameOf`). */
 export type FinalValues = ReadonlyMap<string, string>
@@ -17,6 +22,22 @@ export function checkCounter(
   return Number(shown) >= raisedCount && Number(shown) <= raisedCount + unknownCount
     ? undefined
     : `${show(key)} in database ${database} was raised ${raisedCount} times, and perhaps ${unknownCount} more, but shows ${shown}`
+}
+
+const isBalanced = (balances: readonly number[]): boolean => balances.reduce((sum, each) => sum + each, 0) === 0
+
+export const checkAudit = ({ call, balances }: Audit): string | undefined =>
+  isBalanced(balances) ? undefined : `the balances ${show(balances)} do not add up to 0: ${describeCall(call)}`
+
+/** Whether an export has all accounts, and no value in it is lost. */
+export const isAuditable = ({ held: { buckets }, keys }: ReadExport): boolean =>
+  buckets.last - buckets.first + 1 === BUCKET_COUNT && keys.every(({ value }) => value !== undefined)
+
+export function checkExportedBalances({ held, keys }: ReadExport): string | undefined {
+  const balances = keys
+    .filter(({ database, key }) => database === 0 && ACCOUNTS.includes(textOf(key)))
+    .map(({ value }) => Number(textOf(value!)))
+  return isBalanced(balances) ? undefined : `the export at index ${held.index} has the balances ${show(balances)}`
 }
 
 /**

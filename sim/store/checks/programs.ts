@@ -8,7 +8,7 @@ import type { ProgramCall } from '../clients.js'
 import type { StoreModel } from '../model/model.js'
 import { compare, isMarked, runSteps } from '../model/programs.js'
 import type { AppliedProgram } from '../model/programs.js'
-import type { Item } from '../model/timelines.js'
+import type { Item, KeyTimeline, Version } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
 import type { EventCounters } from '../event-counters.js'
 import type { CheckContext } from './check-context.js'
@@ -23,8 +23,13 @@ const hasTimedOut = ({ request, response }: ProgramCall): boolean =>
  */
 export const isUnlogged = (call: ProgramCall): boolean => call.request.isRead || hasTimedOut(call)
 
-function fits({ response, returnedUs }: ProgramCall, { loggedUs, revision, output }: AppliedProgram): boolean {
+/** Whether a program has stopped at a key of its first step. It has no reply, and must not have changed anything. */
+const isApartAtFirstStep = ({ response }: ProgramCall): boolean =>
+  response?.kind === 'ran' && response.stop?.kind === 'key' && response.replies.length === 0
+
+function fits({ request, response, returnedUs }: ProgramCall, { loggedUs, revision, output }: AppliedProgram): boolean {
   if (response?.kind !== 'ran') return true
+  if ((response.stop === undefined) !== (response.replies.length === request.steps.length)) return false
   return loggedUs <= returnedUs && response.revision === revision && isDeepStrictEqual(response.replies, output.replies)
 }
 
@@ -52,12 +57,13 @@ export function checkPrograms(
     })
   const writes = calls.filter((call) => !isUnlogged(call))
   for (const call of writes)
-    if (outcomeOf(call) === 'succeeded' && !place(call))
+    if (outcomeOf(call) === 'succeeded' && !isApartAtFirstStep(call) && !place(call))
       report('program', call.returnedUs, `no log has this result between call and response: ${describeCall(call)}`)
   for (const call of writes) {
     const { response, request, returnedUs } = call
     const isApplied = outcomeOf(call) === 'unknown' && place(call)
-    const what = isMarked(request.steps) ? 'programs' : 'blocking commands'
+    const kind = 'waitMs' in request ? 'blocking commands' : 'programs'
+    const what = request.isUntagged ? `untagged ${kind}` : kind
     totals.add(`${what}: ${outcomeOf(call)}${isApplied ? ' but applied' : ''}`)
     if (response?.kind === 'ran' && response.stop !== undefined) totals.add(`${what}: stopped (${response.stop.kind})`)
     if (response?.kind === 'failed' && show(response).includes('no longer kept'))
@@ -86,11 +92,13 @@ export function checkWatched({ model, report, totals }: CheckContext): void {
     loggedUs
   } of model.programs)
     for (const [at, reply] of output.replies.entries()) {
-      const check = call?.request.steps[at]?.checks[0]
-      if (call === undefined || check?.since === undefined) continue
-      const { key, since } = check
-      const versions = model.timelines.find(call.request.database, textOf(key))?.versions ?? []
-      const isWritten = versions.some((version) => version.step < step && (version.item?.revision ?? 0) > since)
+      const checks = call?.request.steps[at]?.checks.filter(({ since }) => since !== undefined) ?? []
+      if (call === undefined || checks.length === 0) continue
+      const isWritten = checks.some(({ key, since = 0 }) =>
+        model.timelines
+          .find(call.request.database, textOf(key))
+          ?.versions.some((version) => version.step < step && (version.item?.revision ?? 0) > since)
+      )
       const isAborted = reply === '*-1\r\n'
       if (isWritten && !isAborted) report('watched', loggedUs, `its key was written since: ${describeCall(call)}`)
       totals.add(`WATCH of ${isWritten ? 'a written' : 'an unwritten'} key: ${isAborted ? 'aborted' : 'committed'}`)
@@ -106,9 +114,19 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
   if (response?.kind !== 'ran') return
   const { bucket, database } = request
   const floor = floors.before(bucket, calledUs)
-  const timelines = model.timelines.all.filter((each) => each.bucket === bucket && each.database === database)
-  const versions = timelines.flatMap((timeline) => timeline.from(floor, returnedUs))
-  const steps = [...new Set([floor, ...versions.map(({ step }) => Math.max(step, floor))])].sort((a, b) => a - b)
+  const { singlePeriods } = model
+  const ofDatabase = model.timelines.all.filter((each) => each.database === database)
+  const ofBucket = ofDatabase.filter((each) => each.bucket === bucket)
+  const timelinesAt = (step: number): KeyTimeline[] => (singlePeriods.includes(step) ? ofDatabase : ofBucket)
+  const changedSteps = ofDatabase.flatMap((timeline) =>
+    timeline
+      .from(floor, returnedUs)
+      .map(({ step }) => step)
+      .filter((step) => step > floor && (timeline.bucket === bucket || singlePeriods.includes(step)))
+  )
+  const steps = [...new Set([floor, ...singlePeriods.boundariesAfter(floor, returnedUs), ...changedSteps])].sort(
+    (a, b) => a - b
+  )
   let violation = (): string => 'no state has its revision'
   let seen: Array<Item | undefined> = []
   const explains = (step: number): boolean => {
@@ -117,15 +135,16 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
       seen.push(model.timelines.find(database, key)?.at(step))
       return seen.at(-1)
     }
-    if (hasTimedOut(call)) return runSteps(request, find, 0).replies[0] === null
-    const isAtRevision = timelines.every((timeline) => {
+    const state = { find, timeMs: 0, isSingle: singlePeriods.includes(step) }
+    if (hasTimedOut(call)) return runSteps(request, state).replies[0] === null
+    const isAtRevision = timelinesAt(step).every((timeline) => {
       const revision = timeline.at(step)?.revision ?? 0
-      const isMissed = ({ item, ...version }: (typeof versions)[number]): boolean =>
+      const isMissed = ({ item, ...version }: Version): boolean =>
         version.step > step && item !== undefined && item.revision > revision && item.revision <= response.revision
       return revision <= response.revision && !timeline.from(step, returnedUs).some(isMissed)
     })
     if (!isAtRevision) return false
-    const compared = compare(request, find, 0, response)
+    const compared = compare(request, state, response)
     violation = compared.violation ?? violation
     return compared.violation === undefined
   }
@@ -142,23 +161,29 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
       `no state between call and response explains ${describeCall(call)}: ${violation()}`
     )
   floors.raise(bucket, found, returnedUs)
-  totals.add(hasTimedOut(call) ? 'blocking commands: timed out' : 'programs: reads')
+  totals.add(
+    `${request.isUntagged ? 'untagged ' : ''}${hasTimedOut(call) ? 'blocking commands: timed out' : 'programs: reads'}`
+  )
   if (inTime === undefined) report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
 }
 
-/** Finds a missed wake-up: a blocking command that still waits although an element is available. */
+/**
+ * Finds a missed wake-up: a blocking command that still waits although an element is available, or although a split has
+ * separated its keys.
+ */
 export function findMissedWakeUp(model: StoreModel, waiting: readonly ProgramCall[]): string | undefined {
   const sleeper = waiting.find(({ request }) => {
-    const [reply] = runSteps(request, (key) => model.timelines.find(request.database, key)?.now, 0).replies
+    const find = (key: string): Item | undefined => model.timelines.find(request.database, key)?.now
+    const [reply] = runSteps(request, { find, timeMs: 0, isSingle: model.singlePeriods.includes(Infinity) }).replies
     return reply !== null && !(typeof reply === 'string' && reply.startsWith('-'))
   })
-  return sleeper && `a calm cluster has an element for ${describeCall(sleeper)}`
+  return sleeper && `a calm cluster has an element or an error for ${describeCall(sleeper)}`
 }
 
 /**
  * Finds a blocking pop that was served before older ones, and left too few elements in the list for them. Overtaking
  * alone is no violation, because pops that were woken together may run in any order after a failover.
- * @param pops in the order of their calls. Each names one list
+ * @param pops in the order of their calls. All end with the same list, and name no other that has elements
  */
 export function findOvertakingPop(
   model: StoreModel,
@@ -168,10 +193,11 @@ export function findOvertakingPop(
 ): string | undefined {
   const served = pops.flatMap((call) => (placed.get(call) ?? []).map(({ step }) => ({ call, step })))
   for (const [at, { call, step }] of served.entries()) {
-    const { database, bucket, steps } = call.request
-    const older = served.slice(0, at).filter((each) => each.call.request.bucket === bucket)
+    const { database, steps } = call.request
+    const older = served.slice(0, at)
     const passed = older.filter((each) => each.step > step)
-    const left = model.timelines.find(database, steps[0]?.commands[0]?.[1] ?? '')?.at(step)?.content?.pairs.length ?? 0
+    const left =
+      model.timelines.find(database, steps[0]?.commands[0]?.at(-2) ?? '')?.at(step)?.content?.pairs.length ?? 0
     if (passed[0] !== undefined && passed.length > left)
       return `${describeCall(call)} has overtaken ${describeCall(passed[0].call)}`
     if (older.some((each) => each.call.returnedUs > call.calledUs)) totals.add('blocking commands: served in line')

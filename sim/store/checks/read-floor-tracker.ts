@@ -1,3 +1,8 @@
+import type { SinglePartitionPeriods } from '../model/single-periods.js'
+
+/** The name under which the floor that holds for all buckets is kept. */
+const ALL_BUCKETS = -1
+
 /**
  * Tracks each bucket's floor over time: the newest model step (state in the replayed log) that clients have seen. A
  * linearizable request must not see an older state than any response showed before the request was sent. The checks
@@ -6,12 +11,23 @@
  */
 export class ReadFloorTracker {
   readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()
+  readonly #singlePeriods: SinglePartitionPeriods
+
+  constructor(singlePeriods: SinglePartitionPeriods) {
+    this.#singlePeriods = singlePeriods
+  }
 
   /**
    * Records that a response at `atUs` showed the bucket's state as of position `step` in the replayed log, so later
-   * reads must not see an older state. `atUs` must never decrease.
+   * reads must not see an older state. A state of the only partition binds the reads of all buckets, or else a client
+   * could see half of a transaction with two reads. `atUs` must never decrease.
    */
   raise(bucket: number, step: number, atUs: number): void {
+    this.#add(bucket, step, atUs)
+    this.#add(ALL_BUCKETS, this.#singlePeriods.commonStep(step), atUs)
+  }
+
+  #add(bucket: number, step: number, atUs: number): void {
     const seen = this.#byBucket.get(bucket)
     if (seen === undefined) this.#byBucket.set(bucket, [{ atUs, step }])
     else if (step > (seen.at(-1)?.step ?? 0)) seen.push({ atUs, step })
@@ -22,6 +38,7 @@ export class ReadFloorTracker {
    * in the reference model's replay of the log.
    */
   before(bucket: number, atUs: number): number {
-    return this.#byBucket.get(bucket)?.findLast((seen) => seen.atUs < atUs)?.step ?? 0
+    const newest = (name: number): number => this.#byBucket.get(name)?.findLast((seen) => seen.atUs < atUs)?.step ?? 0
+    return Math.max(newest(bucket), newest(ALL_BUCKETS))
   }
 }

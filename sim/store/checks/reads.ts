@@ -1,11 +1,11 @@
 /**
  * Checks read-only transactions: all keys that one reads must match a single state of the simulator's reference model,
- * at some point between the call and its response.
+ * at some point between the call and its response. If they span buckets, one partition must have had all buckets then.
  */
 import { describeCall } from '../clients.js'
 import type { TransactionCall } from '../clients.js'
+import { bucketsOf } from '../model/buckets.js'
 import { evaluate } from '../model/evaluate.js'
-import { bucketFor } from '../model/model.js'
 import type { Item } from '../model/timelines.js'
 import { canonical, show, textOf } from '../text.js'
 import type { CheckContext } from './check-context.js'
@@ -14,15 +14,19 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
   const { request, response, isLocal, calledUs, returnedUs } = call
   if (response === undefined || response.kind === 'failed') return
   const keys = [...request.checks, ...request.operations].map(({ key }) => textOf(key))
-  const bucket = bucketFor(request.database, keys[0] ?? '')
+  const [bucket = 0, ...otherBuckets] = bucketsOf(request)
+  const { singlePeriods } = model
   const floor = isLocal ? 0 : floors.before(bucket, calledUs)
   const timelines = keys.flatMap((key) => model.timelines.find(request.database, key) ?? [])
   const steps = [
     ...new Set([
       floor,
+      ...singlePeriods.boundariesAfter(floor, returnedUs),
       ...timelines.flatMap((timeline) => timeline.from(floor, returnedUs).map(({ step }) => Math.max(step, floor)))
     ])
-  ].sort((a, b) => a - b)
+  ]
+    .filter((step) => otherBuckets.length === 0 || singlePeriods.includes(step))
+    .sort((a, b) => a - b)
   const results = response.kind === 'committed' ? (response.results ?? []) : []
   const missing = new Set(
     request.operations.filter((_, at) => results[at]?.kind === 'missing').map(({ key }) => textOf(key))
@@ -79,5 +83,6 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
     'expiry: reads of a key that has ended but is stored',
     timelines.some((timeline) => timeline.at(step)?.isExpired === true) ? 1 : 0
   )
+  if (otherBuckets.length > 0) totals.add(`untagged transactions: ${isLocal ? 'local' : 'linearizable'} reads`)
   totals.add(isLocal ? 'reads: local' : 'reads: linearizable')
 }

@@ -22,7 +22,7 @@ export function checkResponses(
   scans: readonly Scan[],
   readExports: readonly ReadExport[] = []
 ): Placed {
-  const checkContext: CheckContext = { ...given, floors: new ReadFloorTracker() }
+  const checkContext: CheckContext = { ...given, floors: new ReadFloorTracker(given.model.singlePeriods) }
   const checks: Array<{ readonly call: Call; readonly check: () => void }> = []
   const add = <Some extends Call>(
     calls: readonly Some[],

@@ -2,7 +2,7 @@
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import type { KeyChange, WatchEvent, WatchRequest, WatchTarget } from '../../../src/ports/index.js'
 import { groupBy } from '../group-by.js'
-import { bucketFor } from '../model/model.js'
+import { bucketFor } from '../model/buckets.js'
 import type { Change, StoreModel } from '../model/model.js'
 import { canonical, nameOf, show, textOf } from '../text.js'
 import type { WatchHistory } from '../workloads/watches.js'
@@ -248,6 +248,9 @@ class WatchEventChecker {
     if (changes.length === 0) return 'it is empty'
     if (this.#request.latestOnly) return undefined
     if (new Set([...last.values()].map(({ step }) => step)).size > 1) return 'it has changes of several transactions'
+    const [delivered] = last.values()
+    const leftOut = delivered && this.#findLeftOut(delivered, atUs)
+    if (leftOut !== undefined) return `it lacks ${show(leftOut)}, which is of the same transaction`
     for (const [lane, { step, partition }] of last) {
       const next = lane.changes[this.#progress.places.get(lane)?.[0] ?? 0]
       if (next?.step === step) return `it lacks ${show(next)}, which is of the same transaction`
@@ -258,6 +261,19 @@ class WatchEventChecker {
       this.#lastSteps.set(partition, step)
       const missed = this.#passed(partition, step)
       if (missed !== undefined) return `${show(missed)}, which is earlier in the same log, was missed`
+    }
+    return undefined
+  }
+
+  /**
+   * Finds an undelivered change, in any bucket, of the transaction that has just been delivered. After a split, each
+   * half may deliver its own part of an earlier transaction.
+   */
+  #findLeftOut({ step, loggedUs, kind }: Change, atUs: number): Change | undefined {
+    if (kind === 'cleared' || this.#model.reslicedUs.some((each) => each >= loggedUs && each <= atUs)) return undefined
+    for (const [lane, places] of this.#progress.places) {
+      const next = lane.changes[places.at(-1) ?? 0]
+      if (next?.step === step) return next
     }
     return undefined
   }

@@ -9,7 +9,8 @@ import { describeCall, outcomeOf } from '../clients.js'
 import type { Call, ClearCall, RecordingStoreClient, TransactionCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
 import type { AppliedDeletions } from '../model/blocks.js'
-import { bucketFor } from '../model/model.js'
+import { bucketFor, bucketsOf } from '../model/buckets.js'
+import { isKeysApart } from '../model/model.js'
 import type { AppliedClear, AppliedTransaction } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
 import type { CheckContext } from './check-context.js'
@@ -48,7 +49,8 @@ const hasResult = (call: TransactionCall): boolean =>
 export function checkWrites(checkContext: CheckContext, clients: RecordingStoreClient): Placed {
   const { model, report } = checkContext
   const placed: Placed = new Map()
-  const commands = groupBy(model.transactions, ({ peer, transaction }) => nameOfWrite(peer, transaction))
+  const evaluated = model.transactions.filter((command) => !isKeysApart(command))
+  const commands = groupBy(evaluated, ({ peer, transaction }) => nameOfWrite(peer, transaction))
   const calls = groupBy(
     clients.transactions.filter(({ request }) => !isReadOnly(request)),
     ({ peer, request }) => nameOfWrite(peer, request)
@@ -70,6 +72,7 @@ export function checkWrites(checkContext: CheckContext, clients: RecordingStoreC
     if (command.isShort) continue
     report('store-results', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
   }
+  for (const call of clients.transactions) checkKeysApart(checkContext, call)
   checkClears(checkContext, clients.clears, placed)
   checkDeletions(checkContext, clients.clears)
   return placed
@@ -122,6 +125,28 @@ function pair(
 }
 
 /**
+ * Checks that a retry is not rejected as `keys_apart` after another attempt with its idempotency key has been applied,
+ * through whichever node. `pair` checks that the rejected attempt itself is never applied. An attempt that is still in
+ * flight may be applied later, but only after a merge, which the model ensures.
+ */
+function checkKeysApart({ model, report, totals }: CheckContext, call: TransactionCall): void {
+  const { request, response, peer, calledUs, returnedUs } = call
+  if (response?.kind !== 'failed' || response.detail.code !== 'keys_apart') return
+  totals.add('untagged transactions: keys_apart')
+  if (request.idempotencyKey === undefined) return
+  const text = canonical(request)
+  const attempts = model.transactions.filter(
+    ({ transaction, loggedUs }) =>
+      loggedUs <= returnedUs && transaction.idempotencyKey !== undefined && canonical(transaction) === text
+  )
+  // The model has rejected this attempt too, so no attempt precedes it in the log.
+  if (attempts.some((each) => isKeysApart(each) && each.peer === peer && each.loggedUs >= calledUs)) return
+  const applied = attempts.find(({ result }) => result.kind !== 'rejected')
+  if (applied !== undefined)
+    report('untagged', returnedUs, `an attempt was applied at ${applied.loggedUs / 1000} ms: ${describeCall(call)}`)
+}
+
+/**
  * Finds the logged command that has the call's idempotency key and explains the call's response. A retry may have no
  * log entry of its own: a master that cannot append to its log still responds with the result stored under that key.
  */
@@ -149,7 +174,7 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
     if (
       database !== request.database ||
       transaction.idempotencySequence !== request.idempotencySequence ||
-      bucket !== bucketFor(database, textOf(request.operations[0]!.key))
+      bucket !== bucketsOf(request)[0]
     )
       return false
     return canonical(transaction) === canonical(request) ? matchesResult(call, command) : response?.kind === 'failed'

@@ -3,7 +3,7 @@
  * written from the documentation of Redis, and shares no code with `src/core/redis`.
  */
 import type { ValueType, Words } from '../../../protocols/kv/index.js'
-import { LISTED_KEYS, RAISE, unpackScript } from './scripts.js'
+import { RAISE, unpackScript } from './scripts.js'
 
 /** A reply in RESP2. A status begins with `+`. An error begins with `-`, and is only its first word. */
 export type Reply = null | number | string | readonly Reply[]
@@ -28,6 +28,8 @@ export interface Keys {
   readonly timeMs: number
   get(key: string): Content | undefined
   set(key: string, content: Content | undefined): void
+  /** The reply to `LIST_KEYS`. */
+  list(): Reply
 }
 
 export function parseReply(text: string): Reply {
@@ -175,7 +177,13 @@ const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
   string: {
     get: (key) => values(key.pairs)[0] ?? null,
     set: ({ keys, name }, args) => (keys.set(name, { type: 'string', pairs: unnamed(args) }), '+OK'),
-    keys: ({ keys }) => LISTED_KEYS.filter((name) => keys.get(name) !== undefined),
+    mget: ({ keys, name }, others) =>
+      [name, ...others].map((each) => (keys.get(each)?.type === 'string' ? keys.get(each)!.pairs[0]![1] : null)),
+    mset({ keys, name }, args) {
+      for (const [each, value] of inPairs([name, ...args])) keys.set(each, { type: 'string', pairs: unnamed([value]) })
+      return '+OK'
+    },
+    keys: ({ keys }) => keys.list(),
     type: ({ keys, name }) => `+${keys.get(name)?.type ?? 'none'}`,
     del({ keys, name }) {
       const count = Number(keys.get(name) !== undefined)

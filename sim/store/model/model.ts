@@ -1,6 +1,6 @@
 import { toPartitionId, toRevision } from '../../../src/base/index.js'
 import { parseRecordKey } from '../../../src/core/kv/index.js'
-import { bucketOf, bucketRange } from '../../../src/core/placement/index.js'
+import { bucketRange } from '../../../src/core/placement/index.js'
 import {
   blockBucket,
   databaseOfParts,
@@ -22,10 +22,11 @@ import type {
 } from '../../../protocols/kv/index.js'
 import type { BlockCall, ProgramCall, RecordingStoreClient } from '../clients.js'
 import type { LoggedEntry, LogEntryArchive } from '../log-entry-archive.js'
-import { bytesOf, canonical, nameOf, textOf } from '../text.js'
+import { canonical, nameOf, textOf } from '../text.js'
 import type { EventCounters } from '../event-counters.js'
 import { blockName, evaluateBlock } from './blocks.js'
 import type { AppliedDeletions, LoggedBlock } from './blocks.js'
+import { bucketFor, bucketsOf, spansBuckets } from './buckets.js'
 import { evaluate } from './evaluate.js'
 import { PartitionModel } from './partition.js'
 import type { Position } from './partition.js'
@@ -33,14 +34,14 @@ import { CollectionRestoreModel } from './parts.js'
 import { splitCalls } from './batches.js'
 import { evaluateEffects, matchEffects } from './programs.js'
 import type { AppliedProgram, LoggedCall } from './programs.js'
+import { SinglePartitionPeriods } from './single-periods.js'
 import { listed, KeyTimelineIndex, visible } from './timelines.js'
 import type { Item, Moment, KeyTimeline } from './timelines.js'
 
-export const bucketFor = (database: number, key: string): number => bucketOf(bytesOf(key), database)
-
-/** A transaction that has taken effect, or was deduplicated by its idempotency key. */
+/** A logged transaction that was evaluated, or was deduplicated by its idempotency key. */
 export interface AppliedTransaction extends Moment {
   readonly peer: string
+  /** The routing bucket. */
   readonly bucket: number
   readonly transaction: Transaction
   readonly result: TransactionResult
@@ -81,6 +82,9 @@ export interface Change extends Moment {
 }
 
 const IDEMPOTENCY_MS = 600_000
+const KEYS_APART: TransactionResult = { kind: 'rejected', reason: 'keys_apart' }
+
+export const isKeysApart = ({ result }: Pick<AppliedTransaction, 'result'>): boolean => result === KEYS_APART
 
 /**
  * Replays the committed logs of all partitions, across splits and merges, and remembers everything that happened. From
@@ -104,6 +108,7 @@ export class StoreModel {
   readonly times: Array<{ readonly loggedUs: number; readonly partition: number; readonly timeMs: number }> = []
   /** The virtual times at which partition splits and merges were logged, in µs. */
   readonly reslicedUs: number[] = []
+  readonly singlePeriods: SinglePartitionPeriods
   readonly #logs: LogEntryArchive
   readonly #totals: EventCounters
   readonly #programCalls: readonly ProgramCall[]
@@ -149,6 +154,7 @@ export class StoreModel {
     this.#blockCalls = calls?.blocks ?? []
     this.#logs = logs
     this.#totals = totals
+    this.singlePeriods = new SinglePartitionPeriods(partitionCount === 1)
     for (let id = 0; id < partitionCount; id++)
       this.#partitions.set(id, new PartitionModel(id, bucketRange(toPartitionId(id), partitionCount)))
   }
@@ -200,6 +206,7 @@ export class StoreModel {
     else if (partition.sealed !== undefined) return true
     else if (command.kind === 'seal') partition.sealed = command.seal
     else if (command.kind === 'split' && command.at > partition.first && command.at <= partition.last) {
+      this.singlePeriods.record(this.#step(partition), false)
       this.#partitions.set(command.right, partition.split(command.right, command.at))
       this.reslicedUs.push(partition.loggedUs)
       this.#totals.add('logs: splits')
@@ -211,6 +218,8 @@ export class StoreModel {
       partition.last = right.last
       partition.inherit(right)
       this.#expireKeys(partition)
+      this.singlePeriods.record({ step: partition.step, loggedUs: partition.loggedUs }, partition.hasAllBuckets)
+      this.#totals.add('logs: merges into one partition', Number(partition.hasAllBuckets))
       this.reslicedUs.push(partition.loggedUs)
       this.#totals.add('logs: merges')
     }
@@ -287,8 +296,8 @@ export class StoreModel {
       write.op === 'transaction'
         ? write.transaction
         : { database: 0, checks: [], operations: [write], onFailure: 'abort' }
-    const { database, checks, operations, idempotencyKey, idempotencySequence: sequence = 0 } = transaction
-    const bucket = bucketOf([...checks, ...operations][0]?.key ?? bytesOf(''), database)
+    const { database, idempotencyKey, idempotencySequence: sequence = 0 } = transaction
+    const bucket = bucketsOf(transaction)[0]!
     if (!partition.holds(bucket)) return false
     const moment = this.#step(partition)
     const name =
@@ -298,21 +307,27 @@ export class StoreModel {
     const first = name === undefined ? undefined : this.#firstResults.get(name)
     const isRepetition = first !== undefined && first.untilMs > partition.timeMs && sequence <= first.sequence
     const result: TransactionResult = !isRepetition
-      ? this.#transact(partition, moment, { transaction, bucket, aheadMs })
+      ? this.#transact(partition, moment, transaction, aheadMs)
       : first.request === canonical(transaction)
         ? first.result
         : { kind: 'rejected', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
     if (result.kind === 'rejected' && result.reason === 'superseded')
       this.#totals.add('slots: late duplicates rejected')
     // Remember the result for retries. The real store may remember it for up to a minute longer than this model does,
-    // but no simulation runs long enough for that to matter.
-    if (name !== undefined && !isRepetition)
+    // but no simulation runs long enough for that to matter. After `keys_apart`, a retry may succeed.
+    if (name !== undefined && !isRepetition && !isKeysApart({ result }))
       this.#firstResults.set(name, {
         request: canonical(transaction),
         sequence,
         result,
         untilMs: partition.timeMs + IDEMPOTENCY_MS
       })
+    if (spansBuckets(transaction)) {
+      const [fresh, repeated] = partition.hasAllBuckets
+        ? ['evaluated', 'deduplicated in one partition']
+        : ['rejected in the log', 'deduplicated after a split']
+      this.#totals.add(`untagged transactions: ${isRepetition ? repeated : fresh}`)
+    }
     this.transactions.push({
       ...moment,
       peer,
@@ -334,23 +349,33 @@ export class StoreModel {
         'batches: calls executed': calls.length,
         'batches: calls skipped': batchLength - calls.length
       })
+    if (effects.otherBuckets.length > 0)
+      this.#totals.addAll({
+        'untagged programs: effects in several buckets': 1,
+        'untagged programs: batches in several buckets': Number(batchLength > 0),
+        'untagged programs: tree records outside the routing bucket': Number(
+          effects.otherBuckets.some(({ trees }) => trees.length > 0)
+        )
+      })
     for (const call of calls) this.#applyCall(partition, peer, effects, call)
   }
 
   #applyCall(partition: PartitionModel, peer: string, { bucket, database }: Effects, logged: LoggedCall): void {
     const { result } = logged
     const moment = this.#step(partition)
+    const isSingle = partition.hasAllBuckets
+    // With one partition, a batch may have calls of any routing bucket.
     const possible = this.#programCalls.filter(
       ({ request, ...call }) =>
         call.peer === peer &&
         call.calledUs <= moment.loggedUs &&
-        request.bucket === bucket &&
+        (isSingle || request.bucket === bucket) &&
         request.database === database &&
         !request.isRead
     )
     const { revision, timeMs } = partition
     const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
-    const { output, calls, items, violation } = evaluateEffects(logged, possible, { find, revision, timeMs })
+    const { output, calls, items, violation } = evaluateEffects(logged, possible, { find, revision, timeMs, isSingle })
     if (violation !== undefined)
       this.programViolations.push({
         ...moment,
@@ -358,7 +383,7 @@ export class StoreModel {
       })
     if (output.replies.length > 0) this.programs.push({ ...moment, bucket, revision: result.revision, output, calls })
     partition.revision = result.revision
-    for (const [key, item] of items) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
+    for (const [key, item] of items) this.#change(partition, moment, this.#timeline(database, key), item)
   }
 
   /**
@@ -394,7 +419,7 @@ export class StoreModel {
       this.blocks.push({ ...moment, peer, bucket, name, result, isApplied: true })
     }
     partition.revision = revision
-    for (const [key, item] of items) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
+    for (const [key, item] of items) this.#change(partition, moment, this.#timeline(database, key), item)
   }
 
   /** Applies a block (bulk write) to the model. @returns false if the partition does not hold its bucket */
@@ -429,11 +454,8 @@ export class StoreModel {
     return true
   }
 
-  #transact(
-    partition: PartitionModel,
-    moment: Moment,
-    { transaction, bucket, aheadMs }: { transaction: Transaction; bucket: number; aheadMs: number }
-  ): TransactionResult {
+  #transact(partition: PartitionModel, moment: Moment, transaction: Transaction, aheadMs: number): TransactionResult {
+    if (spansBuckets(transaction) && !partition.hasAllBuckets) return KEYS_APART
     const { database } = transaction
     const { result, written } = evaluate(transaction, {
       find: (key) => this.timelines.find(database, key)?.now,
@@ -442,8 +464,12 @@ export class StoreModel {
       aheadMs
     })
     if (result.kind === 'committed') partition.revision = result.revision
-    for (const [key, item] of written) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
+    for (const [key, item] of written) this.#change(partition, moment, this.#timeline(database, key), item)
     return result
+  }
+
+  #timeline(database: number, key: string): KeyTimeline {
+    return this.timelines.find(database, key) ?? this.timelines.open(database, key, bucketFor(database, key))
   }
 
   /**

@@ -1,4 +1,5 @@
 /** The model's state of one partition, apart from its keys. */
+import { BUCKET_COUNT } from '../../../src/base/index.js'
 import type { OriginCommands } from '../../../protocols/kv/index.js'
 
 /** A partition's state after one entry of its Raft log. */
@@ -48,6 +49,10 @@ export class PartitionModel implements Position {
     this.first = first
     this.last = last
     this.passed(0)
+  }
+
+  get hasAllBuckets(): boolean {
+    return this.last - this.first + 1 === BUCKET_COUNT
   }
 
   holds(bucket: number): boolean {

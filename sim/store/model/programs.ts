@@ -5,12 +5,13 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { decodeProgramOutput, typeOfTag } from '../../../protocols/kv/index.js'
-import type { Effects, Patch, ProgramOutput, ProgramStep } from '../../../protocols/kv/index.js'
+import type { Effects, Patch, ProgramOutput, ProgramStep, StepCheck } from '../../../protocols/kv/index.js'
 import type { ProgramCall } from '../clients.js'
 import { show, textOf } from '../text.js'
+import { bucketFor, tagIn } from './buckets.js'
 import { parseReply, runCommand } from './commands.js'
 import type { Content, Keys, Reply } from './commands.js'
-import { LIST_KEYS } from './scripts.js'
+import { LIST_KEYS, LISTED_KEYS } from './scripts.js'
 import { visible } from './timelines.js'
 import type { Item, Moment } from './timelines.js'
 
@@ -61,31 +62,58 @@ function contentOf(stored: Item | undefined): Content | undefined {
 
 class HashTagMismatchError extends Error {}
 
+/** The state on which a program runs. */
+export interface ProgramState {
+  readonly find: Find
+  readonly timeMs: number
+  /** Whether the partition has all buckets. Only then may the steps use any keys of database 0. */
+  readonly isSingle: boolean
+}
+
+function holds(check: StepCheck, keys: Keys, find: Find): boolean {
+  const key = textOf(check.key)
+  const exists = keys.get(key) !== undefined
+  return check.kind === 'revision'
+    ? exists && find(key)?.revision === check.revision
+    : exists === (check.kind !== 'absent')
+}
+
 /**
  * Runs the steps of a program (batch of Redis commands) on the model.
  * @param told the store's replies
- * @param isFull whether the store stopped the program early, because it had no room for more or had to list keys for
- * `KEYS`. If so, only the steps that it replied to are run
+ * @param stop why the store has stopped after these replies. `early`: it had no room for more, or had to list keys for
+ * `KEYS`; then only the steps that it replied to are run. `key`: the next step needs a common hash tag, even in a
+ * partition that has all buckets, because the node that sent it may expect a split
  */
 export function runSteps(
-  { database, steps }: ProgramCall['request'],
-  find: Find,
-  timeMs: number,
+  { database, steps, bucket }: ProgramCall['request'],
+  { find, timeMs, isSingle }: ProgramState,
   told: readonly Reply[] = [],
-  isFull = false
+  stop?: 'early' | 'key'
 ): { replies: Reply[]; written: Written } {
   const replies: Reply[] = []
+  const isComplete = database > 0 || isSingle
   let written: Written = new Map()
-  for (const { commands, isTransaction, checks, tag } of isFull ? steps.slice(0, told.length) : steps) {
+  for (const step of stop === 'early' ? steps.slice(0, told.length) : steps) {
+    const { commands, isTransaction, checks, tag } = step
+    if (!isComplete && bucketFor(database, tag ?? '') !== bucket) break
+    const needsTag = database === 0 && (!isSingle || (stop === 'key' && replies.length === told.length))
     const draft = new Map(written)
     const own = (key: string): string => {
-      if (database === 0 && !key.startsWith(`{${tag}}`)) throw new HashTagMismatchError()
+      if (needsTag && tagIn(key) !== tag) throw new HashTagMismatchError()
       return key
     }
+    const peek = (key: string): Content | undefined => (draft.has(key) ? draft.get(key) : contentOf(find(key)))
+    const [listing] = step.originReplies
     const keys: Keys = {
       timeMs,
-      get: (key) => (draft.has(own(key)) ? draft.get(key) : contentOf(find(key))),
-      set: (key, content) => draft.set(own(key), content)
+      get: (key) => peek(own(key)),
+      set: (key, content) => draft.set(own(key), content),
+      // A listing is atomic only if one partition had the whole database when it began, and still has it.
+      list: () =>
+        listing !== undefined && (!isComplete || listing.scope === undefined)
+          ? parseReply(listing.reply)
+          : LISTED_KEYS.filter((key) => peek(key) !== undefined)
     }
     const given = told[replies.length]
     const each: readonly (Reply | undefined)[] = isTransaction && Array.isArray(given) ? given : [given]
@@ -93,9 +121,8 @@ export function runSteps(
       // Accepts any abort of a `WATCH` transaction, since spurious aborts are allowed. `checkWatched` finds
       // transactions that should have aborted but did not.
       const isAborted = given === null && checks.some(({ since }) => since !== undefined)
-      const holds =
-        !isAborted && checks.every(({ kind, key }) => (kind === 'absent') === (keys.get(textOf(key)) === undefined))
-      const all = holds ? commands.map((words, at) => runCommand(keys, words, each[at])) : null
+      const isRun = !isAborted && checks.every((check) => holds(check, keys, find))
+      const all = isRun ? commands.map((words, at) => runCommand(keys, words, each[at])) : null
       replies.push(isTransaction ? all : (all?.[0] ?? null))
     } catch (error) {
       if (error instanceof HashTagMismatchError) break
@@ -112,14 +139,25 @@ export function runSteps(
  */
 export function compare(
   request: ProgramCall['request'],
-  find: Find,
-  timeMs: number,
+  state: ProgramState,
   output: ProgramOutput
 ): { written: Written; violation: (() => string) | undefined } {
   const told = output.replies.map(parseReply)
-  const isListing = request.steps[told.length]?.commands.some((words) => words.includes(LIST_KEYS[1])) === true
-  const isFull = output.stop?.kind === 'full' || (output.stop?.kind === 'command' && isListing)
-  const { replies, written } = runSteps(request, find, timeMs, told, isFull)
+  const next = request.steps[told.length]
+  const isListing = next?.commands.some((words) => words.includes(LIST_KEYS[1])) === true
+  // A node may send only the steps before the first one of another bucket. Then only its response has the stop.
+  const isKeptBack =
+    !request.isRead && next !== undefined && bucketFor(request.database, next.tag ?? '') !== request.bucket
+  const isFull =
+    output.stop === undefined
+      ? isKeptBack
+      : output.stop.kind === 'full' || (output.stop.kind === 'command' && isListing)
+  const { replies, written } = runSteps(
+    request,
+    state,
+    told,
+    isFull ? 'early' : output.stop?.kind === 'key' ? 'key' : undefined
+  )
   const stop = replies.length === request.steps.length ? undefined : isFull ? output.stop?.kind : 'key'
   if (stop === output.stop?.kind && isDeepStrictEqual(replies, told)) return { written, violation: undefined }
   const at = request.steps.findIndex((_, each) => !isDeepStrictEqual(replies[each], told[each]))
@@ -138,19 +176,18 @@ interface Before {
 /**
  * Finds the client calls that could have produced a program in the Raft log, and compares the program's effects with
  * the model's.
- * @param possible the calls that the originating node had sent to this bucket and database by then
+ * @param possible the calls that the originating node had sent to this database by then, and that the partition may run
  */
 export function evaluateEffects(
   { result, takeKeys }: LoggedCall,
   possible: readonly ProgramCall[],
-  before: Before
+  before: Before & ProgramState
 ): {
   output: ProgramOutput
   calls: ProgramCall[]
   items: Map<string, Item | undefined>
   violation: string | undefined
 } {
-  const { find, timeMs } = before
   const output = decodeProgramOutput(result.output!)
   const [first] = output.replies
   const mark = markIn(first)
@@ -159,7 +196,7 @@ export function evaluateEffects(
   // no element.
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
-    .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))
+    .map((call) => ({ call, ...compare(call.request, before, output) }))
   const fitting = tries.filter((each) => each.violation === undefined)
   const written: Written = (fitting[0] ?? tries.at(-1))?.written ?? new Map()
   const violation =

@@ -20,8 +20,7 @@ export const SCRIPT: Script = {
 }
 
 /**
- * The keys that the pattern of `LIST_KEYS` matches in a database above 0, sorted. No other workload uses keys that
- * match it.
+ * The keys that the pattern of `LIST_KEYS` matches, sorted. No other workload uses keys that match it.
  */
 export const LISTED_KEYS: Words = ['hash', 'jobs', 'list', 'mail', 'zset']
 export const LIST_KEYS = ['keys', '[hjlmz][aois][sbie][hslt]'] as const

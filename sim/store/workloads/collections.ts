@@ -4,15 +4,16 @@
  */
 import { toBucket } from '../../../src/base/index.js'
 import type { CollectionType, Operation, ProgramStep, Words } from '../../../protocols/kv/index.js'
-import { encodeReply, hasWrites } from '../../../src/core/redis/index.js'
+import { encodeReply, hasWrites, keysOfCommand } from '../../../src/core/redis/index.js'
 import type { ClearRequest } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
 import type { Report } from '../checks/check-context.js'
 import { describeCall } from '../clients.js'
 import type { ProgramCall, SentProgram } from '../clients.js'
-import { bucketFor } from '../model/model.js'
+import { groupBy } from '../group-by.js'
+import { bucketFor, tagIn } from '../model/buckets.js'
 import { markOf } from '../model/programs.js'
-import { LIST_KEYS, LISTED_KEYS, packScript, RAISE, SCRIPT } from '../model/scripts.js'
+import { LIST_KEYS, LISTED_KEYS, packScript, RAISE, SCRIPT, unpackScript } from '../model/scripts.js'
 import { bytesOf, textOf } from '../text.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
@@ -20,8 +21,8 @@ import { CheckedConnection } from './connection.js'
 import { StoreWatcher } from './watches.js'
 
 /**
- * A database and hash tag whose keys are all in one bucket, so that one program (batch of Redis commands) may use any
- * of them together.
+ * A database and hash tag whose keys one program (batch of Redis commands) may use together. They are in one bucket,
+ * except for `UNTAGGED_SPACE`.
  */
 interface Space {
   readonly database: number
@@ -37,6 +38,8 @@ export const SPACES: readonly Space[] = [
   { database: 0, tag: 'c3' },
   { database: 1, tag: undefined }
 ]
+/** The keys of database 0 without a hash tag. They work together only while the cluster has one partition. */
+export const UNTAGGED_SPACE: Space = { database: 0, tag: undefined }
 /**
  * The key names for each collection type. A key mostly keeps its type. Blocking commands wait on `jobs`, `mail`, `due`
  * and `log`.
@@ -59,20 +62,39 @@ const SIZES = [0, 0, 0, 0, 100, 100, 100, 480, 480, 600, 600, 5000]
 const BLOCKED_COUNT_MAX = 8
 
 export const keyOf = ({ tag }: Space, name: string): string => (tag === undefined ? name : `{${tag}}${name}`)
-export const stepOf = ({ tag }: Space, commands: readonly Words[], isTransaction = false): ProgramStep => ({
+
+/** The first key of a step's commands, even if a script has not declared it. */
+const firstKeyOf = (commands: readonly Words[]): string | undefined =>
+  commands.flatMap((words) => unpackScript(words) ?? [words]).flatMap(keysOfCommand)[0]
+
+export const stepOf = (space: Space, commands: readonly Words[], isTransaction = false): ProgramStep => ({
   commands,
   isTransaction,
   checks: [],
-  tag,
+  tag: space === UNTAGGED_SPACE ? tagIn(firstKeyOf(commands) ?? 'spare') : space.tag,
   originReplies: []
 })
+
+/** Prepends the step by which the model identifies a program. That step does not change the routing bucket. */
+export const withMark = (name: string, steps: readonly ProgramStep[]): ProgramStep[] => [
+  { commands: [[markOf(name)]], isTransaction: false, checks: [], tag: steps[0]?.tag, originReplies: [] },
+  ...steps
+]
+
+/** Whether a step declares a key outside its hash tag, and is not a command that may be divided, such as `MSET`. */
+const hasUntaggedKeys = ({ commands, checks, tag, allowsAnyKey }: ProgramStep): boolean =>
+  allowsAnyKey !== true &&
+  [...checks.map(({ key }) => textOf(key)), ...commands.flatMap(keysOfCommand)].some((key) => tagIn(key) !== tag)
+
 export const requestOf = (space: Space, steps: readonly ProgramStep[], isRead: boolean): SentProgram => ({
   database: space.database,
   protocol: 2,
   steps,
   scripts: steps.some(({ commands }) => commands.some((words) => words[1] === SCRIPT.sum)) ? [SCRIPT] : [],
   isRead,
-  bucket: bucketFor(space.database, keyOf(space, ''))
+  isUntagged: space === UNTAGGED_SPACE,
+  hasUntaggedKeys: space === UNTAGGED_SPACE && steps.some(hasUntaggedKeys),
+  bucket: bucketFor(space.database, steps[0]?.tag ?? '')
 })
 const READ_ALL: Readonly<Record<CollectionType, (key: string) => Words>> = {
   list: (key) => ['lrange', key, '0', '-1'],
@@ -97,7 +119,9 @@ export class CollectionWorkload extends SimulatedClient {
   constructor(stage: WorkloadContext, report: Report) {
     super(stage, 'collections')
     this.#report = report
-    this.#spaces = this.random.shuffle([...SPACES]).slice(0, this.random.between(1, 3))
+    const tagged = this.random.shuffle([...SPACES]).slice(0, this.random.between(1, 3))
+    this.#spaces = this.usesUntaggedKeys ? [UNTAGGED_SPACE, ...tagged.slice(2)] : tagged
+    if (this.usesUntaggedKeys) this.#sendFirstScript()
     for (const space of this.#spaces) this.#fill(space)
     this.keepSending(1, () => this.#sendProgram())
     this.keepSending(0.3, () => this.#produce(this.pick(this.#spaces), this.pick([1, 1, 2, 3])))
@@ -105,7 +129,7 @@ export class CollectionWorkload extends SimulatedClient {
     this.keepSending(0.1, () => this.#watch(this.pick(this.#spaces)))
     this.keepSending(0.1, () => this.#overwrite())
     this.keepSending(0.01, () => this.#clear())
-    this.keepSending(0.06, () => this.withNode((node) => this.#sendBurst(node, this.pick(this.#spaces))))
+    this.keepSending(0.06, () => this.withNode((node) => this.#sendBurst(node, this.pick(this.#spaces))), 0.5)
   }
 
   /**
@@ -158,24 +182,41 @@ export class CollectionWorkload extends SimulatedClient {
   #runWithRetry(space: Space, commands: readonly Words[], isRead: boolean): void {
     this.#openCount++
     this.#run(space, [stepOf(space, commands, true)], isRead, ({ response }) => {
-      if (response?.kind === 'ran' && response.stop?.kind !== 'full') return void this.#openCount--
+      const stop = response?.kind === 'ran' ? response.stop?.kind : 'failed'
+      if (stop !== 'failed' && stop !== 'full' && stop !== 'key') return void this.#openCount--
       this.after(50_000, () => {
         this.#openCount--
-        this.#runWithRetry(space, commands, isRead)
+        // With several partitions, untagged keys need a transaction each.
+        const parts = stop === 'key' ? groupBy(commands, ([, key]) => key).values() : [commands]
+        for (const part of parts) this.#runWithRetry(space, part, isRead)
       })
     })
   }
 
+  /**
+   * Sends a script with undeclared keys before the cluster map records untagged transactions, so that its node has to
+   * run it twice. It has no mark, because a node does that only for the first step. Its reply identifies it instead.
+   */
+  #sendFirstScript(): void {
+    const commands = [
+      ['set', 'first', this.unique()],
+      ['rename', 'first', 'second'],
+      ['get', 'second']
+    ]
+    const request = requestOf(UNTAGGED_SPACE, [stepOf(UNTAGGED_SPACE, [packScript(commands, false)])], false)
+    this.withNode((node) => this.stage.clients.run(node, request, this.options(), () => {}))
+  }
+
   #run(space: Space, steps: readonly ProgramStep[], isRead: boolean, over?: (call: ProgramCall) => void): void {
     const isOrdered = !isRead || this.random.chance(1, 8)
-    const marked = [stepOf(space, [[markOf(this.unique())]]), ...steps]
+    const marked = withMark(this.unique(), steps)
     this.withNode((node) => {
       const request = { ...requestOf(space, marked, !hasWrites(steps) && !isOrdered), isOrdered }
       this.stage.clients.run(node, request, this.options(), (call) => {
         const replies = call.response?.kind === 'ran' && !isRead ? call.response.replies : []
         for (const reply of replies) this.#ids.push(...(/\d{13}-\d+/.exec(reply) ?? []))
         if (call.response?.kind === 'ran' && call.response.stop?.kind === 'command')
-          this.#list(space, marked[call.response.replies.length]!, call.response.stop.mark!)
+          this.#list(space, marked[call.response.replies.length]!, call.response.stop.mark)
         over?.(call)
       })
     })
@@ -184,8 +225,9 @@ export class CollectionWorkload extends SimulatedClient {
   /**
    * Imitates what the Redis front end does when the master stops a transaction or script at `KEYS`: lists the keys with
    * a scan, and resends the request with that result.
+   * @param mark undefined if the database lies in several partitions. The master then uses the listing as it is
    */
-  #list(space: Space, step: ProgramStep, mark: string): void {
+  #list(space: Space, step: ProgramStep, mark: string | undefined): void {
     if (this.stage.isClosing) return
     const request = {
       database: space.database,
@@ -199,8 +241,7 @@ export class CollectionWorkload extends SimulatedClient {
         if (page?.kind !== 'page' || page.cursor !== undefined) return
         const found = page.keys.filter(({ key }) => LISTED_KEYS.includes(textOf(key)))
         const expiries = found.map(({ expiresAtMs = 0 }) => expiresAtMs)
-        const scope = {
-          mark,
+        const range = {
           pattern: LIST_KEYS[1],
           type: undefined,
           after: '',
@@ -213,6 +254,7 @@ export class CollectionWorkload extends SimulatedClient {
           found.map(({ key }) => textOf(key)),
           2
         )
+        const scope = mark === undefined ? undefined : { ...range, mark }
         const steps = [{ ...step, originReplies: [{ command: LIST_KEYS, reply, scope }] }]
         this.after(this.pick([100, 50_000]), () => {
           if (!this.stage.isClosing) this.#run(space, steps, !hasWrites(steps))
@@ -385,13 +427,15 @@ export class CollectionWorkload extends SimulatedClient {
 
   #step(space: Space, isRead: boolean): ProgramStep {
     const { random } = this
+    if (space === UNTAGGED_SPACE && random.chance(1, 8)) return this.#divisibleStep(isRead)
     const commands = Array.from({ length: this.pick([1, 1, 2, 4]) }, () =>
       this.#commands(space, isRead || random.chance(1, 5))
     ).flat()
-    // Sometimes add a command on a key with another hash tag. Execution then stops in the middle of this transaction or
-    // script, after its earlier commands have already made changes.
+    // Sometimes add a command on a key with another hash tag. With several partitions, execution then stops in the
+    // middle of this transaction or script, after its earlier commands have already made changes.
     if (space.database === 0 && random.chance(1, 12)) commands.push(['llen', '{other}list'])
-    if (space.database > 0 && random.chance(1, 5)) commands.splice(random.between(0, commands.length), 0, LIST_KEYS)
+    if (space.tag === undefined && random.chance(1, 5))
+      commands.splice(random.between(0, commands.length), 0, LIST_KEYS)
     if (random.chance(1, 3)) {
       // Sometimes make the script fail, but not after `xadd` or `spop`: the model needs their replies, which it cannot
       // predict.
@@ -405,6 +449,13 @@ export class CollectionWorkload extends SimulatedClient {
       ...step,
       checks: [{ kind: this.pick(['absent', 'present'] as const), key: bytesOf(keyOf(space, this.pick(NAMES))) }]
     }
+  }
+
+  /** An `MGET` or `MSET` outside `MULTI`, as the Redis endpoint sends it to a cluster of one partition. */
+  #divisibleStep(isRead: boolean): ProgramStep {
+    const keys = [this.pick(['spare', 'first']), 'second', this.pick(['spare', 'flag1'])]
+    const words = isRead ? ['mget', ...keys] : ['mset', ...keys.flatMap((key) => [key, this.#element('')])]
+    return { ...stepOf(UNTAGGED_SPACE, [words]), allowsAnyKey: true }
   }
 
   /**
@@ -432,10 +483,13 @@ export class CollectionWorkload extends SimulatedClient {
     // Sometimes use a timeout so short that it expires while the batch is in flight.
     const timeoutMs = random.chance(1, 4) ? 1 : this.options().timeoutMs
     for (let left = random.between(12, 20); left > 0; left--) {
-      const steps = [stepOf(space, [[markOf(this.unique())]]), this.#burstStep(space)]
-      // Sometimes add a step whose key has another hash tag. In database 0, the store rejects that key, so the program
-      // stops after its earlier steps have made changes.
-      if (random.chance(1, 6)) steps.push(stepOf(space, [['llen', '{other}list']]))
+      const steps = withMark(this.unique(), [this.#burstStep(space)])
+      // Sometimes add a step at which the program may stop, after its earlier steps have made changes: a listing, or a
+      // command whose key has another hash tag.
+      if (random.chance(1, 6))
+        steps.push(
+          space === UNTAGGED_SPACE ? stepOf(space, [LIST_KEYS], true) : stepOf(space, [['llen', '{other}list']])
+        )
       const requester = new CheckedConnection()
       const fault = random.chance(1, 4) ? this.pick(['isClosed', 'isRevoked'] as const) : undefined
       if (fault !== undefined) this.after(this.pick([1, 5000, 100_000]), () => (requester[fault] = true))
@@ -480,7 +534,13 @@ export class CollectionWorkload extends SimulatedClient {
       ['stream', 'log']
     ] as const)
     const commands = this.#adding(type, space, name, count)
-    this.#run(space, [stepOf(space, commands, commands.length > 1)], false)
+    this.#run(space, this.#pipelineOf(space, stepOf(space, commands, commands.length > 1)), false)
+  }
+
+  /** In `UNTAGGED_SPACE`, often puts a read of another key before a step, which gives it another routing bucket. */
+  #pipelineOf(space: Space, step: ProgramStep): ProgramStep[] {
+    if (space !== UNTAGGED_SPACE || this.random.chance(1, 2)) return [step]
+    return [stepOf(space, [['type', this.pick(NAMES)]]), step]
   }
 
   /**
@@ -494,13 +554,17 @@ export class CollectionWorkload extends SimulatedClient {
     const waitMs = isLast ? Infinity : this.pick([5, 100, 500, 500, Infinity, Infinity])
     const ms = String(waitMs === Infinity ? 0 : waitMs)
     const seconds = String(Number(ms) / 1000)
-    const [type, keys, words] = this.pick<[CollectionType, Words, Words]>([
+    type Choice = [type: CollectionType, keys: Words, words: Words]
+    // `list` nearly always has elements, and lies outside this command's routing bucket.
+    const popOfSecondKey: Choice = ['list', ['empty', 'list'], ['blpop', 'empty', 'list', seconds]]
+    const [type, keys, words] = this.pick<Choice>([
       ['list', [jobs], ['blpop', jobs, seconds]],
       ['list', [jobs], ['brpop', jobs, seconds]],
       ['list', [mail, jobs], ['blpop', mail, jobs, seconds]],
       ['list', [jobs], ['blmove', jobs, mail, 'left', 'right', seconds]],
       ['zset', [due], ['bzpopmin', due, seconds]],
-      ['stream', [log], ['xread', 'count', '2', 'block', ms, 'streams', log, this.#ids.at(-1)!]]
+      ['stream', [log], ['xread', 'count', '2', 'block', ms, 'streams', log, this.#ids.at(-1)!]],
+      ...(space === UNTAGGED_SPACE ? [popOfSecondKey, popOfSecondKey] : [])
     ])
     const step = stepOf(space, [words])
     const request = { ...requestOf(space, [step], words[0] === 'xread'), step, keys, type, waitMs }
@@ -524,7 +588,8 @@ export class CollectionWorkload extends SimulatedClient {
         if (type !== 'list' || this.stage.isClosing) return
         // Pushes through several nodes, so that a push may race with the cancelled command's attempt to pop.
         const push = words[0] === 'brpop' ? 'rpush' : 'lpush'
-        for (const suffix of 'abc') this.#run(space, [stepOf(space, [[push, jobs, later + suffix]])], false)
+        for (const suffix of 'abc')
+          this.#run(space, this.#pipelineOf(space, stepOf(space, [[push, jobs, later + suffix]])), false)
       })
     })
   }

@@ -3,6 +3,7 @@
  * result.
  */
 import type { Transaction } from '../../../protocols/kv/index.js'
+import type { TransactionCall } from '../clients.js'
 import { bytesOf } from '../text.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
@@ -17,6 +18,32 @@ export interface Counter {
 }
 
 const CLIENT_COUNT = 3
+
+/**
+ * A transaction that increments a counter, still without an idempotency key. With the workload `untagged`, half of them
+ * first check a key of another bucket, which then holds the idempotency record.
+ */
+export function drawIncrement(actor: SimulatedClient, { database, key }: Counter): Transaction {
+  const isUntagged = actor.usesUntaggedKeys && actor.random.chance(1, 2)
+  return {
+    database,
+    checks: isUntagged ? [{ kind: 'absent', key: bytesOf(`unused${actor.random.below(4)}`) }] : [],
+    operations: [{ op: 'add', key, by: 1n }],
+    onFailure: 'abort'
+  }
+}
+
+/** Counts a new increment as unknown. The returned function is to be called with the outcome of each attempt. */
+export function trackIncrement(counter: Counter): (call: TransactionCall) => void {
+  let isCounted = false
+  counter.unknownCount++
+  return ({ response }) => {
+    if (isCounted || response?.kind !== 'committed') return
+    isCounted = true
+    counter.unknownCount--
+    counter.raisedCount++
+  }
+}
 
 export function runCounters(stage: WorkloadContext): readonly Counter[] {
   const counters: Counter[] = [
@@ -33,21 +60,15 @@ export function runCounters(stage: WorkloadContext): readonly Counter[] {
     const actor = new SimulatedClient(stage, `counter${client}`)
     actor.loop(1 / 15, (again) => {
       const counter = actor.pick(counters)
-      const { database, key } = counter
-      const increment: Transaction = {
-        database,
-        checks: [],
-        operations: [{ op: 'add', key, by: 1n }],
-        onFailure: 'abort',
-        idempotencyKey: bytesOf(actor.unique())
-      }
-      actor.transactWithRetry(increment, ({ response, through }) => {
-        if (response?.kind === 'committed') counter.raisedCount++
+      const increment = { ...drawIncrement(actor, counter), idempotencyKey: bytesOf(actor.unique()) }
+      const count = trackIncrement(counter)
+      actor.transactWithRetry(increment, (call) => {
+        count(call)
         // Sometimes resend the completed increment, perhaps much later. This simulates a client whose connection broke
         // just before the response arrived.
         if (actor.random.chance(1, 4))
           actor.after(actor.pick([1000, 1_000_000]), () => {
-            if (!stage.isClosing) actor.transact(increment, () => {}, through)
+            if (!stage.isClosing) actor.transact(increment, count, call.through)
           })
         again()
       })

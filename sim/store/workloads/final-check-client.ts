@@ -3,6 +3,7 @@
  * client writes.
  */
 import type { Operation } from '../../../protocols/kv/index.js'
+import { BRIEF_WORKLOADS } from '../../scenario/index.js'
 import type { ExpiryTimeChecker } from '../checks/time.js'
 import { READ_LATE_MS_MAX, SCAN_LATE_MS_MAX } from '../checks/time.js'
 import type { TransactionCall } from '../clients.js'
@@ -60,9 +61,8 @@ export class FinalCheckClient extends SimulatedClient {
     })
     for (const { database, key } of counters) this.#read(database, key)
     if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)
-    // Skips the remaining checks, which only wait for single keys to expire, to keep runs with blocks, collections or
-    // queues cheap.
-    if (load.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues'))
+    // The remaining checks only wait for single keys to expire.
+    if (load.workloads.some((each) => BRIEF_WORKLOADS.includes(each)))
       return (await isResponded()) ? undefined : stuck()
     this.#setQuietly('read')
     if (!(await isResponded())) return stuck()

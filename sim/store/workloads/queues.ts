@@ -1,5 +1,7 @@
 /** The workload `queues`: workers block on a queue of jobs, and no client times out. */
+import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { Words } from '../../../protocols/kv/index.js'
+import { mapKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
 import { AVAILABLE_BYTES } from '../../disk/virtual-disk.js'
 import { calmLink } from '../../network/link-options.js'
 import type { Action, Scenario } from '../../scenario/index.js'
@@ -7,11 +9,10 @@ import type { VirtualNode } from '../../world/world.js'
 import type { Report } from '../checks/check-context.js'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { ProgramCall } from '../clients.js'
-import { markOf } from '../model/programs.js'
 import { canonical } from '../text.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
-import { keyOf, requestOf, SPACES, stepOf } from './collections.js'
+import { keyOf, requestOf, SPACES, stepOf, UNTAGGED_SPACE, withMark } from './collections.js'
 
 /**
  * The scenario actions that neither delay messages nor change clocks. Only scenarios limited to these are checked for
@@ -47,17 +48,24 @@ const SILENCE_MS = 1500
 /** Nodes learn of each other's free space within this many virtual ms. */
 const NOTICE_MS = 1500
 
+/** Whether the cluster map on a node's disk records the use of untagged transactions. */
+function hasUntaggedFlag({ disk }: VirtualNode): boolean {
+  const record = disk.get(mapKey())
+  return record !== undefined && decodeClusterMap(verifiedPayload(mapKey(), record)).hasUntaggedTransactions === true
+}
+
 export class QueueWorkload extends SimulatedClient {
   /**
    * The blocking pops (such as `BLPOP`) that were sent, oldest first. Pops that may be delayed on their way are left
-   * out: those sent through members without replicas, which the simulation pauses and isolates, and those sent through
-   * a node that does not know the master of one of its replicas (as in an election or just after its start).
+   * out: those sent through members without replicas, which the simulation pauses and isolates; those sent through a
+   * node that does not know the master of one of its replicas (as in an election or just after its start); and those
+   * with untagged keys that wait for the cluster map to record their use.
    */
   readonly pops: ProgramCall[] = []
   readonly isOrderly: boolean
   readonly #blocked = new Map<ProgramCall, () => void>()
   readonly #report: Report
-  readonly #space = this.pick(SPACES)
+  readonly #space = this.usesUntaggedKeys ? UNTAGGED_SPACE : this.pick(SPACES)
   #openCount = 0
   #arrivedUs = 0
 
@@ -104,12 +112,13 @@ export class QueueWorkload extends SimulatedClient {
   }
 
   /**
-   * In a third of the runs, queues jobs, fills all disks, and checks that workers can still take the jobs.
+   * In a third of the runs, queues jobs, fills all disks, and checks that workers can still take the jobs. Not with
+   * untagged keys, which a split may have separated.
    * @param collect waits until the records of deleted collections are gone from the disks
    */
   async drainFullDisks(collect: () => Promise<void>): Promise<void> {
     const { world, totals } = this.stage
-    if (!this.random.chance(1, 3)) return
+    if (!this.random.chance(1, 3) || this.usesUntaggedKeys) return
     const hasReserve = this.random.chance(1, 2)
     const [backlog = '', active = '', due = ''] = ['backlog', 'active', 'due'].map((name) => keyOf(this.#space, name))
     const expect = async (isTaken: boolean, ...commands: Words[]): Promise<void> => {
@@ -153,7 +162,7 @@ export class QueueWorkload extends SimulatedClient {
 
   #run(commands: readonly Words[], over?: (call: ProgramCall) => void): void {
     const space = this.#space
-    const steps = [stepOf(space, [[markOf(this.unique())]]), stepOf(space, commands, commands.length > 1)]
+    const steps = withMark(this.unique(), [stepOf(space, commands, commands.length > 1)])
     this.#openCount++
     this.withNode((node) =>
       this.stage.clients.run(node, requestOf(space, steps, false), LONG_TIMEOUT, (call) => {
@@ -168,22 +177,19 @@ export class QueueWorkload extends SimulatedClient {
     const { world, clients, isClosing } = this.stage
     const isEarly = world.events.nowUs < this.#arrivedUs + GAP_US
     if (isClosing || isEarly || this.#blocked.size >= BLOCKED_COUNT_MAX) return
-    const key = keyOf(this.#space, 'line')
-    const step = stepOf(this.#space, [['blpop', key, '0']])
-    const request = {
-      ...requestOf(this.#space, [step], false),
-      step,
-      keys: [key],
-      type: 'list',
-      waitMs: Infinity
-    } as const
+    // With untagged keys, most workers first name a list that stays empty, so they have different routing buckets.
+    const empty = this.usesUntaggedKeys ? this.pick([[], ['urgent'], ['vital']]) : []
+    const keys = [...empty, keyOf(this.#space, 'line')]
+    const step = stepOf(this.#space, [['blpop', ...keys, '0']])
+    const request = { ...requestOf(this.#space, [step], false), step, keys, type: 'list', waitMs: Infinity } as const
     const { call, cancel } = clients.runBlocking(node, request, LONG_TIMEOUT, (over) => {
       this.#blocked.delete(over)
       this.#checkKept(node, over)
     })
     this.#arrivedUs = call.calledUs
     const knowsMasters = node.driver?.partitions().every(({ master }) => master !== undefined) === true
-    if (knowsMasters && !world.withoutReplicas.has(node)) this.pops.push(call)
+    const mayWaitForMap = this.isOrderly && request.hasUntaggedKeys === true && !hasUntaggedFlag(node)
+    if (knowsMasters && !mayWaitForMap && !world.withoutReplicas.has(node)) this.pops.push(call)
     this.#blocked.set(call, cancel)
   }
 

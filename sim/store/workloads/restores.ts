@@ -7,15 +7,14 @@ import { toBucket } from '../../../src/base/index.js'
 import { compareSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { Block, SavedKey, Words } from '../../../protocols/kv/index.js'
 import { DEADLINE_MS_MAX } from '../model/blocks.js'
-import { bucketFor } from '../model/model.js'
-import { markOf } from '../model/programs.js'
+import { bucketFor } from '../model/buckets.js'
 import { bytesOf } from '../text.js'
 import { trueWallMs } from '../wall-time.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
 import { backUp, lostNames, savedName } from './backups.js'
 import type { ReadExport } from './backups.js'
-import { requestOf, stepOf } from './collections.js'
+import { requestOf, stepOf, withMark } from './collections.js'
 
 /** The databases that this workload fills and restores into. No other workload uses them. */
 const SOURCE = { database: 21, tag: undefined }
@@ -87,7 +86,7 @@ export class RestoreClient extends SimulatedClient {
     if (this.random.chance(1, 4)) commands.push(['xtrim', 'stream', 'maxlen', this.pick(['0', '2'])])
     if (this.random.chance(1, 2))
       commands.push(['pexpire', this.pick(Object.keys(ADDING)), this.pick(['100', '500', '86400000'])])
-    const steps = [stepOf(SOURCE, [[markOf(this.unique())]]), stepOf(SOURCE, commands, true)]
+    const steps = withMark(this.unique(), [stepOf(SOURCE, commands, true)])
     this.withNode((node) => this.stage.clients.run(node, requestOf(SOURCE, steps, false), this.options(), over))
   }
 

@@ -4,8 +4,10 @@ import type { Transaction } from '../../../protocols/kv/index.js'
 import { padValue } from '../../scenario/index.js'
 import type { StoreLoad } from '../../scenario/scenario.js'
 import type { VirtualNode, World } from '../../world/world.js'
+import { isApart, outcomeOf } from '../clients.js'
 import type { RecordingStoreClient, TransactionCall } from '../clients.js'
 import type { EventCounters } from '../event-counters.js'
+import { spansBuckets } from '../model/buckets.js'
 
 /** The context shared by all workloads of a run. */
 export interface WorkloadContext {
@@ -16,6 +18,11 @@ export interface WorkloadContext {
   readonly paddedOneIn: number
   readonly clients: RecordingStoreClient
   readonly totals: EventCounters
+  /**
+   * Each of these functions sends a few extra requests. With the workload `untagged`, they are called when the only
+   * partition is about to split, and when the last two are about to merge.
+   */
+  readonly racers: Array<() => void>
   /** Set when the faults end. Clients then finish what they have begun, and begin nothing new. */
   isClosing: boolean
   /** The number of clients that are in the middle of an operation, which they must finish before the run can end. */
@@ -24,6 +31,8 @@ export interface WorkloadContext {
 
 /** How long a client waits before it looks again for a node that takes requests, in µs. */
 const RETRY_US = 50_000
+/** The mean number of requests that race a split or a merge, for a client that sends at the scenario's full rate. */
+const RACING_COUNT = 4
 
 /**
  * One simulated client. It has random numbers of its own, so that leaving out one workload does not change what the
@@ -39,6 +48,11 @@ export class SimulatedClient {
     this.stage = stage
     this.name = name
     this.random = new Prng(`${stage.seed}/store/${name}`)
+  }
+
+  /** Whether requests may combine keys of database 0 that have no common hash tag. */
+  get usesUntaggedKeys(): boolean {
+    return this.stage.load.workloads.includes('untagged')
   }
 
   pick<Item>(items: readonly Item[]): Item {
@@ -77,8 +91,15 @@ export class SimulatedClient {
   /**
    * Calls `step` repeatedly until the faults end, without waiting for responses. The rate is `share` times the
    * scenario's `operationsPerSecond`.
+   * @param racingCount the mean number of extra calls before a split or a merge (`WorkloadContext.racers`)
    */
-  keepSending(share: number, step: () => void): void {
+  keepSending(share: number, step: () => void, racingCount = share * RACING_COUNT): void {
+    this.stage.racers.push(() => {
+      for (let left = racingCount - this.random.below(100) / 100; left > 0; left--)
+        this.after(this.pick([100, 2000, 20_000]), () => {
+          if (!this.stage.isClosing) step()
+        })
+    })
     this.loop(share, (again) => {
       step()
       again()
@@ -124,14 +145,16 @@ export class SimulatedClient {
   }
 
   /**
-   * Retries a transaction through different nodes until it has a result. The transaction must only read, or have an
-   * idempotency key.
+   * Retries a transaction through different nodes until it has a result, or is rejected as `keys_apart`. The
+   * transaction must only read, or have an idempotency key.
    */
   transactWithRetry(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
     this.transact(
       transaction,
       (call) => {
-        if (call.response !== undefined && call.response.kind !== 'failed') over(call)
+        // A lost member can keep the cluster at a version in which untagged transactions always fail.
+        const mayFailForever = this.stage.load.workloads.includes('upgrade') && spansBuckets(transaction)
+        if (outcomeOf(call) === 'succeeded' || isApart(call) || (mayFailForever && this.stage.isClosing)) over(call)
         else
           this.after(RETRY_US, () => {
             this.transactWithRetry(transaction, over, call.through)

@@ -3,11 +3,10 @@
  * for one write after another. It retries an increment through other nodes, or abandons it and reuses the slot.
  * Duplicates of old increments arrive late.
  */
-import type { Transaction } from '../../../protocols/kv/index.js'
-import type { TransactionCall } from '../clients.js'
 import { bytesOf } from '../text.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
+import { drawIncrement, trackIncrement } from './counters.js'
 import type { Counter } from './counters.js'
 
 const CLIENT_COUNT = 3
@@ -25,24 +24,9 @@ export function runSlots(stage: WorkloadContext): readonly Counter[] {
     let idempotencySequence = 0
     actor.loop(1 / 10, (again) => {
       const counter = actor.pick(counters)
-      const { database, key } = counter
       idempotencySequence += random.between(1, 2)
-      const increment: Transaction = {
-        database,
-        checks: [],
-        operations: [{ op: 'add', key, by: 1n }],
-        onFailure: 'abort',
-        idempotencyKey: bytesOf(actor.name),
-        idempotencySequence
-      }
-      let isCounted = false
-      const count = ({ response }: TransactionCall): void => {
-        if (isCounted || response?.kind !== 'committed') return
-        isCounted = true
-        counter.unknownCount--
-        counter.raisedCount++
-      }
-      counter.unknownCount++
+      const increment = { ...drawIncrement(actor, counter), idempotencyKey: bytesOf(actor.name), idempotencySequence }
+      const count = trackIncrement(counter)
       if (random.chance(1, 3))
         actor.after(actor.pick([1000, 100_000, 1_000_000]), () => {
           if (!stage.isClosing) actor.transact(increment, count)

@@ -4,7 +4,7 @@
  */
 import { bytesOf } from '../text.js'
 
-/** A group of keys that are in one bucket, so that one transaction may use any of them together. */
+/** A group of keys that one transaction may use together. They are in one bucket, except for `UNTAGGED_SPACE`. */
 export interface Space {
   readonly database: number
   /** The prefix that all of these test keys share. */
@@ -47,5 +47,12 @@ export const LOOSE_KEYS: readonly Buffer[] = [
   '\xff\x00\x00\x01a',
   '\xc3\x28'
 ].map(bytesOf)
+
+/** Keys of several buckets, which a transaction may use together only while the cluster has one partition. */
+export const UNTAGGED_SPACE: Space = {
+  database: 0,
+  prefix: '',
+  keys: [...LOOSE_KEYS.slice(8), bytesOf('{t1}a'), bytesOf('{t1}b')]
+}
 
 export const DATABASES: readonly number[] = [...new Set(SPACES.map(({ database }) => database))]

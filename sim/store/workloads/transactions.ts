@@ -7,7 +7,7 @@ import type { TransactionCall } from '../clients.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
-import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
+import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES, UNTAGGED_SPACE } from './spaces.js'
 import type { Space } from './spaces.js'
 import { trueWallMs } from '../wall-time.js'
 
@@ -37,22 +37,27 @@ class TransactionClient extends SimulatedClient {
 
   send(): void {
     const { random } = this
-    const space: Space = random.chance(1, 4)
-      ? { database: 0, prefix: '', keys: [this.pick(LOOSE_KEYS)] }
-      : this.pick(SPACES)
+    const space = this.#space()
     const drawn = random.chance(1, 3) ? this.#read(space) : this.#write(space)
     this.withNode((node) => {
       const isLocal = isReadOnly(drawn) && drawn.checks.length === 0 && random.chance(1, 6)
       const transaction = isReadOnly(drawn) ? drawn : this.#distinct(drawn, space, node.name)
+      // The Redis endpoint sends a pipeline of plain commands as one such transaction.
+      const isDivisible = space === UNTAGGED_SPACE && transaction.idempotencyKey === undefined && random.chance(1, 3)
       this.stage.clients.transact(
         node,
         transaction,
-        { ...this.options(), consistency: isLocal ? 'local' : 'linearizable' },
+        { ...this.options(), consistency: isLocal ? 'local' : 'linearizable', isDivisible },
         (call) => {
           this.#onResponse(call)
         }
       )
     })
+  }
+
+  #space(): Space {
+    if (this.usesUntaggedKeys && this.random.chance(2, 3)) return UNTAGGED_SPACE
+    return this.random.chance(1, 4) ? { database: 0, prefix: '', keys: [this.pick(LOOSE_KEYS)] } : this.pick(SPACES)
   }
 
   #read({ database, keys }: Space): Transaction {
