@@ -3,6 +3,7 @@ import { partitionAt } from '../../core/cluster-map/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX } from '../../core/redis/index.js'
 import {
+  CLUSTER_VERSION_ATOMIC_PARTITIONS,
   CLUSTER_VERSION_BATCHES,
   decodeProgramOutput,
   PROGRAM_SIZE_BYTES_MAX,
@@ -85,8 +86,7 @@ export class ProgramDispatcher {
     if (error !== undefined) return callback(failure(error))
     if (request.database !== 0) return this.#dispatch(request, request.steps, options, callback, ticket)
     if (node.untagged.isOpen) return this.#dispatch(request, request.steps.map(allowAnyKey), options, callback, ticket)
-    if (!node.untagged.isSinglePartition)
-      return this.#dispatch(request, requireTags(request.steps), options, callback, ticket)
+    if (!node.untagged.isSinglePartition) return this.#dispatchWithTags(request, options, callback, ticket)
     const openAndRun = (): void =>
       openUntaggedGate(node, options, callback, (isOpen, remaining) =>
         this.#dispatch(request, isOpen ? request.steps.map(allowAnyKey) : request.steps, remaining, callback, ticket)
@@ -102,6 +102,27 @@ export class ProgramDispatcher {
       else callback({ ...response, stop: { kind: 'full' } })
     }
     this.#dispatch(request, request.steps, options, onResponse, ticket)
+  }
+
+  /**
+   * Sends a program whose steps need a common tag each. The caller may have combined steps of several buckets before
+   * this node had a map. Below `CLUSTER_VERSION_ATOMIC_PARTITIONS`, the program stops before the second bucket: an
+   * upgraded master of the only partition would log effects that older replicas cannot decode.
+   */
+  #dispatchWithTags(
+    request: ProgramRequest,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void,
+    ticket: number | undefined
+  ): void {
+    const steps = requireTags(request.steps)
+    const count = this.#node.cluster.clusterVersion < CLUSTER_VERSION_ATOMIC_PARTITIONS ? findOtherBucket(steps) : -1
+    if (count === -1) return this.#dispatch(request, steps, options, callback, ticket)
+    const onResponse = (response: ProgramResponse): void =>
+      callback(
+        response.kind === 'ran' && response.stop === undefined ? { ...response, stop: { kind: 'full' } } : response
+      )
+    this.#dispatch(request, steps.slice(0, count), options, onResponse, ticket)
   }
 
   /** @param steps replace those of `request` */
@@ -240,6 +261,14 @@ function requireTags(steps: readonly ProgramStep[]): readonly ProgramStep[] {
   return steps.some(({ allowsAnyKey }) => allowsAnyKey)
     ? steps.map((step) => ({ ...step, allowsAnyKey: undefined }))
     : steps
+}
+
+/** The index of the first step with keys of database 0 outside the program's routing bucket, or -1. */
+function findOtherBucket(steps: readonly ProgramStep[]): number {
+  const [first] = steps
+  return steps.findIndex(
+    (step) => step.tag !== undefined && step.tag !== first!.tag && stepBucket(0, step) !== stepBucket(0, first)
+  )
 }
 
 function validateSize(program: Program): KvErrorDetail | undefined {
