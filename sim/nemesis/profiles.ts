@@ -33,6 +33,7 @@ import { relayingScenario } from './relays.js'
 import { addRestores, restoresScenario } from './restores.js'
 import { onSegments } from './segments.js'
 import { addStore, storeScenario } from './store.js'
+import { addUntagged, untaggedScenario } from './untagged.js'
 import { addMembersWithoutReplicas, withoutReplicasScenario } from './without-replicas.js'
 import { addZones, zonedScenario } from './zones.js'
 
@@ -247,6 +248,14 @@ const ROWS = [
     seeds: 24,
     decorate: addCollections,
     percent: 15
+  },
+  {
+    name: 'untagged',
+    help: 'clients combine keys without a common tag, while one partition splits into four and merges; at most 4s',
+    generate: untaggedScenario,
+    seeds: 14,
+    decorate: addUntagged,
+    percent: 6
   },
   {
     name: 'restores',

@@ -1,0 +1,118 @@
+import { Prng } from '../../src/base/index.js'
+import { calmLink } from '../network/link-options.js'
+import type { Action, Scenario, TriggerEvent, Workload } from '../scenario/index.js'
+import { ORDERLY_ACTIONS } from '../store/index.js'
+import { drawScalingFaults } from './draw-faults.js'
+import { CHEAP_TIMING, drawScenario, makeCheap } from './draw-scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { withWideLinks } from './segments.js'
+import { addFaults, at, numberSteps, retargetSteps } from './steps.js'
+import type { DrawnStep } from './steps.js'
+import { addWorkloads } from './store.js'
+
+/** Maximum duration of a seed's faults, in µs. Short, so that thousands of seeds can be run. */
+const DURATION_US_MAX = 4_000_000
+const OPERATIONS_PER_SECOND = 7
+/** About how long a calm cluster takes to scale from one partition to four, in µs. */
+const PLAN_US = 1_300_000
+
+/** The workloads that run beside `untagged`, which gives them untagged keys. One mix for each seed keeps it cheap. */
+const MIXES: ReadonlyArray<readonly Workload[]> = [
+  ['collections'],
+  ['collections'],
+  ['collections', 'backups'],
+  ['transactions', 'expiry', 'watches'],
+  ['transactions', 'expiry', 'scans', 'backups'],
+  ['transactions', 'counters', 'slots']
+]
+
+/**
+ * Draws a scenario in which clients combine keys without a common hash tag, while the cluster scales from one partition
+ * to four and back. A third of the seeds have all random faults. A sixth have workers that wait in line, and therefore
+ * only faults that delay no message.
+ */
+export function untaggedScenario(seed: string, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/untagged`)
+  const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
+  const nodes = options.nodes ?? random.pick([1, 2, 3, 3, 3, 3, 3, 4])
+  const drawn = makeCheap(drawScenario(seed, { ...options, durationUs, nodes }))
+  const base: Scenario = {
+    ...drawn,
+    name: `untagged ${seed}`,
+    about: 'Clients combine keys without a common tag, while the only partition splits and merges.',
+    ...(random.chance(3, 4) && { groups: undefined, replicas: 3 })
+  }
+  const share = random.below(6)
+  if (share < 2) {
+    const faulty = addFaults(base, drawScalingFaults(random, durationUs))
+    return retargetSteps(addUntagged(seed, faulty, options))
+  }
+  const calm: Scenario = { ...base, network: calmLink, clocks: {}, slowness: {}, late: [], steps: [] }
+  if (share > 2) return addUntagged(seed, calm, options)
+  const orderly = addPlans(random, { ...calm, turnUs: 20, tuning: CHEAP_TIMING })
+  const steps = numberSteps(orderly.steps.filter(({ action }) => ORDERLY_ACTIONS.has(action.do)))
+  return addWorkloads(
+    { ...orderly, steps },
+    ['untagged', 'queues'],
+    options.operationsPerSecond ?? 2 * OPERATIONS_PER_SECOND
+  )
+}
+
+/** Starts the cluster with one partition, scales it to four and back, and adds clients with untagged keys. */
+export function addUntagged(seed: string, base: Scenario, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/untagged/added`)
+  const others = base.store === undefined ? random.pick(MIXES) : []
+  const rate =
+    options.operationsPerSecond ?? Math.min(base.store?.operationsPerSecond ?? Infinity, OPERATIONS_PER_SECOND)
+  return addWorkloads(withWideLinks(addPlans(random, base)), ['untagged', ...others], rate)
+}
+
+const scale = (partitions: number): Action => ({ do: 'scale', partitions, through: 'any running' })
+
+const on = (event: TriggerEvent, fromUs: number, delayUs: number, action: Action): DrawnStep => ({
+  when: { kind: 'on', event, partition: undefined, node: undefined, nth: 1, fromUs, delayUs },
+  action
+})
+
+/**
+ * Adds rounds of scaling from one partition to four and back. A third of the rounds cancel their plan after its first
+ * split, which is much quicker. One seed in four ends with several partitions.
+ */
+function addPlans(random: Prng, base: Scenario): Scenario {
+  const steps: DrawnStep[] = []
+  const endsSplit = random.chance(1, 4)
+  for (let atUs = random.between(200_000, 700_000); atUs < base.durationUs;) {
+    const isCancelled = random.chance(1, 3)
+    const nextUs = atUs + (isCancelled ? 0 : PLAN_US) + random.between(500_000, 1_000_000)
+    const isLast = nextUs >= base.durationUs
+    if (isLast && !endsSplit && steps.length > 0 && atUs + PLAN_US > base.durationUs) break
+    steps.push(at(atUs, scale(4)), on('map-split-appended', atUs, 0, drawRace(random)))
+    if (isLast && endsSplit) break
+    steps.push(
+      isCancelled
+        ? on('split-applied', atUs, random.between(10_000, 400_000), { do: 'cancel-plan', through: 'any running' })
+        : on('map-finish-committed', atUs, random.between(10_000, 100_000), scale(1))
+    )
+    if (random.chance(1, 2)) steps.push(on('absorb-appended', atUs, 0, drawRace(random)))
+    atUs = nextUs
+  }
+  return addFaults({ ...base, partitions: 1 }, steps)
+}
+
+/**
+ * Draws a fault that delays requests or their responses past a split or a merge. A node rejects most untagged requests
+ * itself once its map has several partitions, so without such a delay few would reach a partition that has split.
+ */
+function drawRace(random: Prng): Action {
+  const forUs = random.between(50_000, 300_000)
+  return random.pick<Action>([
+    { do: 'lose-frames', to: 'master of 0', channel: 'kv', forUs },
+    { do: 'lose-frames', to: 'master of 0', channel: 'kv', forUs },
+    { do: 'lose-frames', to: 'slave of 0', channel: 'kv', forUs },
+    { do: 'lose-frames', to: 'slave of 0', channel: 'replication', forUs },
+    { do: 'lose-frames', to: 'any running', channel: 'cluster', forUs },
+    { do: 'pause', node: 'slave of 0', forUs },
+    { do: 'crash', node: 'master of 0', loses: 'tail', restartUs: forUs, effects: random.below(20) },
+    { do: 'crash', node: 'master of 0', loses: 'everything', restartUs: forUs, effects: random.below(20) }
+  ])
+}
