@@ -37,6 +37,21 @@ suite('a write of the client', ({ test }) => {
     )
   })
 
+  test('takes its slot from the bucket of its first check, where the server keeps it', async () => {
+    await withFakeNodes(
+      1,
+      [replyWithLines(...[0, 1].map(() => ({ revision: 7, results: [{}] })))],
+      async (urls, received) => {
+        const client = new Client({ urls })
+        await Promise.all([
+          client.transact({ database: 0, operations: [SET] }),
+          client.transact({ database: 0, checks: [{ key: 'k', absent: true }], operations: [{ ...SET, key: 'other' }] })
+        ])
+        expect.equal(received[0]?.body.match(/"slot":\d+/g), ['"slot":0', '"slot":1'])
+      }
+    )
+  })
+
   test('is not sent again after the machine has slept, because the cluster may have forgotten it', async () => {
     const { now } = Date
     const sleepAnHour: Reply = (response) => {

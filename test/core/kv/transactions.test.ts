@@ -103,6 +103,16 @@ class InMemoryPartition {
   }
 }
 
+suite("a program's effects", ({ test }) => {
+  test('change nothing in a partition that lacks one of their buckets', () => {
+    const store = new InMemoryPartition()
+    const part = (bucket: number) => ({ bucket: toBucket(bucket), trees: [], treeBytes: 0, garbageCount: 0 })
+    const result = { kind: 'program', revision: toRevision(1), output: undefined, hasOffers: false } as const
+    const effects = { ...part(0), database: 0, keys: [], otherBuckets: [part(2)], received: [], result }
+    expect.equal([store.write({ op: 'effects', effects })?.kind, store.state.revision], ['misrouted', 0])
+  })
+})
+
 suite('a transaction', ({ test }) => {
   test('uses one revision for all its keys, and each operation sees those before it', () => {
     const store = new InMemoryPartition()
@@ -193,6 +203,16 @@ suite('a transaction', ({ test }) => {
 
   test('whose keys lie in two buckets is rejected by a partition that does not have all buckets', () => {
     expect.is(new InMemoryPartition().run([set('a', ''), set('x', '')]), 'rejected keys_apart')
+  })
+
+  test('that was rejected for its keys is not applied if it is logged again after a merge', () => {
+    const store = new InMemoryPartition()
+    const run = (sequence: number): string => store.run([set('a', ''), set('x', '')], { sequence })
+    expect.is(run(0), 'rejected keys_apart')
+    const sessions = [...store.state.sessions()].map((session) => decodeSession(peerId(0), encodeSession(session)))
+    const slice = emptySlice({ first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) })
+    store.state = new KvState({ revision: toRevision(0), slice, sessions, bucketOf })
+    expect.equal([run(0), run(1)], ['rejected keys_apart', 'r1: set true, set true'])
   })
 
   test('that is logged again gets its first result, also a conflict, and also from a session that was stored', () => {

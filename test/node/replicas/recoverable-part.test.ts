@@ -1,6 +1,8 @@
-import type { Effects, KeyEffect } from '../../../protocols/kv/index.js'
+import type { Effects, KeyEffect, LoggedWrite } from '../../../protocols/kv/index.js'
 import { toBucket, toRevision } from '../../../src/base/index.js'
+import type { Bucket } from '../../../src/base/index.js'
 import type { PartitionCounters } from '../../../src/core/kv/index.js'
+import { bucketOf } from '../../../src/core/placement/index.js'
 import { recoverablePart } from '../../../src/node/replicas/state-machine/recoverable-part.js'
 import type { RecoveringMachine } from '../../../src/node/replicas/state-machine/recoverable-part.js'
 import { UnreadableRecord } from '../../../src/node/replicas/state-machine/stored-values.js'
@@ -45,5 +47,48 @@ suite('the recoverable part of a batch', ({ test }) => {
       op: 'effects',
       effects: { ...effects, keys: keys.slice(1), result: { ...result, revision: 12 } }
     })
+  })
+})
+
+suite('a recovery that skips a write', ({ test }) => {
+  const bucketsOf = (keys: string): Bucket[] => [...keys].map((key) => bucketOf(Buffer.from(key)))
+
+  function transactionOn(keys: string): LoggedWrite {
+    const operations = [...keys].map((key) => ({ op: 'add', key: Buffer.from(key), by: 1n }) as const)
+    return { op: 'transaction', transaction: { database: 0, checks: [], operations, onFailure: 'abort' } }
+  }
+
+  function programOn(keys: string): LoggedWrite {
+    const [first, ...otherBuckets] = bucketsOf(keys).map((bucket) => ({
+      bucket,
+      trees: [],
+      treeBytes: 0,
+      garbageCount: 0
+    }))
+    const result = { kind: 'program', revision: toRevision(11), output: undefined, hasOffers: false } as const
+    return { op: 'effects', effects: { ...first!, database: 0, keys: [], otherBuckets, received: [], result } }
+  }
+
+  const unprepared: RecoveringMachine = {
+    ...allLost,
+    prepare: (bucket) => void allLost.peekRecord(bucket, Buffer.from('lost'))
+  }
+
+  test('marks all buckets of a transaction that needs a lost value', () => {
+    const skipped = new Set<Bucket>()
+    expect.is(recoverablePart(transactionOn('ab'), unprepared, skipped), undefined)
+    expect.equal([...skipped], bucketsOf('ab'))
+  })
+
+  test('skips a program that has changed a marked bucket, and marks its other buckets', () => {
+    const skipped = new Set(bucketsOf('b'))
+    const isApplied = (keys: string): boolean => recoverablePart(programOn(keys), allLost, skipped) !== undefined
+    expect.equal(['ac', 'ab', 'ca', 'c', 'x'].map(isApplied), [true, false, false, false, true])
+  })
+
+  test('applies a transaction that reads a marked bucket, and marks its other buckets', () => {
+    const skipped = new Set(bucketsOf('b'))
+    expect.ok(recoverablePart(transactionOn('ab'), allLost, skipped))
+    expect.equal([...skipped], bucketsOf('ba'))
   })
 })

@@ -1,9 +1,10 @@
-import type { Operation } from '../../../protocols/kv/index.js'
-import type { TransactionResponse } from '../../../src/ports/index.js'
+import type { Operation, ProgramStep } from '../../../protocols/kv/index.js'
+import type { ProgramResponse, TransactionResponse } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { requestScaling, startGrownCluster, waitForPlanEnd } from '../scaling-world.js'
-import { transact, valueAt } from '../store-world.js'
+import { nodeWith } from '../scrub/scrub-world.js'
+import { callStore, transact, valueAt } from '../store-world.js'
 
 const add = (key: string): Operation => ({ op: 'add', key: Buffer.from(key), by: 1n })
 const KEYS_APART: TransactionResponse = { kind: 'failed', detail: { code: 'keys_apart', keys: ['"a"', '"b"'] } }
@@ -40,5 +41,41 @@ suite('a transaction on keys without a common tag', ({ test }) => {
     await scale(world, 1)
     expect.is((await countBoth(world, 'b', 'second')).kind, 'committed')
     expect.equal(await counts(world), ['2', '2'])
+  })
+})
+
+suite('a command that waits for keys without a common tag', ({ test }) => {
+  const stepOf = (...words: string[]): ProgramStep => ({
+    commands: [words],
+    isTransaction: false,
+    checks: [],
+    tag: words[1],
+    originReplies: []
+  })
+
+  test('gets the element that it was offered, even if a program of another routing bucket pushes first', async () => {
+    const world = await startGrownCluster('untagged', 'abc', 1)
+    await world.run(2000)
+    const [master, slave] = [nodeWith(world, 'master'), nodeWith(world, 'slave')]
+    const options = { timeoutMs: 5000 }
+    const push = (element: string): Promise<ProgramResponse> =>
+      callStore(world, master, (store, callback) =>
+        store.run({ database: 0, protocol: 2, steps: [stepOf('lpush', 'b', element)] }, options, callback)
+      )
+    let response: ProgramResponse | undefined
+    const step = stepOf('blpop', 'a', 'b', '0')
+    world
+      .node(slave)
+      .driver!.store.runBlocking(
+        { database: 0, protocol: 2, step, keys: ['a', 'b'], type: 'list', waitMs: Infinity, hasUntaggedKeys: true },
+        options,
+        (given) => (response = given)
+      )
+    await world.run(1000)
+    world.pause(slave, 100_000)
+    await push('offered')
+    await push('later')
+    expect.ok(await world.until(() => response !== undefined, 5000))
+    expect.match(JSON.stringify(response), 'offered')
   })
 })

@@ -135,6 +135,30 @@ suite('a pipeline on one partition', ({ test }) => {
       expect.equal(await client.replies(7), ['+OK', '+OK', 'nil', '+OK', '+OK', '+OK', '1'])
     }))
 
+  test('sends a long run of SETs as one transaction', () =>
+    withOnePartition(async ({ connect, node }) => {
+      const client = connect()
+      await client.call('GET a')
+      const { callCount } = node
+      await client.pipeline(numbered('SET k', 32).map((command) => `${command} v`))
+      expect.is(node.callCount - callCount, 1)
+    }))
+
+  test('waits for the commands that it sent before the partitions were merged', () =>
+    withRedis({}, async (fixture) => {
+      const client = fixture.connect()
+      await client.call('GET a')
+      fixture.node.hold()
+      client.send('INCR a')
+      const first = await fixture.node.nextHeld()
+      scale(fixture, 1)
+      client.send('INCRBY a 10')
+      await fixture.connect().call('PING')
+      fixture.node.release()
+      first.pass()
+      expect.equal(await client.replies(2), ['1', '11'])
+    }))
+
   test('completes in order if the partition splits under it', () =>
     withOnePartition(async (fixture) => {
       const client = fixture.connect()
