@@ -24,6 +24,7 @@ export type MutantArea =
   | 'damage'
   | 'blocks'
   | 'programs'
+  | 'untagged'
   | 'pubsub'
 
 /** One change of one source file. */

@@ -44,6 +44,7 @@ const AREAS = [
   'damage',
   'blocks',
   'programs',
+  'untagged',
   'pubsub',
   'determinism'
 ]

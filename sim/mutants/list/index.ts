@@ -32,6 +32,7 @@ import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
 import { storeMutants } from './store.js'
+import { untaggedMutants } from './untagged.js'
 import { writeBackMutants } from './write-back.js'
 import { zoneMutants } from './zones.js'
 import { withoutReplicasMutants } from './without-replicas.js'
@@ -72,6 +73,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...programMutants,
   ...patchMutants,
   ...batchMutants,
+  ...untaggedMutants,
   ...pubSubMutants,
   ...determinismMutants
 ]
