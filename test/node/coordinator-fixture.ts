@@ -85,6 +85,10 @@ export class CoordinatorFixture {
     return this.suspect.has(member)
   }
 
+  isPresent(member: MemberId): boolean {
+    return !this.goneSince.has(member)
+  }
+
   isRunning(member: MemberId): boolean {
     return !this.goneSince.has(member)
   }

@@ -79,7 +79,7 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
   })
 
   test("a partition's idempotency keys, whichever node gets the request", async () => {
-    const world = await startGrownCluster('idempotency', 'ab', 1, { replicas: 1 })
+    const world = await startGrownCluster('idempotency', 'ab', 16, { replicas: 1 })
     await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.alloc(60_000) }])
     let count = 0
     const write = async (at: string, name: string, key = `${count++}`, slot = {}): Promise<string> => {
