@@ -184,7 +184,7 @@ export const untaggedMutants: readonly Mutant[] = [
   {
     ...TRUTH,
     id: 'keys-apart-under-idempotency-key',
-    about: '`keys_apart` is stored under the idempotency key, so a retry fails even after a merge.',
+    about: 'The result `keys_apart` is stored under the idempotency key, so a retry fails even after a merge.',
     file: APPLIER,
     find: "if (result.kind === 'rejected') return result",
     replace: "if (result.kind === 'rejected' && timeMs < 0) return result"

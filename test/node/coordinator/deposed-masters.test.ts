@@ -22,6 +22,7 @@ suite('the report of a deposed master', ({ test }) => {
           generationOf: () => toGeneration(1),
           hasEnded: () => false,
           isSuspect: () => false,
+          isPresent: () => true,
           isRunning: () => true,
           isConnected: () => true,
           reachesMost: true,

@@ -308,7 +308,12 @@ export class Replica {
     // The partition's size is looked up only at the usual limit, to keep it off the path of every write.
     const slice = proposal.kind === 'rejected' && proposal.reason === 'overloaded' ? this.machine.slice : undefined
     if (slice !== undefined)
-      proposal = this.#group.propose(kind, payload, mayLag, Math.min(UNCOMMITTED_FACTOR_MAX, limitFactorOf(slice.range)))
+      proposal = this.#group.propose(
+        kind,
+        payload,
+        mayLag,
+        Math.min(UNCOMMITTED_FACTOR_MAX, limitFactorOf(slice.range))
+      )
     if (kind === 'slice' && proposal.kind === 'accepted') this.#proposedSliceIndex = proposal.index
     return proposal
   }
