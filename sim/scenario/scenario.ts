@@ -20,8 +20,8 @@ export interface Scenario {
   /** The number of partitions: a power of two. */
   readonly partitions: number
   /**
-   * Set if the nodes start with `partitions: auto`. `partitions` is then 1, and no more nodes bootstrap the cluster than
-   * it has `replicas`.
+   * Set if the nodes start with `partitions: auto`. `partitions` is then 1, and no more nodes bootstrap the cluster
+   * than it has `replicas`.
    */
   readonly auto?: true | undefined
   /**

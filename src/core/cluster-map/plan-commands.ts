@@ -103,8 +103,8 @@ function beginPlan(map: ClusterMap, command: Scale): MapStep {
   }
   if (isSameShape(from, shape))
     return members.length === map.members.length ? unchanged(map) : changed(map, { members, memberIdMax })
-  // Checked here, at apply, because `record-untagged` may have been committed after this command was proposed. Automatic
-  // plans are never confirmed.
+  // Checked here, at apply, because `record-untagged` may have been committed after this command was proposed.
+  // Automatic plans are never confirmed.
   if (breaksUntaggedTransactions(map, partitionCount) && command.isConfirmed !== true)
     return reject(
       map,
@@ -181,7 +181,8 @@ export function applyCancel(
     return map.plan?.state === 'cancelled' ? unchanged(map) : reject(map, 'outdated', 'no such plan runs')
   }
   if (plan.state === 'cancelling') return unchanged(map)
-  // A merge that has reached one partition is not reverted under untagged transactions: nobody has confirmed that split.
+  // A merge that has reached one partition is not reverted under untagged transactions: nobody has confirmed that
+  // split.
   const from = breaksUntaggedTransactions(map, plan.from.partitionCount)
     ? { ...plan.from, partitionCount: 1 }
     : plan.from

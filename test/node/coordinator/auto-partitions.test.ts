@@ -5,7 +5,10 @@ import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { addMember, mapOn, planAt, requestScaling, waitForPlanEnd, waitUntilReady } from '../scaling-world.js'
 
-/** Starts a cluster with `partitions: auto` and one replica of each partition, so that a second member is enough to split. */
+/**
+ * Starts a cluster with `partitions: auto` and one replica of each partition, so that a second member is enough to
+ * split.
+ */
 async function startAuto(seed: string, splitAfterMs?: number): Promise<World> {
   const world = new World({ seed, tuning: splitAfterMs === undefined ? {} : { splitAfterMs } })
   world.add('a', { kind: 'lone', partitions: 'auto', replicas: 1 })

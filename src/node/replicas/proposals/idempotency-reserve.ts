@@ -40,7 +40,8 @@ export class IdempotencyReserve {
    * Whether there is room for this client to store a transaction's result under its idempotency key (an idempotency
    * record). If so, the record's size is counted.
    * @param storedValueBytes the size of the stored values that the transaction returns
-   * @param log its `storedBytes` is the size of all idempotency records as of `appliedIndex`, and `bytesMax` their limit
+   * @param log its `storedBytes` is the size of all idempotency records as of `appliedIndex`, and `bytesMax` their
+   * limit
    */
   admits(
     client: number,

@@ -38,8 +38,8 @@ import type { WriteBack } from '../state-machine/write-back.js'
 import type { WriteBackScheduler } from './write-back-scheduler.js'
 
 /**
- * A partition with many buckets may have up to this many times `uncommittedBytesMax`. A cluster's only partition can then
- * take all the large values that one node accepts at a time (`HttpOptions.bodiesBytesMax`), with their overhead.
+ * A partition with many buckets may have up to this many times `uncommittedBytesMax`. A cluster's only partition can
+ * then take all the large values that one node accepts at a time (`HttpOptions.bodiesBytesMax`), with their overhead.
  */
 const UNCOMMITTED_FACTOR_MAX = 5
 
