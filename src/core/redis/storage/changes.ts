@@ -107,7 +107,7 @@ export class ChangeMerger {
     after: RecordContent | undefined
   ): void {
     let changes = this.#trees.get(bucket)
-    if (changes === undefined) this.#trees.set(bucket, (changes = new Map()))
+    if (changes === undefined) this.#trees.set(bucket, (changes = new Map<ByteString, Change<RecordContent>>()))
     const last = changes.get(id)
     this.bytes += (after?.length ?? 0) + (last ? -(last.after?.length ?? 0) : PROGRAM_PART_OVERHEAD_BYTES.effect)
     if (last === undefined) changes.set(id, { before, after })

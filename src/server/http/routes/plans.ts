@@ -43,7 +43,7 @@ const planSchema = s.namedObject('Plan', {
 const describeWrongCount = ({ input }: { readonly input: unknown }): string =>
   input === undefined
     ? 'is absent; say how many there shall be: partitions=8'
-    : `${validatePartitionCount(typeof input === 'number' ? input : NaN)}, found ${quote(String(input))}`
+    : `${validatePartitionCount(typeof input === 'number' ? input : NaN)}, found ${quote(typeof input === 'string' ? input : JSON.stringify(input))}`
 
 const powerOfTwo = v.message(
   v.pipe(
