@@ -135,6 +135,27 @@ suite('a pipeline on one partition', ({ test }) => {
       expect.equal(await client.replies(7), ['+OK', '+OK', 'nil', '+OK', '+OK', '+OK', '1'])
     }))
 
+  for (const first of ['SET a 1', 'INCR a'])
+    test(`fails the commands of other databases that have waited behind a failed ${first} for the whole timeout`, () =>
+      withRedis(
+        { timeoutMs: 1 },
+        async ({ connect, node, redis }) => {
+          const client = connect()
+          await client.call('GET a')
+          node.hold()
+          client.send(first)
+          const call = await node.nextHeld()
+          client.send('SELECT 1', 'INCR b', 'SELECT 2', 'INCR c')
+          await until('all are taken', () => redis.held.commandCount === 3)
+          const overdueMs = performance.now() + 1
+          await until('the timeout has passed', () => performance.now() > overdueMs)
+          node.release()
+          call.fail({ code: 'no_quorum', partition: 0, reason: 'test' })
+          expect.match((await client.replies(5)).join('\n'), /^-TRYAGAIN .*(\n\+OK\n-TRYAGAIN .*too long.*){2}$/)
+        },
+        1
+      ))
+
   test('sends a long run of SETs as one transaction', () =>
     withOnePartition(async ({ connect, node }) => {
       const client = connect()

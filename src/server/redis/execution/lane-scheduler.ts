@@ -1,10 +1,11 @@
 import { BUCKET_COUNT } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
+import type { ErrorReply } from '../../../core/redis/index.js'
 import type { RedisNode } from '../options.js'
 import { fetches, findCrossTagKey } from './action.js'
 import { isWrite } from './batch.js'
 import type { Attempt } from './batch.js'
-import { CommandLane } from './lane.js'
+import { CommandLane, failIfOverdue } from './lane.js'
 import type { JobHost, LaneHost } from './lane.js'
 import { ReadWindow } from './read-window.js'
 import type { ReplyBudget } from './reply-budget.js'
@@ -65,8 +66,10 @@ export class LaneScheduler implements LaneHost {
     return this.#burst !== undefined || lanes.size > Number(lanes.has(databaseLaneId(database)))
   }
 
-  #routeBacklog(): void {
+  /** @param failure the error of the commands that the backlog has waited for, if they have failed */
+  #routeBacklog(failure: ErrorReply | undefined): void {
     const backlog = this.#backlog
+    if (failure !== undefined) while (backlog.length > 0 && failIfOverdue(backlog[0]!.job, failure)) backlog.shift()
     while (backlog.length > 0 && !this.#mustDrain(backlog[0]!.database)) {
       const { database, job } = backlog.shift()!
       this.#route(database, job)
@@ -149,7 +152,7 @@ export class LaneScheduler implements LaneHost {
     this.#burst = new SetBurst(buckets, (failure) => {
       this.#burst = undefined
       this.#writes.close(write, failure === undefined, failure)
-      if (this.#backlog.length > 0) this.#routeBacklog()
+      if (this.#backlog.length > 0) this.#routeBacklog(failure)
     })
     this.#burst.begin(keys, values, jobs)
     return true
@@ -184,10 +187,10 @@ export class LaneScheduler implements LaneHost {
     this.#window.ended(lane, attempt)
   }
 
-  onLaneEmpty(lane: CommandLane): void {
+  onLaneEmpty(lane: CommandLane, failure?: ErrorReply): void {
     this.#lanes.delete(lane.id)
     if (this.#lanes.size === 0) this.#window.forget()
-    if (this.#backlog.length > 0) this.#routeBacklog()
+    if (this.#backlog.length > 0) this.#routeBacklog(failure)
   }
 }
 

@@ -78,8 +78,22 @@ export interface LaneHost {
    * has ended.
    */
   onAttemptEnded(lane: CommandLane, attempt: Attempt): void
-  /** Called when a lane (a per-bucket command queue) has no jobs left. The lane is not used again. */
-  onLaneEmpty(lane: CommandLane): void
+  /**
+   * Called when a lane (a command queue) has no jobs left. The lane is not used again.
+   * @param failure the error with which its last batch has failed, if any
+   */
+  onLaneEmpty(lane: CommandLane, failure?: ErrorReply): void
+}
+
+/**
+ * Fails a queued job if it is past its timeout, and the command before it has got a transient cluster error. Otherwise
+ * each batch would wait for a full timeout in turn.
+ * @returns whether the job was failed
+ */
+export function failIfOverdue(job: Job, failure: ErrorReply): boolean {
+  const isOverdue = isTransient(failure) && performance.now() - job.sinceMs >= job.store.timeoutMs
+  if (isOverdue) job.done(OVERDUE)
+  return isOverdue
 }
 
 /**
@@ -130,19 +144,16 @@ export class CommandLane {
     })
   }
 
-  /**
-   * Fails the first `count` jobs with `failure`, and continues with the rest. After a transient cluster error, queued
-   * jobs past their timeout fail too; otherwise each batch would wait for a full timeout in turn.
-   */
+  /** Fails the first `count` jobs with `failure`, and the overdue ones behind them. Continues with the rest. */
   resumeAfter(failure: ErrorReply, count: number): void {
     let doneCount = 0
     for (const job of this.#jobs) {
       if (doneCount < count) job.done(failure)
-      else if (isTransient(failure) && performance.now() - job.sinceMs >= job.store.timeoutMs) job.done(OVERDUE)
-      else break
+      else if (!failIfOverdue(job, failure)) break
       doneCount++
     }
-    this.resume(doneCount)
+    if (doneCount === this.#jobs.length) this.#host.onLaneEmpty(this, failure)
+    else this.resume(doneCount)
   }
 
   #batchCount(): number {
