@@ -116,8 +116,8 @@ export function runProgram(
   }
   /**
    * Whether a step (one command or `MULTI`) is read-only, and follows other steps in a batch (program) that goes into
-   * the Raft log. If its reply is too long to log, the batch stops before this step. The sending node then retries the
-   * step as a read that is not logged, and may split it.
+   * the Raft log. If its reply is too long to log, or it is too much work, the batch stops before this step. The
+   * sending node then retries the step as a read that is not logged, and may split it.
    */
   const isLoggedRead = (step: ProgramStep): boolean => conditions.isLogged && replies.length > 0 && !hasWrites([step])
   const spentBefore = work.spent
@@ -167,7 +167,8 @@ export function runProgram(
     } catch (error) {
       keys.undoStep()
       if (error instanceof StepInterruption) return output(error.stop)
-      if (error instanceof LimitError && error.limit === 'size' && isLoggedRead(step)) return output({ kind: 'full' })
+      const isTooLarge = error instanceof LimitError && (error.limit === 'size' || error.limit === 'work')
+      if (isTooLarge && isLoggedRead(step)) return output({ kind: 'full' })
       replies.push(encodeReply(errorReply(failureText(error, step, host)), protocol))
     } finally {
       work.endStep()

@@ -93,3 +93,14 @@ suite("a program's share", ({ test }) => {
     expect.equal(counts, [5, 3])
   })
 })
+
+suite('a program that writes', ({ test }) => {
+  test('stops before a read that is too much work, so that its origin can divide it', () => {
+    const records = new MemoryRecordStore()
+    records.runCommand(['set', 'a', 'v'.repeat(100_000)])
+    records.run((keys) => {
+      const output = runProgram(programOf(['incr n', `mget${' a'.repeat(400)}`, 'incr n']), keys, HOST, LOGGED)
+      expect.equal(output, { replies: [':1\r\n'], messages: [], stop: { kind: 'full' } })
+    })
+  })
+})
