@@ -198,8 +198,8 @@ const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
       return '+OK'
     },
     copy({ keys, name }, [target]) {
-      const content = keys.get(name)
       if (name === target) return '-ERR'
+      const content = keys.get(name)
       if (content !== undefined) keys.set(target, content)
       return Number(content !== undefined)
     },
