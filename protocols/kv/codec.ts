@@ -6,6 +6,7 @@ import type { Bytes, Writer } from '../types/index.js'
 import { spanBytes } from './changes.js'
 import {
   commandEntryCodec,
+  commitCodec,
   keepHistoryCodec,
   readCommandEntry,
   readDeleteResponse,
@@ -38,7 +39,7 @@ import {
 } from './codecs.generated.js'
 import { commandSizeGuess, originSizeGuess } from './commands.js'
 import { KV_FRAME_SIZE_BYTES_MAX, KV_FRAME_SIZE_BYTES_TARGET } from './limits.js'
-import type { KvMessage, KvRequestMessage, KvResponseMessage } from './messages.js'
+import type { Commit, KvMessage, KvRequestMessage, KvResponseMessage } from './messages.js'
 import { queryResultSizeGuess, querySizeGuess } from './queries.js'
 import { resultSizeGuess } from './result-codec.js'
 import { transactionSizeGuess } from './transaction-codec.js'
@@ -54,6 +55,7 @@ import type {
   Transaction,
   WatchedRange
 } from './types.generated.js'
+import { commitBytes, twoPhaseEntryBytes } from './two-phase.js'
 
 const GET = 1
 const WRITE = 2
@@ -237,7 +239,7 @@ export const readWatchedRanges = (reader: Reader): readonly WatchedRange[] =>
  * their number.
  */
 export function encodeCommandEntry(entry: CommandEntry): Buffer {
-  let size = 20
+  let size = 20 + (entry.twoPhase === undefined ? 0 : twoPhaseEntryBytes(entry.twoPhase))
   for (const origin of entry.origins) size += originSizeGuess(origin)
   return encode(commandEntryCodec, entry, size)
 }
@@ -262,3 +264,8 @@ export const encodeStoreResult = (result: StoreResult): Buffer =>
  * @throws {DecodeError}
  */
 export const decodeStoreResult = (bytes: Uint8Array): StoreResult => readStoreResult(new Reader(bytes))
+
+export const encodeCommit = (commit: Commit): Buffer => encode(commitCodec, commit, commitBytes(commit))
+
+/** Decodes a `DecidedCommit.payload`. Keys and values are views of it. @throws {DecodeError} */
+export const decodeCommit = (payload: Uint8Array): Commit => decode(commitCodec, payload)

@@ -1,5 +1,7 @@
 // Generated from the .proto files of this folder by `npm run generate`. Do not edit.
 import type {
+  Abort,
+  Acknowledged,
   AwaitedGroup,
   AwaitedKey,
   BlockMode,
@@ -9,11 +11,15 @@ import type {
   CheckKind,
   CommandEntry,
   CommandOp,
+  Commit,
+  CommitRecord,
   Comparing,
   Consistency,
+  CoordinatedRequest,
   CountQuery,
   CountResult,
   DatabaseSummary,
+  DecidedCommit,
   DeleteResponse,
   EncodedHoldResult,
   EntriesReply,
@@ -21,6 +27,8 @@ import type {
   ExpiredResponse,
   ExpiredResult,
   FailedResponse,
+  FetchRequest,
+  Fetched,
   FoundKey,
   GetRequest,
   HeadQuery,
@@ -29,21 +37,32 @@ import type {
   HeldResult,
   HoldQuery,
   HoldResult,
+  IdempotencyEffect,
   InquiryReply,
   KeepHistory,
   KeyEffect,
   KeySpan,
   KvFailureCode,
   ListingScope,
+  LockStatus,
+  LockStatusRequest,
+  LockStatusResponse,
+  LockedRecord,
+  LockedTrees,
   MissingResponse,
   OnFailure,
   OriginCommands,
   OriginReply,
+  ParticipantSpace,
   Patch,
   PlaceQuery,
   PlaceResult,
   PlainDeleteResult,
   PlainSetResult,
+  PrepareEntry,
+  PrepareRejected,
+  PrepareRequest,
+  Prepared,
   Program,
   PullRejected,
   PullRejection,
@@ -53,6 +72,10 @@ import type {
   QueryRequest,
   QueryResponse,
   QueryResult,
+  RecordFailure,
+  RecordName,
+  RecordQuery,
+  RecordType,
   RecordsReply,
   RecordsRequest,
   Removal,
@@ -73,6 +96,9 @@ import type {
   StoreResponse,
   Transaction,
   TreeEffect,
+  TwoPhaseEntry,
+  TwoPhaseRequest,
+  TwoPhaseResponse,
   ValueResponse,
   WaitQuery,
   WaitResult,
@@ -84,12 +110,13 @@ import type {
 import { BATCH_CALL_COUNT_MAX, bucketEffectsBytes, effectsBytes, programBytes, wordsBytes } from './programs.js'
 import { BLOCKS_BODY_BYTES_MAX, blockSizeGuess, buildBlock } from './blocks.js'
 import { BUCKET_COUNT, DecodeError, assert } from '../types/index.js'
-import type { Block } from './blocks.js'
 import type {
+  BatchId,
   Bucket,
   BucketRange,
   Epoch,
   Generation,
+  LockId,
   LogIndex,
   MemberId,
   PartitionId,
@@ -99,6 +126,7 @@ import type {
   Term,
   Writer
 } from '../types/index.js'
+import type { Block } from './blocks.js'
 import type { Change } from './changes.js'
 import type { Check, StoreResult } from './transaction.js'
 import type { CollectionType } from './stored-value.js'
@@ -108,6 +136,8 @@ import {
   ENTRY_COMMAND_COUNT_MAX,
   ENTRY_ORIGIN_COUNT_MAX,
   ENTRY_REMOVAL_COUNT_MAX,
+  FETCH_BYTES_MAX,
+  FETCH_RECORD_COUNT_MAX,
   HELD_CURSOR_BYTES_MAX,
   IDEMPOTENCY_KEY_SIZE_BYTES_MAX,
   INQUIRY_ID_COUNT_MAX,
@@ -163,6 +193,16 @@ import {
   writeOperationResult,
   writeStoreResult
 } from './result-codec.js'
+import {
+  commitBytes,
+  coordinatedRequestBytes,
+  decidedCommitBytes,
+  lockedRecordBytes,
+  twoPhaseEntryBytes,
+  twoPhaseRequestBytes,
+  twoPhaseResponseBytes,
+  validateBucketSet
+} from './two-phase.js'
 import { decodeOneof } from '../frames.js'
 import { foundKeySizeGuess, scanQuerySizeGuess, scanResultSizeGuess, validateScanQuery } from './scans.js'
 import {
@@ -1183,7 +1223,10 @@ export const numberByCommandOp = {
   time: 5,
   block: 6,
   program: 7,
-  effects: 8
+  effects: 8,
+  coordinate: 9,
+  two_phase: 10,
+  result: 11
 }
 export const commandOpByNumber = namesByNumber(numberByCommandOp)
 
@@ -2165,6 +2208,559 @@ export function readEffects(reader: Reader): Effects {
 
 export const effectsCodec = messageCodec('effects', writeEffects, readEffects)
 
+const fieldByCoordinatedRequestKind = { transaction: 1, program: 2 }
+const coordinatedRequestDecoders: FrameCodec<CoordinatedRequest>['decoders'] = [
+  undefined,
+  (reader) => {
+    const body = readTransaction(reader)
+    return { kind: 'transaction', transaction: body }
+  },
+  (reader) => {
+    const body = readProgram(reader)
+    return { kind: 'program', program: body }
+  }
+]
+
+export function writeCoordinatedRequest(writer: Writer, message: CoordinatedRequest): void {
+  switch (message.kind) {
+    case 'transaction': {
+      const begun1 = writer.begin(1, transactionSizeGuess(message.transaction))
+      writeTransaction(writer, message.transaction)
+      writer.end(begun1)
+      break
+    }
+    case 'program': {
+      const begun2 = writer.begin(2, programBytes(message.program))
+      writeProgram(writer, message.program)
+      writer.end(begun2)
+      break
+    }
+  }
+}
+
+export const readCoordinatedRequest = (reader: Reader): CoordinatedRequest | undefined =>
+  decodeOneof(coordinatedRequestDecoders, reader)
+
+export const coordinatedRequestCodec = {
+  ...messageCodec('coordinated request', writeCoordinatedRequest, readCoordinatedRequest),
+  kinds: {
+    kindField: (message: CoordinatedRequest): number => fieldByCoordinatedRequestKind[message.kind],
+    write(writer: Writer, message: CoordinatedRequest): void {
+      switch (message.kind) {
+        case 'transaction': {
+          writeTransaction(writer, message.transaction)
+          break
+        }
+        case 'program': {
+          writeProgram(writer, message.program)
+          break
+        }
+      }
+    },
+    decoders: coordinatedRequestDecoders
+  }
+}
+
+export function writeBatchId(writer: Writer, message: BatchId): void {
+  writer.uint(1, message.term)
+  writer.uint(2, message.counter)
+}
+
+export function readBatchId(reader: Reader): BatchId {
+  let seen = 0
+  let term = 0
+  let counter = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        term = reader.uint()
+        break
+      case 2:
+        counter = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('batch id', seen, 0b110)
+  const message: BatchId = { term, counter }
+  return message
+}
+
+export const batchIdCodec = messageCodec('batch id', writeBatchId, readBatchId)
+
+export const numberByRecordType = { key: 0, tree: 1, idempotency: 2 }
+export const recordTypeByNumber = namesByNumber(numberByRecordType)
+
+export function writeRecordName(writer: Writer, message: RecordName): void {
+  writer.uint(1, numberByRecordType[message.type])
+  assert(message.bucket <= 1023, 'bucket out of range')
+  writer.uint(2, message.bucket)
+  writeByteString(writer, 3, message.name)
+  if (message.needsValue) writer.bool(4, message.needsValue)
+}
+
+export function readRecordName(reader: Reader): RecordName | undefined {
+  let seen = 0
+  let isKnown = true
+  let type!: RecordType
+  let bucket = 0 as Bucket
+  let name!: string
+  let needsValue = false
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        const item = recordTypeByNumber[reader.uint()]
+        if (item === undefined) isKnown = false
+        else {
+          type = item
+        }
+        break
+      }
+      case 2: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        bucket = item
+        break
+      }
+      case 3:
+        name = reader.latin1()
+        break
+      case 4:
+        needsValue = reader.bool()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('record name', seen, 0b1110)
+  if (!isKnown) return undefined
+  const message: RecordName = { type, bucket, name, needsValue }
+  return message
+}
+
+export const recordNameCodec = messageCodec('record name', writeRecordName, readRecordName)
+
+export function writeRecordQuery(writer: Writer, message: RecordQuery): void {
+  assert(message.names.length <= FETCH_RECORD_COUNT_MAX, 'too many names in record query')
+  for (const item of message.names) {
+    const begun1 = writer.begin(1)
+    writeRecordName(writer, item)
+    writer.end(begun1)
+  }
+  assert(message.bytesMax >= 1 && message.bytesMax <= FETCH_BYTES_MAX, 'bytes max out of range')
+  writer.uint(2, message.bytesMax)
+}
+
+export function readRecordQuery(reader: Reader): RecordQuery | undefined {
+  let seen = 0
+  let isKnown = true
+  const names: RecordName[] = []
+  let namesRead = 0
+  let bytesMax = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        if (namesRead++ === FETCH_RECORD_COUNT_MAX)
+          throw new DecodeError(`too many names in record query: more than ${FETCH_RECORD_COUNT_MAX}`)
+        const item = readRecordName(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          names.push(item)
+        }
+        continue
+      }
+      case 2: {
+        const item = reader.uint()
+        if (!(item >= 1 && item <= FETCH_BYTES_MAX)) throw new DecodeError(`bytes max out of range: ${item}`)
+        bytesMax = item
+        break
+      }
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('record query', seen, 0b100)
+  if (!isKnown) return undefined
+  const message: RecordQuery = { names, bytesMax }
+  return message
+}
+
+export const recordQueryCodec = messageCodec('record query', writeRecordQuery, readRecordQuery)
+
+export function writePrepareRequest(writer: Writer, message: PrepareRequest): void {
+  assertValid(validateBucketSet(message))
+  const begun1 = writer.begin(1)
+  writeBatchId(writer, message.batch)
+  writer.end(begun1)
+  writeByteString(writer, 2, message.buckets)
+  const begun3 = writer.begin(3)
+  writeRecordQuery(writer, message.query)
+  writer.end(begun3)
+}
+
+export function readPrepareRequest(reader: Reader): PrepareRequest | undefined {
+  let seen = 0
+  let isKnown = true
+  let batch!: BatchId
+  let buckets!: string
+  let query!: RecordQuery
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        batch = readBatchId(reader.message())
+        break
+      case 2:
+        buckets = reader.latin1()
+        break
+      case 3: {
+        const item = readRecordQuery(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          query = item
+        }
+        break
+      }
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('prepare request', seen, 0b1110)
+  if (!isKnown) return undefined
+  const message: PrepareRequest = { kind: 'prepare', batch, buckets, query }
+  throwIfInvalid(validateBucketSet(message))
+  return message
+}
+
+export const prepareRequestCodec = messageCodec('prepare request', writePrepareRequest, readPrepareRequest)
+
+export function writeLockId(writer: Writer, message: LockId): void {
+  writer.uint(1, message.partition)
+  writer.uint(2, message.term)
+  writer.uint(3, message.index)
+}
+
+export function readLockId(reader: Reader): LockId {
+  let seen = 0
+  let partition = 0
+  let term = 0
+  let index = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        partition = reader.uint()
+        break
+      case 2:
+        term = reader.uint()
+        break
+      case 3:
+        index = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('lock id', seen, 0b1110)
+  const message: LockId = { partition, term, index }
+  return message
+}
+
+export const lockIdCodec = messageCodec('lock id', writeLockId, readLockId)
+
+export function writeFetchRequest(writer: Writer, message: FetchRequest): void {
+  const begun1 = writer.begin(1)
+  writeLockId(writer, message.lockId)
+  writer.end(begun1)
+  const begun2 = writer.begin(2)
+  writeRecordQuery(writer, message.query)
+  writer.end(begun2)
+}
+
+export function readFetchRequest(reader: Reader): FetchRequest | undefined {
+  let seen = 0
+  let isKnown = true
+  let lockId!: LockId
+  let query!: RecordQuery
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        lockId = readLockId(reader.message())
+        break
+      case 2: {
+        const item = readRecordQuery(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          query = item
+        }
+        break
+      }
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('fetch request', seen, 0b110)
+  if (!isKnown) return undefined
+  const message: FetchRequest = { kind: 'fetch', lockId, query }
+  return message
+}
+
+export const fetchRequestCodec = messageCodec('fetch request', writeFetchRequest, readFetchRequest)
+
+export function writeIdempotencyEffect(writer: Writer, message: IdempotencyEffect): void {
+  assert(message.bucket <= 1023, 'bucket out of range')
+  writer.uint(1, message.bucket)
+  assert(message.record.length >= 1 && message.record.length <= RECORD_KEY_SIZE_BYTES_MAX, 'record out of range')
+  writer.bytes(2, message.record)
+  writeValue(writer, 3, message.value)
+  writer.uint(4, message.expiresAtMs)
+}
+
+export function readIdempotencyEffect(reader: Reader): IdempotencyEffect {
+  let seen = 0
+  let bucket = 0 as Bucket
+  let record!: Uint8Array
+  let value!: Uint8Array
+  let expiresAtMs = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        bucket = item
+        break
+      }
+      case 2: {
+        const item = reader.bytes(RECORD_KEY_SIZE_BYTES_MAX)
+        if (!(item.length >= 1)) throw new DecodeError(`record out of range`)
+        record = item
+        break
+      }
+      case 3:
+        value = readValue(reader)
+        break
+      case 4:
+        expiresAtMs = readTimeMs(reader)
+        break
+      default:
+        throw new DecodeError(`unknown field ${field} in idempotency effect`)
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('idempotency effect', seen, 0b11110)
+  const message: IdempotencyEffect = { bucket, record, value, expiresAtMs }
+  return message
+}
+
+export const idempotencyEffectCodec = messageCodec('idempotency effect', writeIdempotencyEffect, readIdempotencyEffect)
+
+export function writeCommit(writer: Writer, message: Commit): void {
+  const begun1 = writer.begin(1)
+  writeLockId(writer, message.lockId)
+  writer.end(begun1)
+  writer.uint(2, message.revision)
+  for (const item of message.effects) {
+    const begun3 = writer.begin(3, effectsBytes(item))
+    writeEffects(writer, item)
+    writer.end(begun3)
+  }
+  for (const item of message.idempotency) {
+    const begun4 = writer.begin(4)
+    writeIdempotencyEffect(writer, item)
+    writer.end(begun4)
+  }
+}
+
+export function readCommit(reader: Reader): Commit {
+  let seen = 0
+  let lockId!: LockId
+  let revision = 0 as Revision
+  const effects: Effects[] = []
+  const idempotency: IdempotencyEffect[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        lockId = readLockId(reader.message())
+        break
+      case 2:
+        revision = reader.uint() as Revision
+        break
+      case 3:
+        effects.push(readEffects(reader.message()))
+        continue
+      case 4:
+        idempotency.push(readIdempotencyEffect(reader.message()))
+        continue
+      default:
+        throw new DecodeError(`unknown field ${field} in commit`)
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('commit', seen, 0b110)
+  const message: Commit = { lockId, revision, effects, idempotency }
+  return message
+}
+
+export const commitCodec = messageCodec('commit', writeCommit, readCommit)
+
+export function writeAbort(writer: Writer, message: Abort): void {
+  const begun1 = writer.begin(1)
+  writeLockId(writer, message.lockId)
+  writer.end(begun1)
+}
+
+export function readAbort(reader: Reader): Abort {
+  let seen = 0
+  let lockId!: LockId
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        lockId = readLockId(reader.message())
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('abort', seen, 0b10)
+  const message: Abort = { lockId }
+  return message
+}
+
+export const abortCodec = messageCodec('abort', writeAbort, readAbort)
+
+export function writeLockStatusRequest(writer: Writer, message: LockStatusRequest): void {
+  const begun1 = writer.begin(1)
+  writeBatchId(writer, message.batch)
+  writer.end(begun1)
+  const begun2 = writer.begin(2)
+  writeLockId(writer, message.lockId)
+  writer.end(begun2)
+}
+
+export function readLockStatusRequest(reader: Reader): LockStatusRequest {
+  let seen = 0
+  let batch!: BatchId
+  let lockId!: LockId
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        batch = readBatchId(reader.message())
+        break
+      case 2:
+        lockId = readLockId(reader.message())
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('lock status request', seen, 0b110)
+  const message: LockStatusRequest = { kind: 'status', batch, lockId }
+  return message
+}
+
+export const lockStatusRequestCodec = messageCodec('lock status request', writeLockStatusRequest, readLockStatusRequest)
+
+const fieldByTwoPhaseRequestKind = { prepare: 1, fetch: 2, commit: 3, abort: 4, status: 5 }
+const twoPhaseRequestDecoders: FrameCodec<TwoPhaseRequest>['decoders'] = [
+  undefined,
+  readPrepareRequest,
+  readFetchRequest,
+  (reader) => {
+    const body = readCommit(reader)
+    return { kind: 'commit', commit: body }
+  },
+  (reader) => {
+    const body = readAbort(reader)
+    return { kind: 'abort', ...body }
+  },
+  readLockStatusRequest
+]
+
+export function writeTwoPhaseRequest(writer: Writer, message: TwoPhaseRequest): void {
+  switch (message.kind) {
+    case 'prepare': {
+      const begun1 = writer.begin(1)
+      writePrepareRequest(writer, message)
+      writer.end(begun1)
+      break
+    }
+    case 'fetch': {
+      const begun2 = writer.begin(2)
+      writeFetchRequest(writer, message)
+      writer.end(begun2)
+      break
+    }
+    case 'commit': {
+      const begun3 = writer.begin(3, commitBytes(message.commit))
+      writeCommit(writer, message.commit)
+      writer.end(begun3)
+      break
+    }
+    case 'abort': {
+      const begun4 = writer.begin(4)
+      writeAbort(writer, message)
+      writer.end(begun4)
+      break
+    }
+    case 'status': {
+      const begun5 = writer.begin(5)
+      writeLockStatusRequest(writer, message)
+      writer.end(begun5)
+      break
+    }
+  }
+}
+
+export const readTwoPhaseRequest = (reader: Reader): TwoPhaseRequest | undefined =>
+  decodeOneof(twoPhaseRequestDecoders, reader)
+
+export const twoPhaseRequestCodec = {
+  ...messageCodec('two phase request', writeTwoPhaseRequest, readTwoPhaseRequest),
+  kinds: {
+    kindField: (message: TwoPhaseRequest): number => fieldByTwoPhaseRequestKind[message.kind],
+    write(writer: Writer, message: TwoPhaseRequest): void {
+      switch (message.kind) {
+        case 'prepare': {
+          writePrepareRequest(writer, message)
+          break
+        }
+        case 'fetch': {
+          writeFetchRequest(writer, message)
+          break
+        }
+        case 'commit': {
+          writeCommit(writer, message.commit)
+          break
+        }
+        case 'abort': {
+          writeAbort(writer, message)
+          break
+        }
+        case 'status': {
+          writeLockStatusRequest(writer, message)
+          break
+        }
+      }
+    },
+    decoders: twoPhaseRequestDecoders
+  }
+}
+
 export function writeCommand(writer: Writer, message: Command): void {
   writer.uint(1, message.sequence)
   writer.uint(2, numberByCommandOp[message.write.op])
@@ -2175,7 +2771,7 @@ export function writeCommand(writer: Writer, message: Command): void {
     writeTransaction(writer, message.write.transaction)
     writer.end(begun5)
   }
-  if (message.write.op === 'clear' || message.write.op === 'time') {
+  if (message.write.op === 'clear' || message.write.op === 'time' || message.write.op === 'two_phase') {
     assert(
       (message.write.op === 'clear' ? message.write.buckets.first : message.write.bucket) <= 1023,
       'bucket out of range'
@@ -2202,6 +2798,21 @@ export function writeCommand(writer: Writer, message: Command): void {
     writeEffects(writer, message.write.effects)
     writer.end(begun12)
   }
+  if (message.write.op === 'coordinate') {
+    const begun13 = writer.begin(13, coordinatedRequestBytes(message.write.request))
+    writeCoordinatedRequest(writer, message.write.request)
+    writer.end(begun13)
+  }
+  if (message.write.op === 'two_phase') {
+    const begun14 = writer.begin(14, twoPhaseRequestBytes(message.write.request))
+    writeTwoPhaseRequest(writer, message.write.request)
+    writer.end(begun14)
+  }
+  if (message.write.op === 'result') {
+    const begun15 = writer.begin(15, resultSizeGuess(message.write.result))
+    writeStoreResult(writer, message.write.result)
+    writer.end(begun15)
+  }
   if (message.beganMs !== undefined) writer.uint(9, message.beganMs)
 }
 
@@ -2220,6 +2831,9 @@ export function readCommand(reader: Reader): Command | undefined {
   let block: Block | undefined
   let program: Program | undefined
   let effects: Effects | undefined
+  let request: CoordinatedRequest | undefined
+  let twoPhase: TwoPhaseRequest | undefined
+  let result: StoreResult | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -2269,6 +2883,25 @@ export function readCommand(reader: Reader): Command | undefined {
       case 12:
         effects = readEffects(reader.message())
         break
+      case 13: {
+        const item = readCoordinatedRequest(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          request = item
+        }
+        break
+      }
+      case 14: {
+        const item = readTwoPhaseRequest(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          twoPhase = item
+        }
+        break
+      }
+      case 15:
+        result = readStoreResult(reader.message())
+        break
       default:
         reader.skip()
         continue
@@ -2289,7 +2922,10 @@ export function readCommand(reader: Reader): Command | undefined {
     beganMs,
     block,
     program,
-    effects
+    effects,
+    request,
+    twoPhase,
+    result
   )
   return message
 }
@@ -3603,6 +4239,484 @@ export function readWaitResult(reader: Reader): WaitResult {
 
 export const waitResultCodec = messageCodec('wait result', writeWaitResult, readWaitResult)
 
+export const numberByParticipantSpace = { ample: 0, short: 1, none: 2 }
+export const participantSpaceByNumber = namesByNumber(numberByParticipantSpace)
+
+export function writeLockedTrees(writer: Writer, message: LockedTrees): void {
+  assert(message.bucket <= 1023, 'bucket out of range')
+  writer.uint(1, message.bucket)
+  writer.uint(2, message.treeBytes)
+  writer.uint(3, message.garbageCount)
+}
+
+export function readLockedTrees(reader: Reader): LockedTrees {
+  let seen = 0
+  let bucket = 0 as Bucket
+  let treeBytes = 0
+  let garbageCount = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        bucket = item
+        break
+      }
+      case 2:
+        treeBytes = reader.uint()
+        break
+      case 3:
+        garbageCount = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('locked trees', seen, 0b1110)
+  const message: LockedTrees = { bucket, treeBytes, garbageCount }
+  return message
+}
+
+export const lockedTreesCodec = messageCodec('locked trees', writeLockedTrees, readLockedTrees)
+
+export const numberByKvFailureCode = {
+  not_master: 1,
+  misrouted: 2,
+  mastership_lost: 3,
+  overloaded: 4,
+  disk_full: 5,
+  storage_failed: 6,
+  read_timeout: 8,
+  stopping: 9,
+  value_lost: 10,
+  wrong_type: 11
+}
+export const kvFailureCodeByNumber = namesByNumber(numberByKvFailureCode)
+
+export function writeLockedRecord(writer: Writer, message: LockedRecord): void {
+  if (message.sizeBytes !== undefined) writer.uint(1, message.sizeBytes)
+  if (message.revision !== 0) writer.uint(2, message.revision)
+  if (message.expiresAtMs !== undefined) writer.uint(3, message.expiresAtMs)
+  if (message.typeTag !== undefined) {
+    assert(message.typeTag <= VALUE_TYPES.length - 1, 'type tag out of range')
+    writer.uint(4, message.typeTag)
+  }
+  if (message.isLost) writer.bool(5, message.isLost)
+  if (message.text !== undefined) writeByteString(writer, 6, message.text)
+  if (message.deletionRevision !== 0) writer.uint(7, message.deletionRevision)
+  if (message.expiryRevision !== 0) writer.uint(8, message.expiryRevision)
+  if (message.failure !== undefined) writer.uint(9, numberByKvFailureCode[message.failure.code])
+  if (message.failure !== undefined) writeTruncatedString(writer, 10, message.failure.reason, 1024)
+}
+
+export function readLockedRecord(reader: Reader): LockedRecord | undefined {
+  let seen = 0
+  let isKnown = true
+  let sizeBytes: number | undefined
+  let revision = 0
+  let expiresAtMs: number | undefined
+  let typeTag: number | undefined
+  let isLost = false
+  let text: string | undefined
+  let deletionRevision = 0
+  let expiryRevision = 0
+  let code!: KvFailureCode
+  let reason!: string
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        sizeBytes = reader.uint()
+        break
+      case 2:
+        revision = reader.uint()
+        break
+      case 3:
+        expiresAtMs = readTimeMs(reader)
+        break
+      case 4: {
+        const item = reader.uint()
+        if (!(item <= VALUE_TYPES.length - 1)) throw new DecodeError(`type tag out of range: ${item}`)
+        typeTag = item
+        break
+      }
+      case 5:
+        isLost = reader.bool()
+        break
+      case 6:
+        text = reader.latin1()
+        break
+      case 7:
+        deletionRevision = reader.uint()
+        break
+      case 8:
+        expiryRevision = reader.uint()
+        break
+      case 9: {
+        const item = kvFailureCodeByNumber[reader.uint()]
+        if (item === undefined) isKnown = false
+        else {
+          code = item
+        }
+        break
+      }
+      case 10:
+        reason = reader.string(1024)
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  if (!isKnown) return undefined
+  let failureGroup: RecordFailure | undefined
+  if ((seen & 0b11000000000) !== 0) {
+    requireFields('locked record', seen, 0b11000000000)
+    const item: RecordFailure = { code, reason }
+    failureGroup = item
+  }
+  const message: LockedRecord = {
+    sizeBytes,
+    revision,
+    expiresAtMs,
+    typeTag,
+    isLost,
+    text,
+    deletionRevision,
+    expiryRevision,
+    failure: failureGroup
+  }
+  return message
+}
+
+export const lockedRecordCodec = messageCodec('locked record', writeLockedRecord, readLockedRecord)
+
+export function writePrepared(writer: Writer, message: Prepared): void {
+  assert(FORMATS.BucketRange.test(message.range), 'an invalid range in prepared')
+  const begun1 = writer.begin(1)
+  writeLockId(writer, message.lockId)
+  writer.end(begun1)
+  assert(message.range.first <= 1023, 'bucket out of range')
+  writer.uint(2, message.range.first)
+  assert(message.range.last <= 1023, 'bucket out of range')
+  writer.uint(3, message.range.last)
+  writer.uint(4, message.revisionLimit)
+  writer.uint(5, message.timeMs)
+  if (message.aheadMs !== undefined) writer.uint(6, message.aheadMs)
+  writer.uint(7, numberByParticipantSpace[message.freeSpace])
+  writer.uint(8, message.idempotencyBytesLeft)
+  if (message.keyCount !== 0) writer.uint(9, message.keyCount)
+  assert(message.trees.length <= BUCKET_COUNT, 'too many trees in prepared')
+  for (const item of message.trees) {
+    const begun10 = writer.begin(10)
+    writeLockedTrees(writer, item)
+    writer.end(begun10)
+  }
+  assert(message.records.length <= FETCH_RECORD_COUNT_MAX, 'too many records in prepared')
+  for (const item of message.records) {
+    const begun11 = writer.begin(11, lockedRecordBytes(item))
+    writeLockedRecord(writer, item)
+    writer.end(begun11)
+  }
+}
+
+export function readPrepared(reader: Reader): Prepared | undefined {
+  let seen = 0
+  let isKnown = true
+  let lockId!: LockId
+  let first = 0 as Bucket
+  let last = 0 as Bucket
+  let revisionLimit = 0
+  let timeMs = 0
+  let aheadMs: number | undefined
+  let freeSpace!: ParticipantSpace
+  let idempotencyBytesLeft = 0
+  let keyCount = 0
+  const trees: LockedTrees[] = []
+  const records: LockedRecord[] = []
+  let recordsRead = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        lockId = readLockId(reader.message())
+        break
+      case 2: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        first = item
+        break
+      }
+      case 3: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        last = item
+        break
+      }
+      case 4:
+        revisionLimit = reader.uint()
+        break
+      case 5:
+        timeMs = readTimeMs(reader)
+        break
+      case 6:
+        aheadMs = readTimeMs(reader)
+        break
+      case 7: {
+        const item = participantSpaceByNumber[reader.uint()]
+        if (item === undefined) isKnown = false
+        else {
+          freeSpace = item
+        }
+        break
+      }
+      case 8:
+        idempotencyBytesLeft = reader.uint()
+        break
+      case 9:
+        keyCount = reader.uint()
+        break
+      case 10:
+        if (trees.length === BUCKET_COUNT)
+          throw new DecodeError(`too many trees in prepared: more than ${BUCKET_COUNT}`)
+        trees.push(readLockedTrees(reader.message()))
+        continue
+      case 11: {
+        if (recordsRead++ === FETCH_RECORD_COUNT_MAX)
+          throw new DecodeError(`too many records in prepared: more than ${FETCH_RECORD_COUNT_MAX}`)
+        const item = readLockedRecord(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          records.push(item)
+        }
+        continue
+      }
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('prepared', seen, 0b110111110)
+  if (!isKnown) return undefined
+  const rangeGroup: BucketRange = { first, last }
+  if (!FORMATS.BucketRange.test(rangeGroup)) throw new DecodeError(`an invalid range in prepared`)
+  const message: Prepared = {
+    kind: 'prepared',
+    lockId,
+    revisionLimit,
+    timeMs,
+    aheadMs,
+    freeSpace,
+    idempotencyBytesLeft,
+    keyCount,
+    trees,
+    records,
+    range: rangeGroup
+  }
+  return message
+}
+
+export const preparedCodec = messageCodec('prepared', writePrepared, readPrepared)
+
+export function writePrepareRejected(writer: Writer, message: PrepareRejected): void {
+  writeTruncatedString(writer, 1, message.reason, 1024)
+}
+
+export function readPrepareRejected(reader: Reader): PrepareRejected {
+  let seen = 0
+  let reason!: string
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        reason = reader.string(1024)
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('prepare rejected', seen, 0b10)
+  const message: PrepareRejected = { kind: 'rejected', reason }
+  return message
+}
+
+export const prepareRejectedCodec = messageCodec('prepare rejected', writePrepareRejected, readPrepareRejected)
+
+export function writeFetched(writer: Writer, message: Fetched): void {
+  assert(message.records.length <= FETCH_RECORD_COUNT_MAX, 'too many records in fetched')
+  for (const item of message.records) {
+    const begun1 = writer.begin(1, lockedRecordBytes(item))
+    writeLockedRecord(writer, item)
+    writer.end(begun1)
+  }
+}
+
+export function readFetched(reader: Reader): Fetched | undefined {
+  let isKnown = true
+  const records: LockedRecord[] = []
+  let recordsRead = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        if (recordsRead++ === FETCH_RECORD_COUNT_MAX)
+          throw new DecodeError(`too many records in fetched: more than ${FETCH_RECORD_COUNT_MAX}`)
+        const item = readLockedRecord(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          records.push(item)
+        }
+        continue
+      }
+      default:
+        reader.skip()
+        continue
+    }
+  }
+  if (!isKnown) return undefined
+  const message: Fetched = { kind: 'fetched', records }
+  return message
+}
+
+export const fetchedCodec = messageCodec('fetched', writeFetched, readFetched)
+
+export function writeAcknowledged(_writer: Writer, _message: Acknowledged): void {}
+
+export function readAcknowledged(reader: Reader): Acknowledged {
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      default:
+        reader.skip()
+        continue
+    }
+  }
+  const message: Acknowledged = { kind: 'acknowledged' }
+  return message
+}
+
+export const acknowledgedCodec = messageCodec('acknowledged', writeAcknowledged, readAcknowledged)
+
+export const numberByLockStatus = { wait: 1, busy: 2, abort: 3 }
+export const lockStatusByNumber = namesByNumber(numberByLockStatus)
+
+export function writeLockStatusResponse(writer: Writer, message: LockStatusResponse): void {
+  writer.uint(1, numberByLockStatus[message.status])
+}
+
+export function readLockStatusResponse(reader: Reader): LockStatusResponse | undefined {
+  let seen = 0
+  let isKnown = true
+  let status!: LockStatus
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        const item = lockStatusByNumber[reader.uint()]
+        if (item === undefined) isKnown = false
+        else {
+          status = item
+        }
+        break
+      }
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('lock status response', seen, 0b10)
+  if (!isKnown) return undefined
+  const message: LockStatusResponse = { kind: 'status', status }
+  return message
+}
+
+export const lockStatusResponseCodec = messageCodec(
+  'lock status response',
+  writeLockStatusResponse,
+  readLockStatusResponse
+)
+
+const fieldByTwoPhaseResponseKind = { prepared: 1, rejected: 2, fetched: 3, acknowledged: 4, status: 5 }
+const twoPhaseResponseDecoders: FrameCodec<TwoPhaseResponse>['decoders'] = [
+  undefined,
+  readPrepared,
+  readPrepareRejected,
+  readFetched,
+  readAcknowledged,
+  readLockStatusResponse
+]
+
+export function writeTwoPhaseResponse(writer: Writer, message: TwoPhaseResponse): void {
+  switch (message.kind) {
+    case 'prepared': {
+      const begun1 = writer.begin(1)
+      writePrepared(writer, message)
+      writer.end(begun1)
+      break
+    }
+    case 'rejected': {
+      const begun2 = writer.begin(2)
+      writePrepareRejected(writer, message)
+      writer.end(begun2)
+      break
+    }
+    case 'fetched': {
+      const begun3 = writer.begin(3)
+      writeFetched(writer, message)
+      writer.end(begun3)
+      break
+    }
+    case 'acknowledged': {
+      const begun4 = writer.begin(4)
+      writeAcknowledged(writer, message)
+      writer.end(begun4)
+      break
+    }
+    case 'status': {
+      const begun5 = writer.begin(5)
+      writeLockStatusResponse(writer, message)
+      writer.end(begun5)
+      break
+    }
+  }
+}
+
+export const readTwoPhaseResponse = (reader: Reader): TwoPhaseResponse | undefined =>
+  decodeOneof(twoPhaseResponseDecoders, reader)
+
+export const twoPhaseResponseCodec = {
+  ...messageCodec('two phase response', writeTwoPhaseResponse, readTwoPhaseResponse),
+  kinds: {
+    kindField: (message: TwoPhaseResponse): number => fieldByTwoPhaseResponseKind[message.kind],
+    write(writer: Writer, message: TwoPhaseResponse): void {
+      switch (message.kind) {
+        case 'prepared': {
+          writePrepared(writer, message)
+          break
+        }
+        case 'rejected': {
+          writePrepareRejected(writer, message)
+          break
+        }
+        case 'fetched': {
+          writeFetched(writer, message)
+          break
+        }
+        case 'acknowledged': {
+          writeAcknowledged(writer, message)
+          break
+        }
+        case 'status': {
+          writeLockStatusResponse(writer, message)
+          break
+        }
+      }
+    },
+    decoders: twoPhaseResponseDecoders
+  }
+}
+
 const fieldByQueryResultKind = {
   transaction: 1,
   scan: 2,
@@ -3612,7 +4726,8 @@ const fieldByQueryResultKind = {
   hold: 6,
   held: 7,
   wait: 8,
-  program: 9
+  program: 9,
+  'two-phase': 10
 }
 const queryResultDecoders: FrameCodec<QueryResult>['decoders'] = [
   undefined,
@@ -3630,6 +4745,10 @@ const queryResultDecoders: FrameCodec<QueryResult>['decoders'] = [
   (reader) => {
     const body = readStoreResult(reader)
     return { kind: 'program', result: body }
+  },
+  (reader) => {
+    const body = readTwoPhaseResponse(reader)
+    return body && { kind: 'two-phase', response: body }
   }
 ]
 
@@ -3689,6 +4808,12 @@ export function writeQueryResult(writer: Writer, message: QueryResult): void {
       writer.end(begun9)
       break
     }
+    case 'two-phase': {
+      const begun10 = writer.begin(10, twoPhaseResponseBytes(message.response))
+      writeTwoPhaseResponse(writer, message.response)
+      writer.end(begun10)
+      break
+    }
   }
 }
 
@@ -3734,6 +4859,10 @@ export const queryResultCodec = {
         }
         case 'program': {
           writeStoreResult(writer, message.result)
+          break
+        }
+        case 'two-phase': {
+          writeTwoPhaseResponse(writer, message.response)
           break
         }
       }
@@ -3970,20 +5099,6 @@ export function readMissingResponse(reader: Reader): MissingResponse {
 
 export const missingResponseCodec = messageCodec('missing response', writeMissingResponse, readMissingResponse)
 
-export const numberByKvFailureCode = {
-  not_master: 1,
-  misrouted: 2,
-  mastership_lost: 3,
-  overloaded: 4,
-  disk_full: 5,
-  storage_failed: 6,
-  read_timeout: 8,
-  stopping: 9,
-  value_lost: 10,
-  wrong_type: 11
-}
-export const kvFailureCodeByNumber = namesByNumber(numberByKvFailureCode)
-
 export function writeFailedResponse(writer: Writer, message: FailedResponse): void {
   writer.uint(1, message.id)
   writer.uint(2, numberByKvFailureCode[message.code])
@@ -4178,6 +5293,209 @@ export function readComparing(reader: Reader): Comparing {
 
 export const comparingCodec = messageCodec('comparing', writeComparing, readComparing)
 
+export function writePrepareEntry(writer: Writer, message: PrepareEntry): void {
+  assertValid(validateBucketSet(message))
+  const begun1 = writer.begin(1)
+  writeLockId(writer, message.lockId)
+  writer.end(begun1)
+  const begun2 = writer.begin(2)
+  writeBatchId(writer, message.batch)
+  writer.end(begun2)
+  writeByteString(writer, 3, message.buckets)
+  writer.uint(4, message.revisionCount)
+}
+
+export function readPrepareEntry(reader: Reader): PrepareEntry {
+  let seen = 0
+  let lockId!: LockId
+  let batch!: BatchId
+  let buckets!: string
+  let revisionCount = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        lockId = readLockId(reader.message())
+        break
+      case 2:
+        batch = readBatchId(reader.message())
+        break
+      case 3:
+        buckets = reader.latin1()
+        break
+      case 4:
+        revisionCount = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('prepare entry', seen, 0b11110)
+  const message: PrepareEntry = { kind: 'prepare', lockId, batch, buckets, revisionCount }
+  throwIfInvalid(validateBucketSet(message))
+  return message
+}
+
+export const prepareEntryCodec = messageCodec('prepare entry', writePrepareEntry, readPrepareEntry)
+
+export function writeDecidedCommit(writer: Writer, message: DecidedCommit): void {
+  const begun1 = writer.begin(1)
+  writeLockId(writer, message.lockId)
+  writer.end(begun1)
+  assert(message.bucket <= 1023, 'bucket out of range')
+  writer.uint(2, message.bucket)
+  writer.bytes(3, message.payload)
+}
+
+export function readDecidedCommit(reader: Reader): DecidedCommit {
+  let seen = 0
+  let lockId!: LockId
+  let bucket = 0 as Bucket
+  let payload!: Uint8Array
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        lockId = readLockId(reader.message())
+        break
+      case 2: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        bucket = item
+        break
+      }
+      case 3:
+        payload = reader.bytes()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('decided commit', seen, 0b1110)
+  const message: DecidedCommit = { lockId, bucket, payload }
+  return message
+}
+
+export const decidedCommitCodec = messageCodec('decided commit', writeDecidedCommit, readDecidedCommit)
+
+export function writeCommitRecord(writer: Writer, message: CommitRecord): void {
+  assert(message.acknowledged.length <= BUCKET_COUNT, 'too many acknowledged in commit record')
+  for (const item of message.acknowledged) {
+    const begun1 = writer.begin(1)
+    writeLockId(writer, item)
+    writer.end(begun1)
+  }
+  assert(message.commits.length <= BUCKET_COUNT, 'too many commits in commit record')
+  for (const item of message.commits) {
+    const begun2 = writer.begin(2, decidedCommitBytes(item))
+    writeDecidedCommit(writer, item)
+    writer.end(begun2)
+  }
+}
+
+export function readCommitRecord(reader: Reader): CommitRecord {
+  const acknowledged: LockId[] = []
+  const commits: DecidedCommit[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        if (acknowledged.length === BUCKET_COUNT)
+          throw new DecodeError(`too many acknowledged in commit record: more than ${BUCKET_COUNT}`)
+        acknowledged.push(readLockId(reader.message()))
+        continue
+      case 2:
+        if (commits.length === BUCKET_COUNT)
+          throw new DecodeError(`too many commits in commit record: more than ${BUCKET_COUNT}`)
+        commits.push(readDecidedCommit(reader.message()))
+        continue
+      default:
+        reader.skip()
+        continue
+    }
+  }
+  const message: CommitRecord = { kind: 'decide', acknowledged, commits }
+  return message
+}
+
+export const commitRecordCodec = messageCodec('commit record', writeCommitRecord, readCommitRecord)
+
+const fieldByTwoPhaseEntryKind = { prepare: 1, commit: 2, abort: 3, decide: 4 }
+const twoPhaseEntryDecoders: FrameCodec<TwoPhaseEntry>['decoders'] = [
+  undefined,
+  readPrepareEntry,
+  (reader) => {
+    const body = readCommit(reader)
+    return { kind: 'commit', commit: body }
+  },
+  (reader) => {
+    const body = readAbort(reader)
+    return { kind: 'abort', ...body }
+  },
+  readCommitRecord
+]
+
+export function writeTwoPhaseEntry(writer: Writer, message: TwoPhaseEntry): void {
+  switch (message.kind) {
+    case 'prepare': {
+      const begun1 = writer.begin(1)
+      writePrepareEntry(writer, message)
+      writer.end(begun1)
+      break
+    }
+    case 'commit': {
+      const begun2 = writer.begin(2, commitBytes(message.commit))
+      writeCommit(writer, message.commit)
+      writer.end(begun2)
+      break
+    }
+    case 'abort': {
+      const begun3 = writer.begin(3)
+      writeAbort(writer, message)
+      writer.end(begun3)
+      break
+    }
+    case 'decide': {
+      const begun4 = writer.begin(4)
+      writeCommitRecord(writer, message)
+      writer.end(begun4)
+      break
+    }
+  }
+}
+
+export const readTwoPhaseEntry = (reader: Reader): TwoPhaseEntry | undefined =>
+  decodeOneof(twoPhaseEntryDecoders, reader)
+
+export const twoPhaseEntryCodec = {
+  ...messageCodec('two phase entry', writeTwoPhaseEntry, readTwoPhaseEntry),
+  kinds: {
+    kindField: (message: TwoPhaseEntry): number => fieldByTwoPhaseEntryKind[message.kind],
+    write(writer: Writer, message: TwoPhaseEntry): void {
+      switch (message.kind) {
+        case 'prepare': {
+          writePrepareEntry(writer, message)
+          break
+        }
+        case 'commit': {
+          writeCommit(writer, message.commit)
+          break
+        }
+        case 'abort': {
+          writeAbort(writer, message)
+          break
+        }
+        case 'decide': {
+          writeCommitRecord(writer, message)
+          break
+        }
+      }
+    },
+    decoders: twoPhaseEntryDecoders
+  }
+}
+
 export function writeCommandEntry(writer: Writer, message: CommandEntry): void {
   assertValid(validateCommandCount(message))
   assert(message.origins.length <= ENTRY_ORIGIN_COUNT_MAX, 'too many origins in command entry')
@@ -4203,6 +5521,11 @@ export function writeCommandEntry(writer: Writer, message: CommandEntry): void {
     writer.end(begun6)
   }
   if (message.hasScaledLimit !== undefined) writer.bool(7, message.hasScaledLimit)
+  if (message.twoPhase !== undefined) {
+    const begun8 = writer.begin(8, twoPhaseEntryBytes(message.twoPhase))
+    writeTwoPhaseEntry(writer, message.twoPhase)
+    writer.end(begun8)
+  }
 }
 
 export function readCommandEntry(reader: Reader): CommandEntry {
@@ -4214,6 +5537,7 @@ export function readCommandEntry(reader: Reader): CommandEntry {
   let forgetMs: number | undefined
   let compare: Comparing | undefined
   let hasScaledLimit: true | undefined
+  let twoPhase: TwoPhaseEntry | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -4246,6 +5570,12 @@ export function readCommandEntry(reader: Reader): CommandEntry {
         }
         break
       }
+      case 8: {
+        const item = readTwoPhaseEntry(reader.message())
+        if (item === undefined) throw new DecodeError(`command entry with an unknown twoPhase`)
+        twoPhase = item
+        break
+      }
       default:
         reader.skip()
         continue
@@ -4259,6 +5589,7 @@ export function readCommandEntry(reader: Reader): CommandEntry {
   if (forgetMs !== undefined) message.forgetMs = forgetMs
   if (compare !== undefined) message.compare = compare
   if (hasScaledLimit !== undefined) message.hasScaledLimit = hasScaledLimit
+  if (twoPhase !== undefined) message.twoPhase = twoPhase
   throwIfInvalid(validateCommandCount(message))
   return message
 }

@@ -7,7 +7,17 @@ import { effectsBytes, programBytes } from './programs.js'
 import type { Effects } from './programs.js'
 import { transactionSizeGuess } from './transaction-codec.js'
 import { transactionBytes } from './transaction.js'
-import type { CommandOp, OriginCommands, Program, Transaction } from './types.generated.js'
+import type {
+  CommandOp,
+  CoordinatedRequest,
+  OriginCommands,
+  Program,
+  Transaction,
+  TwoPhaseRequest
+} from './types.generated.js'
+import { coordinatedRequestBytes, twoPhaseRequestBytes } from './two-phase.js'
+import { resultSizeGuess } from './result-codec.js'
+import type { StoreResult } from './transaction.js'
 
 /**
  * A plain set or delete in database 0, without checks or expiry. Keys are 1–1024 bytes of UTF-8, values 0–1 MiB of any
@@ -36,6 +46,11 @@ export type LoggedWrite =
   | { readonly op: 'clear'; readonly database: number | 'all'; readonly buckets: BucketRange }
   /** A no-op write that makes the bucket's master log the current time, which advances the partition's clock. */
   | { readonly op: 'time'; readonly bucket: Bucket }
+  /** A request for the transaction coordinator. Appears only in requests: the coordinator logs its `result`. */
+  | { readonly op: 'coordinate'; readonly request: CoordinatedRequest }
+  | { readonly op: 'result'; readonly result: StoreResult }
+  /** A message of two-phase commit. It appears only in requests, and is a write in order to reach the bucket's master. */
+  | { readonly op: 'two_phase'; readonly bucket: Bucket; readonly request: TwoPhaseRequest }
 
 /**
  * One write. The process that received it from a client (its origin) gives it a sequence number. This number ensures
@@ -57,7 +72,9 @@ export function writeValueBytes(write: LoggedWrite): number {
   if (write.op === 'set') return write.value.length
   if (write.op === 'block') return write.block.keys.length
   if (write.op === 'program') return programBytes(write.program)
-  return write.op === 'transaction' ? transactionBytes(write.transaction) : 0
+  if (write.op === 'transaction') return transactionBytes(write.transaction)
+  if (write.op === 'coordinate') return coordinatedRequestBytes(write.request)
+  return write.op === 'two_phase' ? twoPhaseRequestBytes(write.request) : 0
 }
 
 /** Maximum encoded bytes of `Command.beganMs`: a tag, and a varint below 2^47. */
@@ -81,8 +98,10 @@ function writeSizeGuess(write: LoggedWrite): number {
       return COMMAND_OVERHEAD_SIZE_BYTES_MAX + programBytes(write.program)
     case 'effects':
       return COMMAND_OVERHEAD_SIZE_BYTES_MAX + effectsBytes(write.effects)
+    case 'result':
+      return COMMAND_OVERHEAD_SIZE_BYTES_MAX + resultSizeGuess(write.result)
     default:
-      return 2 * COMMAND_OVERHEAD_SIZE_BYTES_MAX
+      return 2 * COMMAND_OVERHEAD_SIZE_BYTES_MAX + writeValueBytes(write)
   }
 }
 
@@ -101,7 +120,10 @@ export function buildCommand(
   beganMs: number | undefined,
   block: Block | undefined,
   program: Program | undefined,
-  effects: Effects | undefined
+  effects: Effects | undefined,
+  request: CoordinatedRequest | undefined,
+  twoPhase: TwoPhaseRequest | undefined,
+  result: StoreResult | undefined
 ): Command {
   if (beganMs === 0) throw new DecodeError('a command that began at time 0')
   let write: LoggedWrite
@@ -110,6 +132,10 @@ export function buildCommand(
   else if (op === 'block' && block !== undefined) write = { op, block }
   else if (op === 'program' && program !== undefined) write = { op, program }
   else if (op === 'effects' && effects !== undefined) write = { op, effects }
+  else if (op === 'coordinate' && request !== undefined) write = { op, request }
+  else if (op === 'result' && result !== undefined) write = { op, result }
+  else if (op === 'two_phase' && first !== undefined && twoPhase !== undefined)
+    write = { op, bucket: first, request: twoPhase }
   else if (op === 'time' && first !== undefined) write = { op, bucket: first }
   else if (op === 'clear' && first !== undefined && last !== undefined && first <= last)
     write = { op, database: database ?? 'all', buckets: { first, last } }

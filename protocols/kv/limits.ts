@@ -77,6 +77,12 @@ export const STEP_OUTPUT_BYTES_MAX = { read: STEP_SIZE_BYTES_MAX, write: STEP_SI
 /** Maximum bytes of one stored element of a collection, such as a hash field with its value, or a stream entry. */
 export const TREE_RECORD_SIZE_BYTES_MAX = MIB + 32 * 1024
 export const TREE_ID_SIZE_BYTES_MAX = 10
+/** The most records that the transaction coordinator fetches in one request. The participant reads them in one turn. */
+export const FETCH_RECORD_COUNT_MAX = 4096
+
+/** The bytes of values that the transaction coordinator fetches at a time, plus one value for each participant. */
+export const FETCH_BYTES_MAX = 4 * MIB
+
 /** The most keys for which one blocking command waits. */
 export const WAIT_KEY_COUNT_MAX = 1024
 /** Maximum bytes of the name of a consumer group, or of a consumer. */
@@ -108,7 +114,7 @@ export const INTEGER_MAX = 2n ** 63n - 1n
  * The cluster version that this release knows. A release that adds a command takes the next cluster version, and uses
  * the command only once its cluster has reached it (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
  */
-export const CLUSTER_VERSION_KNOWN = 4
+export const CLUSTER_VERSION_KNOWN = 5
 /**
  * The first cluster version in which log entries may contain `Patch.overwrites` (changes of single bytes in a stored
  * record).
@@ -129,3 +135,6 @@ export const CLUSTER_VERSION_ATOMIC_PARTITIONS = 3
 export const CLUSTER_VERSION_LOADED_SCRIPTS = 4
 /** The first cluster version in which replicas serve `CountQuery.listsDatabases`. */
 export const CLUSTER_VERSION_KEYSPACE = 4
+
+/** The first cluster version with transactions across partitions. */
+export const CLUSTER_VERSION_TWO_PHASE = 5

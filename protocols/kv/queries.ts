@@ -7,6 +7,7 @@ import { resultSizeGuess } from './result-codec.js'
 import { SCAN_OVERHEAD_BYTES_MAX, scanQuerySizeGuess, scanResultSizeGuess } from './scans.js'
 import { transactionSizeGuess } from './transaction-codec.js'
 import type { Query, QueryResult } from './types.generated.js'
+import { twoPhaseResponseBytes } from './two-phase.js'
 
 /**
  * An upper bound on the encoded size of a request or response of an export (a backup's read of a partition), excluding
@@ -45,6 +46,8 @@ export function queryResultSizeGuess(result: QueryResult): number {
     case 'transaction':
     case 'program':
       return 8 + resultSizeGuess(result.result)
+    case 'two-phase':
+      return 8 + twoPhaseResponseBytes(result.response)
     case 'scan':
       return scanResultSizeGuess(result)
     case 'count':

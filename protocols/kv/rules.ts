@@ -32,11 +32,14 @@ export const holdResultConversion: Conversion<HoldResult, EncodedHoldResult> = {
   }
 }
 
-export const validateWriteRequest = ({ command }: WriteRequest): string | undefined =>
-  command.write.op === 'effects' ? "a request with a program's effects" : undefined
+export const validateWriteRequest = ({ command: { write } }: WriteRequest): string | undefined =>
+  write.op === 'effects' || write.op === 'result' ? `a request with a program's ${write.op}` : undefined
 
 export function validateLoggedCommands({ commands }: OriginCommands): string | undefined {
-  for (const { write } of commands) if (write.op === 'program') return 'a program in a log entry'
+  for (const { write } of commands) {
+    if (write.op === 'program') return 'a program in a log entry'
+    if (write.op === 'coordinate' || write.op === 'two_phase') return 'a request of two-phase commit in a log entry'
+  }
   return undefined
 }
 

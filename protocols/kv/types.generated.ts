@@ -1,10 +1,11 @@
 // Generated from the .proto files of this folder by `npm run generate`. Do not edit.
-import type { Block } from './blocks.js'
 import type {
+  BatchId,
   Bucket,
   BucketRange,
   Epoch,
   Generation,
+  LockId,
   LogIndex,
   MemberId,
   PartitionId,
@@ -12,12 +13,13 @@ import type {
   Revision,
   Term
 } from '../types/index.js'
+import type { Block } from './blocks.js'
 import type { Change } from './changes.js'
 import type { Check, StoreResult } from './transaction.js'
 import type { CollectionType } from './stored-value.js'
 import type { Command } from './commands.js'
+import type { Effects, ProgramStep, Script } from './programs.js'
 import type { Operation } from './operations.js'
-import type { ProgramStep, Script } from './programs.js'
 
 /**
  * Requests the changes of `bucket` after a revision, for watches. Any node may have them (src/node/watches/DESIGN.md).
@@ -196,7 +198,18 @@ export interface GetRequest {
   readonly consistency: Consistency
 }
 
-export type CommandOp = 'set' | 'delete' | 'transaction' | 'clear' | 'time' | 'block' | 'program' | 'effects'
+export type CommandOp =
+  | 'set'
+  | 'delete'
+  | 'transaction'
+  | 'clear'
+  | 'time'
+  | 'block'
+  | 'program'
+  | 'effects'
+  | 'coordinate'
+  | 'two_phase'
+  | 'result'
 
 export type CheckKind = 'absent' | 'present' | 'revision' | 'value'
 
@@ -357,6 +370,89 @@ export interface BucketEffects {
   /** The number of records on the bucket's garbage stack, after the program has run. */
   readonly garbageCount: number
 }
+
+/**
+ * A client's request on any keys of database 0, for the transaction coordinator. This and all following messages are
+ * those of two-phase commit (`src/core/transactions/DESIGN.md`), from `CLUSTER_VERSION_TWO_PHASE` on.
+ */
+export type CoordinatedRequest =
+  | { readonly kind: 'transaction'; readonly transaction: Transaction }
+  | { readonly kind: 'program'; readonly program: Program }
+
+export type RecordType = 'key' | 'tree' | 'idempotency'
+
+/** A record of database 0. */
+export interface RecordName {
+  readonly type: RecordType
+  readonly bucket: Bucket
+  /** A client's key, a tree record's id, or an idempotency record's key. */
+  readonly name: string
+  /** Without this, only a small value is returned. */
+  readonly needsValue: boolean
+}
+
+export interface RecordQuery {
+  readonly names: readonly RecordName[]
+  /** Once the response has this many bytes of values, further records come without theirs. */
+  readonly bytesMax: number
+}
+
+/** Locks those of the buckets that the participant has. */
+export interface PrepareRequest {
+  readonly kind: 'prepare'
+  readonly batch: BatchId
+  /** A `BucketSet`. */
+  readonly buckets: string
+  /** The records that the batch is known to need. This saves a `fetch`. */
+  readonly query: RecordQuery
+}
+
+export interface FetchRequest {
+  readonly kind: 'fetch'
+  readonly lockId: LockId
+  readonly query: RecordQuery
+}
+
+/** The new record of a transaction's idempotency key. */
+export interface IdempotencyEffect {
+  readonly bucket: Bucket
+  readonly record: Uint8Array
+  readonly value: Uint8Array
+  readonly expiresAtMs: number
+}
+
+/** Applies a batch's effects on one participant, and releases its lock. Without that lock, it does nothing. */
+export interface Commit {
+  readonly lockId: LockId
+  /** The batch's last revision, from which the participant continues. */
+  readonly revision: Revision
+  /** In the order of the requests. They have no output. */
+  readonly effects: readonly Effects[]
+  readonly idempotency: readonly IdempotencyEffect[]
+}
+
+/** Releases a lock. Without that lock, it does nothing. */
+export interface Abort {
+  readonly lockId: LockId
+}
+
+/** Queries what is to become of a lock that persists. */
+export interface LockStatusRequest {
+  readonly kind: 'status'
+  readonly batch: BatchId
+  readonly lockId: LockId
+}
+
+/**
+ * `status` goes from a participant's master to the coordinator, and the others in the opposite direction. All are
+ * idempotent, and need no session.
+ */
+export type TwoPhaseRequest =
+  | PrepareRequest
+  | FetchRequest
+  | { readonly kind: 'commit'; readonly commit: Commit }
+  | ({ readonly kind: 'abort' } & Abort)
+  | LockStatusRequest
 
 export interface WriteRequest {
   readonly op: 'write'
@@ -673,6 +769,110 @@ export interface WaitResult {
   readonly isReady: boolean
 }
 
+/** The values of `FreeSpace`. */
+export type ParticipantSpace = 'ample' | 'short' | 'none'
+
+/** `TreeCounts` of database 0. */
+export interface LockedTrees {
+  readonly bucket: Bucket
+  readonly treeBytes: number
+  readonly garbageCount: number
+}
+
+/** Why a replica could not serve a forwarded request. */
+export type KvFailureCode =
+  /** Nothing was changed. The sender should retry at `master`, which is undefined if the master is unknown. */
+  | 'not_master'
+  /** Nothing was changed. The sender's map is outdated, or the receiver has no replica of the partition. */
+  | 'misrouted'
+  /**
+   * The master appended the write to its log but then lost its leadership, so the write might be lost. The sender
+   * should retry at the next master, using the same sequence number.
+   */
+  | 'mastership_lost'
+  | 'overloaded'
+  | 'disk_full'
+  | 'storage_failed'
+  | 'read_timeout'
+  | 'stopping'
+  /** The key's value is lost. Nothing was changed. The response's `reason` holds the key, in readable form. */
+  | 'value_lost'
+  /** A plain get has found a collection. The response's `reason` holds the collection's type. */
+  | 'wrong_type'
+
+/** A stored record, even if it has expired. */
+export interface LockedRecord {
+  /** Undefined if there is no such record. */
+  readonly sizeBytes: number | undefined
+  readonly revision: number
+  readonly expiresAtMs: number | undefined
+  readonly typeTag: number | undefined
+  /** `SourceRecord.isLost`. */
+  readonly isLost: boolean
+  /** The value, if it was returned. */
+  readonly text: string | undefined
+  /** For a client's key: upper bounds on the revisions of its last deletion, and of the last change of its expiry. */
+  readonly deletionRevision: number
+  readonly expiryRevision: number
+  readonly failure: RecordFailure | undefined
+}
+
+/** The `failure` of `LockedRecord`. */
+export interface RecordFailure {
+  /** Why the record could not be read. The other fields then mean nothing. */
+  readonly code: KvFailureCode
+  readonly reason: string
+}
+
+/** A participant's lock, with the fields of `BucketLock`, and what a batch needs to know of its state. */
+export interface Prepared {
+  readonly kind: 'prepared'
+  readonly lockId: LockId
+  readonly revisionLimit: number
+  readonly timeMs: number
+  readonly aheadMs: number | undefined
+  readonly freeSpace: ParticipantSpace
+  /** How much the batch may add to the idempotency records. */
+  readonly idempotencyBytesLeft: number
+  /** The keys of database 0. Counted only if all buckets are locked. */
+  readonly keyCount: number
+  /** Omits buckets without tree records. */
+  readonly trees: readonly LockedTrees[]
+  /** As in `Fetched`. */
+  readonly records: readonly LockedRecord[]
+  readonly range: BucketRange
+}
+
+/** The participant cannot be locked at the moment. */
+export interface PrepareRejected {
+  readonly kind: 'rejected'
+  readonly reason: string
+}
+
+export interface Fetched {
+  readonly kind: 'fetched'
+  /** One record for each name that lies in the participant's range, in order. */
+  readonly records: readonly LockedRecord[]
+}
+
+/** The lock of a commit or abort is gone for good. */
+export interface Acknowledged {
+  readonly kind: 'acknowledged'
+}
+
+export type LockStatus =
+  | 'wait'
+  /** Like `wait`, but the batch runs a long program, so waiting requests should not time out. */
+  | 'busy'
+  | 'abort'
+
+export interface LockStatusResponse {
+  readonly kind: 'status'
+  readonly status: LockStatus
+}
+
+export type TwoPhaseResponse = Prepared | PrepareRejected | Fetched | Acknowledged | LockStatusResponse
+
 /** Has the same kind as its query. */
 export type QueryResult =
   | { readonly kind: 'transaction'; readonly result: StoreResult }
@@ -684,6 +884,8 @@ export type QueryResult =
   | HeldResult
   | WaitResult
   | { readonly kind: 'program'; readonly result: StoreResult }
+  /** responds to a command `two_phase` */
+  | { readonly kind: 'two-phase'; readonly response: TwoPhaseResponse }
 
 export interface QueryResponse {
   readonly kind: 'query'
@@ -755,27 +957,6 @@ export interface MissingResponse {
   readonly ageMsMax: number
 }
 
-/** Why a replica could not serve a forwarded request. */
-export type KvFailureCode =
-  /** Nothing was changed. The sender should retry at `master`, which is undefined if the master is unknown. */
-  | 'not_master'
-  /** Nothing was changed. The sender's map is outdated, or the receiver has no replica of the partition. */
-  | 'misrouted'
-  /**
-   * The master appended the write to its log but then lost its leadership, so the write might be lost. The sender
-   * should retry at the next master, using the same sequence number.
-   */
-  | 'mastership_lost'
-  | 'overloaded'
-  | 'disk_full'
-  | 'storage_failed'
-  | 'read_timeout'
-  | 'stopping'
-  /** The key's value is lost. Nothing was changed. The response's `reason` holds the key, in readable form. */
-  | 'value_lost'
-  /** A plain get has found a collection. The response's `reason` holds the collection's type. */
-  | 'wrong_type'
-
 export interface FailedResponse {
   readonly kind: 'failed'
   readonly id: number
@@ -825,9 +1006,41 @@ export interface Comparing {
   readonly range: BucketRange
 }
 
+export interface PrepareEntry {
+  readonly kind: 'prepare'
+  readonly lockId: LockId
+  readonly batch: BatchId
+  readonly buckets: string
+  /** How many revisions the partition may use while it is locked. */
+  readonly revisionCount: number
+}
+
+export interface DecidedCommit {
+  readonly lockId: LockId
+  /** The participant's first bucket. */
+  readonly bucket: Bucket
+  /** An encoded `Commit`. */
+  readonly payload: Uint8Array
+}
+
+/** The coordinator's decision. The same log entry has the clients' results, as commands `result`. */
+export interface CommitRecord {
+  readonly kind: 'decide'
+  /** Earlier commits that need no longer be kept. */
+  readonly acknowledged: readonly LockId[]
+  readonly commits: readonly DecidedCommit[]
+}
+
+/** What a log has for two-phase commit. */
+export type TwoPhaseEntry =
+  | PrepareEntry
+  | { readonly kind: 'commit'; readonly commit: Commit }
+  | ({ readonly kind: 'abort' } & Abort)
+  | CommitRecord
+
 /**
- * The payload of a `commands` log entry. Its parts take effect in this order: the time, `forgetMs`, the removals, the
- * commands.
+ * The payload of a `commands` log entry. Its parts take effect in this order: the time, `forgetMs`, `twoPhase`, the
+ * removals, the commands.
  */
 export interface CommandEntry {
   readonly origins: readonly OriginCommands[]
@@ -852,6 +1065,7 @@ export interface CommandEntry {
    * `CLUSTER_VERSION_ATOMIC_PARTITIONS` on. It is in the log because all replicas must use the same limit.
    */
   readonly hasScaledLimit?: true
+  readonly twoPhase?: TwoPhaseEntry
 }
 
 /**

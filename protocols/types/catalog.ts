@@ -1,5 +1,7 @@
 import { DecodeError, type Reader, type Writer } from './binary.js'
 import { BUCKET_COUNT, toBucket, type Bucket, type BucketRange } from './ids.js'
+import { readBucketLock, readPendingCommit, writeBucketLock, writePendingCommit } from './locks.js'
+import type { BucketLock, PendingCommit } from './locks.js'
 
 /** The counters of one database in one bucket. */
 export interface DatabaseCounts {
@@ -63,6 +65,9 @@ export interface Catalog {
    * highest `CommandEntry.forgetMs` so far, if any.
    */
   readonly forgottenMs?: number
+  readonly lock?: BucketLock
+  /** Absent if there are none. */
+  readonly pendingCommits?: readonly PendingCommit[]
 }
 
 /**
@@ -76,6 +81,10 @@ const END_OF_BUCKETS = BUCKET_COUNT
  */
 const TREE_COUNTS = BUCKET_COUNT + 1
 
+/** These numbers likewise mark the lock, and each pending commit. */
+const LOCK = BUCKET_COUNT + 2
+const PENDING_COMMIT = BUCKET_COUNT + 3
+
 /**
  * Writes a catalog (a partition's key and byte counters) as one field of untagged varints. This is more compact than a
  * message per entry, which matters because there may be 66,560 entries.
@@ -83,7 +92,7 @@ const TREE_COUNTS = BUCKET_COUNT + 1
 export function writeCatalog(
   writer: Writer,
   field: number,
-  { timeMs, databases, buckets, trees = [], forgottenMs }: Catalog
+  { timeMs, databases, buckets, trees = [], forgottenMs, lock, pendingCommits = [] }: Catalog
 ): void {
   const begun = writer.begin(field)
   writer.varint(timeMs).varint(databases.length)
@@ -105,6 +114,8 @@ export function writeCatalog(
       .varint(each.database)
       .varint(each.treeBytes)
       .varint(each.garbageCount)
+  if (lock !== undefined) writeBucketLock(writer.varint(LOCK), lock)
+  for (const each of pendingCommits) writePendingCommit(writer.varint(PENDING_COMMIT), each)
   if (forgottenMs !== undefined) writer.varint(END_OF_BUCKETS).varint(forgottenMs)
   writer.end(begun)
 }
@@ -130,10 +141,23 @@ export function readCatalog(reader: Reader): Catalog {
     })
   }
   const buckets: BucketCounts[] = []
-  const catalog: Catalog & { trees?: TreeCounts[] } = { timeMs, databases, buckets }
+  const catalog: Catalog & { trees?: TreeCounts[]; lock?: BucketLock; pendingCommits?: PendingCommit[] } = {
+    timeMs,
+    databases,
+    buckets
+  }
   while (reader.remaining > 0) {
-    const bucket = upTo(TREE_COUNTS)
+    const bucket = upTo(PENDING_COMMIT)
     if (bucket === END_OF_BUCKETS) return { ...catalog, forgottenMs: upTo(2 ** 47 - 1) }
+    if (bucket === LOCK) {
+      catalog.lock = readBucketLock(reader)
+      continue
+    }
+    if (bucket === PENDING_COMMIT) {
+      if ((catalog.pendingCommits ??= []).push(readPendingCommit(reader)) > BUCKET_COUNT)
+        throw new DecodeError('a catalog with more pending commits than there are buckets')
+      continue
+    }
     if (bucket === TREE_COUNTS) {
       const count = (catalog.trees ??= []).push({
         bucket: toBucket(upTo(BUCKET_COUNT - 1)),
