@@ -1,5 +1,5 @@
-import { DecodeError, toBucket, toRevision } from '../../base/index.js'
-import type { Bucket, Revision } from '../../base/index.js'
+import { DecodeError, isSameLock, toBucket, toRevision } from '../../base/index.js'
+import type { Bucket, BucketLock, Revision } from '../../base/index.js'
 import {
   countRevisions,
   mayRestoreExpiry,
@@ -11,11 +11,13 @@ import type {
   Block,
   BucketEffects,
   CommandResult,
+  Commit,
   Effects,
   LoggedWrite,
   Removal,
   StoreResult,
-  Transaction
+  Transaction,
+  TwoPhaseEntry
 } from '../../../protocols/kv/index.js'
 import { AppliedBlock } from './applied-block.js'
 import type { PartitionCounters } from './partition-counters.js'
@@ -34,6 +36,7 @@ import type { KeyLocation } from './entry-write-set.js'
 import type { Tombstones } from './tombstones.js'
 import type { KvChange, KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 import type { BucketOf } from './write-bucket.js'
+import { applyCommitRecord } from './pending-commits.js'
 
 const NO_KEY = new Uint8Array(0)
 /**
@@ -121,13 +124,53 @@ export class EntryApplier {
         return this.#runBlockOnce(write.block, bucket)
       case 'effects':
         return this.#applyEffects(write.effects)
+      case 'result':
+        return write.result
       case 'program':
-        throw new DecodeError('a program in a log')
+      case 'coordinate':
+      case 'two_phase':
+        throw new DecodeError(`a ${write.op} in a log`)
       case 'clear':
         return this.#clear(write)
       case 'time':
         return { kind: 'time-logged' }
     }
+  }
+
+  /**
+   * Applies a step of two-phase commit (`../transactions/DESIGN.md`).
+   * @param isTimed whether the entry has a timestamp
+   */
+  applyTwoPhase(step: TwoPhaseEntry, isTimed: boolean): void {
+    const counts = this.#counts
+    const { lock, timeMs } = counts
+    switch (step.kind) {
+      case 'prepare': {
+        const { lockId: id, batch, buckets, revisionCount } = step
+        const aheadMs = isTimed ? this.#options.aheadMs : undefined
+        counts.lock ??= { id, batch, buckets, revisionLimit: this.revision + revisionCount, timeMs, aheadMs }
+        return
+      }
+      case 'commit':
+        if (lock !== undefined && isSameLock(lock.id, step.commit.lockId)) this.#commit(step.commit, lock)
+        return
+      case 'abort':
+        if (isSameLock(lock?.id, step.lockId)) counts.lock = undefined
+        return
+      case 'decide':
+        counts.pendingCommits = applyCommitRecord(counts.pendingCommits, step, this.#records.writes)
+    }
+  }
+
+  #commit({ effects, idempotency, revision }: Commit, lock: BucketLock): void {
+    for (const each of effects) this.#applyEffects(each, lock.timeMs)
+    for (const { bucket, record, value, expiresAtMs } of idempotency) {
+      const text = recordText(bucket, record)
+      const after = { value, revision: toRevision(0), expiresAtMs: Math.max(expiresAtMs, this.#counts.timeMs) }
+      this.#records.replaceIdempotency(bucket, record, text, this.#records.read(bucket, record, text), after)
+    }
+    if (revision > this.revision) this.revision = revision
+    this.#counts.lock = undefined
   }
 
   /**
@@ -153,8 +196,9 @@ export class EntryApplier {
   /**
    * Applies the logged writes of a program (Redis commands that ran on the master). The master computed them against
    * exactly this state. They already include the freeing of the B+trees of collections that were replaced.
+   * @param timeMs the logged time that the program saw. For a commit, it may have advanced since
    */
-  #applyEffects(effects: Effects): StoreResult {
+  #applyEffects(effects: Effects, timeMs = this.#counts.timeMs): StoreResult {
     const { bucket, database, keys, otherBuckets, result, slot } = effects
     const { revision } = result
     if (revision < this.revision + countRevisions(keys))
@@ -168,13 +212,16 @@ export class EntryApplier {
       const place = locateKey(this.#counts, keyBucket, database, key)
       const stored = this.#records.read(keyBucket, place.record, place.text)
       const kept = keepsRevision ? stored?.revision : undefined
-      const after = patch && storedValue(applyPatch(stored, patch), kept ?? keyRevision, expiresAtMs, typeTag)
+      // No new entry of the expiry index may lie before the logged time, because its readers have passed that point.
+      const isNewExpiry = expiresAtMs !== undefined && expiresAtMs !== stored?.expiresAtMs
+      const raisedMs = isNewExpiry ? Math.max(expiresAtMs, this.#counts.timeMs) : expiresAtMs
+      const after = patch && storedValue(applyPatch(stored, patch), kept ?? keyRevision, raisedMs, typeTag)
       if (after === undefined) deletions.add(database, key, keyRevision)
       else if (keepsRevision && !isSilent && mayRestoreExpiry(stored?.expiresAtMs, expiresAtMs))
         expiries.add(database, key, keyRevision)
       if (changes !== undefined && !keepsRevision)
         for (const [at, offset] of revisionOffsets.entries())
-          this.#list(changes, place, at === 0 ? stored : after, after, toRevision(revision - offset))
+          this.#list(changes, place, at === 0 ? stored : after, after, toRevision(revision - offset), timeMs)
       this.#records.replace(place, stored, after)
     }
     for (const change of changes?.sort((a, b) => a.revision - b.revision) ?? []) this.changes?.push(change)
@@ -316,12 +363,13 @@ export class EntryApplier {
     { bucket, database, key }: KeyLocation,
     stored: StoredValue | undefined,
     after: StoredValue | undefined,
-    revision = this.revision
+    revision = this.revision,
+    timeMs = this.#counts.timeMs
   ): void {
     const fits = this.#previousBytes + valueBytesOf(stored) <= PREVIOUS_BYTES_MAX
     if (fits) this.#previousBytes += valueBytesOf(stored)
     let previous: KvChange['previous'] = fits ? previousOf(stored) : 'omitted'
-    if (stored !== undefined && hasExpired(stored, this.#counts.timeMs)) {
+    if (stored !== undefined && hasExpired(stored, timeMs)) {
       changes.push({ kind: 'expired', bucket, lastBucket: bucket, database, key, revision, previous })
       previous = undefined
     }

@@ -38,7 +38,12 @@ export const RECORD_OVERHEAD_BYTES = 32
  * Returns where a client's key is stored. The record key includes the database's current generation, a number that
  * increases each time the database is cleared.
  */
-export function locateKey(counts: PartitionCounters, bucket: Bucket, database: number, key: Uint8Array): KeyLocation {
+export function locateKey(
+  counts: Pick<PartitionCounters, 'generation'>,
+  bucket: Bucket,
+  database: number,
+  key: Uint8Array
+): KeyLocation {
   const generation = counts.generation(bucket, database)
   const record = valueRecordKey(database, generation, key)
   return { bucket, database, generation, key, record, text: recordText(bucket, record) }

@@ -4,13 +4,14 @@
  */
 export type { AppliedBlock } from './applied-block.js'
 export { PartitionCounters } from './partition-counters.js'
-export type { TransactionEvaluation } from './transaction-evaluation.js'
+export { TransactionEvaluation } from './transaction-evaluation.js'
 export type { ExpiryIndexCounter, ExpiryIndexPage } from './expiry-index-counter.js'
 export {
   checkBlockPreconditions,
   encodeFirstResult,
   IDEMPOTENCY_MS,
   KEPT_VALUE_BYTES_MAX,
+  recordExpiryMs,
   recordKeyOf,
   resultForRetry,
   type RetryableWrite
@@ -50,5 +51,8 @@ export {
   type StoredValue,
   type ValueReader
 } from './types.js'
-export { spansBuckets, transactionBucket, writeBucket } from './write-bucket.js'
+export { COORDINATOR_BUCKET, spansBuckets, transactionBucket, writeBucket } from './write-bucket.js'
 export { KeyBloomFilter } from './key-bloom-filter.js'
+export { isReadLocked, isRemovalLocked, isWriteLocked, type LockScope } from './locks.js'
+export { applyPatch } from './patches.js'
+export { loadCommit } from './pending-commits.js'

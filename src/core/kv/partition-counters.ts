@@ -1,5 +1,15 @@
 import { assert, BUCKET_COUNT, DecodeError, toBucket } from '../../base/index.js'
-import type { Bucket, BucketCounts, BucketRange, Catalog, DatabaseCounts, Slice, TreeCounts } from '../../base/index.js'
+import type {
+  Bucket,
+  BucketCounts,
+  BucketLock,
+  BucketRange,
+  Catalog,
+  DatabaseCounts,
+  PendingCommit,
+  Slice,
+  TreeCounts
+} from '../../base/index.js'
 import type { DatabaseSummary } from '../../../protocols/kv/index.js'
 import { ExpiredKeyCounter } from './expired-key-counter.js'
 import { ExpiringKeyCounter } from './expiring-key-counter.js'
@@ -31,6 +41,9 @@ export class PartitionCounters {
    * may have been removed, so a duplicate could go undetected. The value never decreases.
    */
   forgottenMs: number
+  /** The state of two-phase commit (`locks.ts`). */
+  lock: BucketLock | undefined
+  pendingCommits: readonly PendingCommit[]
   readonly first: Bucket
   readonly expired: ExpiredKeyCounter = new ExpiredKeyCounter(this)
   readonly expiring: ExpiringKeyCounter = new ExpiringKeyCounter(this)
@@ -59,6 +72,8 @@ export class PartitionCounters {
     this.#sizeBytes = sizeBytes
     this.timeMs = catalog?.timeMs ?? 0
     this.forgottenMs = catalog?.forgottenMs ?? 0
+    this.lock = catalog?.lock
+    this.pendingCommits = catalog?.pendingCommits ?? []
     if (catalog !== undefined) this.#enter(catalog)
   }
 
@@ -128,11 +143,19 @@ export class PartitionCounters {
       keyCounts: this.#keyCounts,
       sizeBytes: this.#sizeBytes
     }
-    const { forgottenMs, timeMs, trees } = this
-    if (forgottenMs + timeMs + this.#databases.size + this.#buckets.size + trees.length === 0) return counted
+    const { forgottenMs, timeMs, trees, lock, pendingCommits } = this
+    const entryCount = this.#databases.size + this.#buckets.size + trees.length + pendingCommits.length
+    if (forgottenMs + timeMs + entryCount === 0 && lock === undefined) return counted
     return {
       ...counted,
-      catalog: { ...(forgottenMs > 0 && { forgottenMs }), timeMs, ...this.entries, ...(trees.length > 0 && { trees }) }
+      catalog: {
+        ...(forgottenMs > 0 && { forgottenMs }),
+        timeMs,
+        ...this.entries,
+        ...(trees.length > 0 && { trees }),
+        ...(lock && { lock }),
+        ...(pendingCommits.length > 0 && { pendingCommits })
+      }
     }
   }
 

@@ -10,12 +10,13 @@
  *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction
  *     FF 04 ‖ database(2) ‖ idempotency key    the same, for the newest transaction of an idempotency slot
  *     FF 05 ‖ database(2) ‖ id                 a record of a collection's tree, or of the garbage stack
+ *     FF 06 ‖ bucket(2) ‖ chunk(1)             only in bucket 0: a part of the pending commit for that bucket's partition
  */
 import { DecodeError, keyText, toRevision, type Bucket } from '../../base/index.js'
 import type { KeySpan, StoredValue } from '../../../protocols/kv/index.js'
 
 const ESCAPE = 0xff
-const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3, slot: 4, tree: 5 } as const
+const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3, slot: 4, tree: 5, commit: 6 } as const
 const DATABASE_HEAD_BYTES = 10
 const EXPIRY_HEAD_BYTES = 8
 
@@ -29,6 +30,7 @@ export type ParsedRecordKey =
   | { readonly kind: 'value'; readonly database: number; readonly generation: number; readonly key: Uint8Array }
   | { readonly kind: 'expiry'; readonly expiresAtMs: number; readonly record: Uint8Array }
   | { readonly kind: 'idempotency' }
+  | { readonly kind: 'commit' }
   | { readonly kind: 'tree'; readonly database: number }
 
 function withHead(kind: number, headBytes: number, rest: Uint8Array): Buffer {
@@ -108,6 +110,10 @@ export function treeRecordKey(database: number, id: Uint8Array): Buffer {
   return record
 }
 
+/** The record with one chunk of a `PendingCommit`. */
+export const commitRecordKey = (participant: Bucket, chunk: number): Buffer =>
+  Buffer.from([ESCAPE, KIND.commit, participant >>> 8, participant & 0xff, chunk])
+
 /** Whether the record holds a client's key and value. Only such records are counted as keys. */
 export const isValueRecord = (record: Uint8Array): boolean => record[0] !== ESCAPE || record[1]! <= KIND.database
 
@@ -140,6 +146,7 @@ export function parseRecordKey(record: Uint8Array): ParsedRecordKey {
     return { kind: 'expiry', expiresAtMs: numberAt(record, 2, 6), record: record.subarray(EXPIRY_HEAD_BYTES) }
   if (kind === KIND.idempotency || kind === KIND.slot) return { kind: 'idempotency' }
   if (kind === KIND.tree && record.length > 4) return { kind: 'tree', database: numberAt(record, 2, 2) }
+  if (kind === KIND.commit) return { kind: 'commit' }
   throw new DecodeError(`not a record key of this format: ${Buffer.from(record.subarray(0, 64)).toString('hex')}`)
 }
 

@@ -19,7 +19,7 @@ import type { BucketOf } from './write-bucket.js'
 
 /** The state against which a transaction is evaluated. */
 export interface EvaluationContext {
-  readonly counts: PartitionCounters
+  readonly counts: Pick<PartitionCounters, 'generation' | 'hasAllBuckets'>
   /** The transaction's routing bucket. */
   readonly bucket: Bucket
   readonly bucketOf: BucketOf
@@ -33,7 +33,11 @@ export interface EvaluationContext {
    * added to a client's absolute expiry time, to convert that time to the partition's clock.
    */
   readonly aheadMs: number
+  /** Given if the keys lie in several partitions: the values that replace `timeMs` and `aheadMs` in a bucket. */
+  readonly timeAt?: (bucket: Bucket) => KeyTime
 }
+
+type KeyTime = Pick<EvaluationContext, 'timeMs' | 'aheadMs'>
 
 /**
  * Running totals of one transaction, in bytes of stored values: the values that it has accessed, those that it returns
@@ -58,18 +62,20 @@ class TouchedKey implements KeyEditor {
   /** `value`: the key got a value, or was deleted. `expiry`: nothing but its expiry was changed. */
   written: 'value' | 'expiry' | undefined
   readonly #situation: EvaluationContext
+  readonly #time: KeyTime
   readonly #totals: Totals
 
   constructor(place: KeyLocation, stored: StoredValue | undefined, situation: EvaluationContext, totals: Totals) {
     this.place = place
     this.stored = this.now = stored
     this.#situation = situation
+    this.#time = situation.timeAt?.(place.bucket) ?? situation
     this.#totals = totals
   }
 
   /** The key's current value within the transaction. Undefined if the key is absent or has expired. */
   get visible(): StoredValue | undefined {
-    return this.now === undefined || hasExpired(this.now, this.#situation.timeMs) ? undefined : this.now
+    return this.now === undefined || hasExpired(this.now, this.#time.timeMs) ? undefined : this.now
   }
 
   /**
@@ -86,7 +92,7 @@ class TouchedKey implements KeyEditor {
    */
   resolveExpiry(expiry: Expiry | undefined): number | undefined {
     if (expiry === undefined) return undefined
-    const { timeMs, aheadMs } = this.#situation
+    const { timeMs, aheadMs } = this.#time
     return Math.min(TIME_MS_MAX, Math.max(timeMs, expiry.ms + (expiry.kind === 'after' ? timeMs : aheadMs)))
   }
 

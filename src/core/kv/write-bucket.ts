@@ -1,6 +1,10 @@
 import type { Bucket } from '../../base/index.js'
 import { blockBucket } from '../../../protocols/kv/index.js'
 import type { LoggedWrite, Transaction } from '../../../protocols/kv/index.js'
+import { toBucket } from '../../base/index.js'
+
+/** The master of this bucket's partition is the transaction coordinator. That partition survives splits and merges. */
+export const COORDINATOR_BUCKET = toBucket(0)
 
 /** Returns a key's bucket, one of 1,024 parts of the key space (`bucketOf` of src/core/placement). */
 export type BucketOf = (key: Uint8Array, database?: number) => Bucket
@@ -46,6 +50,10 @@ export function writeBucket(write: LoggedWrite, bucketOf: BucketOf): Bucket | un
     case 'clear':
       return write.buckets.first
     case 'time':
+    case 'two_phase':
       return write.bucket
+    case 'coordinate':
+    case 'result':
+      return COORDINATOR_BUCKET
   }
 }
