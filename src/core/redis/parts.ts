@@ -201,7 +201,8 @@ function writePart(
   const { type, number, isLast } = saved.part
   const key = keyText(saved.key)
   const name = number === 0 && isLast ? key : unfinishedName(saved.key)
-  const endMs = saved.expiresAtMs === undefined ? undefined : keys.resolveExpiry({ kind: 'at', ms: saved.expiresAtMs })
+  const endMs =
+    saved.expiresAtMs === undefined ? undefined : keys.resolveExpiry(name, { kind: 'at', ms: saved.expiresAtMs })
   if (isLast) {
     const hasExpired = endMs !== undefined && keys.clock.hasPassed(endMs)
     if (mode === 'replace') keys.delete(key)

@@ -68,7 +68,11 @@ function setAll(pairs: ReadonlyMap<ByteString, ByteString>, options: SetOptions,
   for (const [key, value] of pairs) keys.checkString(key, value.length)
   for (const key of pairs.keys()) if (!holds(key, options, keys)) return false
   for (const [key, value] of pairs)
-    keys.setString(key, value, expiry === 'keep' ? keys.find(key)?.expiresAtMs : expiry && keys.resolveExpiry(expiry))
+    keys.setString(
+      key,
+      value,
+      expiry === 'keep' ? keys.find(key)?.expiresAtMs : expiry && keys.resolveExpiry(key, expiry)
+    )
   return true
 }
 

@@ -67,6 +67,13 @@ export class ProgramCounters {
   /** The number of programs that were started in the worker thread. */
   longRuns = 0
   readonly limitsExceeded: Record<Limit, number> = { size: 0, work: 0, time: 0, memory: 0 }
+
+  /** Adds the counts of one program. */
+  add({ commands, scripts, limitsExceeded }: Omit<ProgramCounters, 'add'>): void {
+    this.commands += commands
+    this.scripts += scripts
+    for (const limit in limitsExceeded) this.limitsExceeded[limit as Limit] += limitsExceeded[limit as Limit]
+  }
 }
 
 export interface Context {

@@ -2,7 +2,7 @@
 import { INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString, Expiry } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
-import type { Keyspace } from '../storage/keyspace.js'
+import type { ProgramClock } from '../storage/source.js'
 import { bigint, truncateForError, word } from './arguments.js'
 import { readCommand, writeCommand } from './command.js'
 import type { Args, Command } from './command.js'
@@ -66,7 +66,7 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
     if (entry === undefined) return 0
     // An expiry of 0 deletes the key. Do not read the clock in that case: reading it throws if the master does not know
     // the time.
-    const end = expiry.ms === 0 ? 0 : keys.resolveExpiry(expiry)
+    const end = expiry.ms === 0 ? 0 : keys.resolveExpiry(key, expiry)
     if (!options.every((option) => OPTIONS[option]?.(entry.expiresAtMs ?? Infinity, end))) return 0
     if (end === 0) keys.delete(key)
     else keys.setExpiry(key, end)
@@ -78,15 +78,15 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
  * Declares a `TTL`-style command. It replies -2 if the key does not exist, and -1 if the key has no expiry. Otherwise
  * the time is at least 1 ms, even if the clock has just passed the expiry.
  */
-function ttlCommand(name: string, summary: string, unitMs: number, since: (keys: Keyspace) => number): Command {
+function ttlCommand(name: string, summary: string, unitMs: number, since: (clock: ProgramClock) => number): Command {
   return readCommand(`${name} key`, 2, summary, (key, _args, { keys }) => {
     const entry = keys.find(key)
     if (entry?.expiresAtMs === undefined) return entry === undefined ? -2 : -1
-    return Math.round(Math.max(1, entry.expiresAtMs - since(keys)) / unitMs)
+    return Math.round(Math.max(1, entry.expiresAtMs - since(keys.clockOf(key))) / unitMs)
   })
 }
 
-const now = ({ clock }: Keyspace): number => clock.timeMs()
+const now = (clock: ProgramClock): number => clock.timeMs()
 
 export const EXPIRY_COMMANDS: readonly Command[] = [
   expire('EXPIRE', 'ex', 'seconds'),

@@ -71,7 +71,7 @@ function correctListing(words: Words, listed: Words, scope: ListingScope, contex
   const changed = new Set(written.filter((key) => covers(scope, keys.bucketOf(key), key)))
   const found = listed.filter((key, at) => {
     const expiresAtMs = expiries[at] ?? 0
-    return !changed.has(key) && (expiresAtMs === 0 || !keys.clock.hasPassed(expiresAtMs))
+    return !changed.has(key) && (expiresAtMs === 0 || !keys.clockOf(key).hasPassed(expiresAtMs))
   })
   const matches = createMatcher(pattern, keys.work)
   for (const key of changed) {

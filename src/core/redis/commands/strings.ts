@@ -25,7 +25,7 @@ function getAndExpire(key: ByteString, args: Args, { keys }: Context): Reply {
   if (value !== undefined && args.length > 1)
     keys.setExpiry(
       key,
-      isTimeUnit(option) ? keys.resolveExpiry(positiveExpiry(args.at(-1), option, 'getex')) : undefined
+      isTimeUnit(option) ? keys.resolveExpiry(key, positiveExpiry(args.at(-1), option, 'getex')) : undefined
     )
   return value ?? null
 }

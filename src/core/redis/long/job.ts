@@ -16,6 +16,8 @@ export interface ProgramJob {
   /** The partition's newest revision. */
   readonly revision: number
   readonly time: ProgramTime
+  /** Only in a transaction across partitions: the time of each bucket that it has locked. */
+  readonly timeByBucket?: ReadonlyArray<ProgramTime | undefined>
   /** Seeds the program's random numbers. */
   readonly seed: number
 }
@@ -27,7 +29,7 @@ export interface JobResult {
   readonly hasOnlyRemoved: boolean
   /** The earliest expiry among the keys read, as Unix time in ms. Undefined if the program goes into the Raft log. */
   readonly firstExpiryMs: number | undefined
-  readonly counts: ProgramCounters
+  readonly counts: Omit<ProgramCounters, 'add'>
 }
 
 /** A stored record. `text` is absent if the record is large or lost, and then has to be requested separately. */
@@ -66,7 +68,7 @@ export interface ProgramWorker {
   /**
    * Serves the running job's calls for a few ms. `serve` is called at no other time.
    * @returns the result, once the job has ended
-   * @throws what `serve` throws. The caller then has to cancel the job
+   * @throws what `serve` throws. The caller then cancels the job, or polls again to repeat that call
    */
   poll(serve: JobServer): JobResult | undefined
   /** Discards the running job. */

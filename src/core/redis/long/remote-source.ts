@@ -6,9 +6,10 @@ import { isList } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { keysOfCommand } from '../run.js'
 import { bytesOf } from '../storage/byte-strings.js'
-import type { Source, SourceRecord, TreeSource } from '../storage/source.js'
+import type { ProgramClock, Source, SourceRecord, TreeSource } from '../storage/source.js'
 import type { FetchedRecord, JobCalls, JobServer, ProgramJob } from './job.js'
 import { KeyPredictor } from './key-predictor.js'
+import { writeClock } from '../storage/clocks.js'
 
 /** The most records that were read ahead and are still unused. */
 const PREFETCHED_COUNT_MAX = 4096
@@ -34,18 +35,20 @@ export class RemoteSource implements Source {
   readonly keyCount: number
   readonly #bucket: Bucket
   readonly #call: JobServer
+  readonly #clocks: ReadonlyArray<ProgramClock | undefined> | undefined
   readonly #placement: KeyPlacement
   readonly #predictor = new KeyPredictor()
   readonly #prefetched = new Map<ByteString, FetchedRecord | null>()
   #treeTotals: ReturnType<JobCalls['treeTotals']> | undefined
 
-  constructor({ program, source }: ProgramJob, call: JobServer, placement: KeyPlacement) {
+  constructor({ program, source, timeByBucket }: ProgramJob, call: JobServer, placement: KeyPlacement) {
     this.database = program.database
     this.isComplete = source.isComplete
     this.generation = source.generation
     this.keyCount = source.keyCount
     this.#bucket = program.bucket
     this.#call = call
+    this.#clocks = timeByBucket?.map((time) => time && writeClock(time))
     this.#placement = placement
     const named = program.steps.flatMap(({ checks, commands }) => [
       ...checks.map(({ key }) => keyText(key)),
@@ -94,6 +97,10 @@ export class RemoteSource implements Source {
 
   tombstone(kind: 'deletions' | 'expiries', key: ByteString): number {
     return this.#call('tombstone', kind, key)
+  }
+
+  clockOf(key: ByteString): ProgramClock | undefined {
+    return this.#clocks?.[this.bucketOf(key)]
   }
 
   hasTag(key: ByteString, tag: ByteString): boolean {

@@ -142,6 +142,11 @@ export class Keyspace {
     return this.#source.bucketOf(key)
   }
 
+  /** The clock by which a key expires. It differs from `clock` only in a transaction across partitions. */
+  clockOf(key: ByteString): ProgramClock {
+    return this.#source.clockOf?.(key) ?? this.clock
+  }
+
   /** Returns a bucket's tree records, after saving their totals for an undo of the current step and program. */
   #useTrees(bucket: Bucket): TreeRecordStore {
     const used = this.#stepTrees.get(bucket)
@@ -198,11 +203,14 @@ export class Keyspace {
 
   /** Like `find`, without checking that the step may access the key. May be called outside a step. */
   peek(key: ByteString): Entry | undefined {
-    return this.#unlessExpired(this.#keys.get(key))
+    return this.#unlessExpired(key, this.#keys.get(key))
   }
 
-  #unlessExpired<Found extends Pick<Entry, 'expiresAtMs'>>(entry: Found | undefined): Found | undefined {
-    return entry?.expiresAtMs !== undefined && this.clock.hasPassed(entry.expiresAtMs) ? undefined : entry
+  #unlessExpired<Found extends Pick<Entry, 'expiresAtMs'>>(
+    key: ByteString,
+    entry: Found | undefined
+  ): Found | undefined {
+    return entry?.expiresAtMs !== undefined && this.clockOf(key).hasPassed(entry.expiresAtMs) ? undefined : entry
   }
 
   /**
@@ -239,7 +247,8 @@ export class Keyspace {
     let count = this.#source.keyCount
     for (const key of new Set(this.writtenKeys)) {
       this.work.spend(COST.command)
-      count += Number(this.peek(key) !== undefined) - Number(this.#unlessExpired(this.#source.key(key)) !== undefined)
+      count +=
+        Number(this.peek(key) !== undefined) - Number(this.#unlessExpired(key, this.#source.key(key)) !== undefined)
     }
     return count
   }
@@ -250,8 +259,16 @@ export class Keyspace {
   }
 
   /** Converts a TTL or deadline to the absolute expiry time, in ms, that is written to the Raft log. */
-  resolveExpiry({ kind, ms }: Expiry): number {
-    return Math.min(TIME_MS_MAX, ms + (kind === 'after' ? this.clock.timeMs() : this.clock.aheadMs))
+  resolveExpiry(key: ByteString, { kind, ms }: Expiry): number {
+    const clock = this.clockOf(key)
+    return Math.min(TIME_MS_MAX, ms + (kind === 'after' ? clock.timeMs() : clock.aheadMs))
+  }
+
+  /** Converts the expiry of the live key `from` to the clock of `to`, on which it must not have passed either. */
+  #convertExpiry(expiresAtMs: number | undefined, from: ByteString, to: ByteString): number | undefined {
+    const [source, target] = [this.clockOf(from), this.clockOf(to)]
+    if (expiresAtMs === undefined || source === target) return expiresAtMs
+    return Math.min(TIME_MS_MAX, Math.max(expiresAtMs - source.aheadMs + target.aheadMs, target.timeMs() + 1))
   }
 
   /**
@@ -269,7 +286,13 @@ export class Keyspace {
    */
   setString(key: ByteString, value: ByteString, expiresAtMs: number | undefined): void {
     this.checkString(key, value.length)
-    if (this.#isPast(expiresAtMs)) return void this.delete(key)
+    if (this.#isPast(key, expiresAtMs)) return void this.delete(key)
+    this.writeRecord(key, value, expiresAtMs)
+  }
+
+  /** Sets a key to a string, or removes its record, whether or not the old or the new expiry has passed. */
+  writeRecord(key: ByteString, value: ByteString | undefined, expiresAtMs: number | undefined): void {
+    if (value === undefined) return this.#replace(key, undefined)
     this.#replace(key, { type: 'string', revision: this.#revision, expiresAtMs, content: RecordContent.of(value) })
   }
 
@@ -302,7 +325,12 @@ export class Keyspace {
   /** Changes only the expiry of an existing key. If `expiresAtMs` has passed, the key is deleted. */
   setExpiry(key: ByteString, expiresAtMs: number | undefined): void {
     this.endCommand()
-    if (this.#isPast(expiresAtMs)) return void this.delete(key)
+    if (this.#isPast(key, expiresAtMs)) return void this.delete(key)
+    this.writeExpiry(key, expiresAtMs)
+  }
+
+  /** `setExpiry` that keeps the key's record even if `expiresAtMs` has passed. */
+  writeExpiry(key: ByteString, expiresAtMs: number | undefined): void {
     const entry = this.find(key)!
     if (entry.expiresAtMs === expiresAtMs) return
     entry.content.text(this.work) // replicas write the value again, so it must be readable
@@ -322,14 +350,16 @@ export class Keyspace {
       return void this.delete(from)
     }
     const content = RecordContent.of(entry.content.text(this.work))
-    this.#replace(to, { type: entry.type, revision: this.#revision, expiresAtMs: entry.expiresAtMs, content })
+    const expiresAtMs = this.#convertExpiry(entry.expiresAtMs, from, to)
+    this.#replace(to, { type: entry.type, revision: this.#revision, expiresAtMs, content })
     this.#open.delete(from)
     this.#keys.set(from, undefined)
   }
 
   /** Copies a key that exists, with its expiry, over another one. */
   copy(from: ByteString, to: ByteString): void {
-    const { type, content, expiresAtMs } = this.find(from)!
+    const { type, content, expiresAtMs: sourceMs } = this.find(from)!
+    const expiresAtMs = this.#convertExpiry(sourceMs, from, to)
     if (type === 'string') return this.setString(to, content.text(this.work), expiresAtMs)
     this.delete(to)
     this.openOrCreate(to, type).copyFrom(this.openOrCreate(from, type))
@@ -372,8 +402,8 @@ export class Keyspace {
     if (collection.isSilent) this.#hasRemoved = true
   }
 
-  #isPast(expiresAtMs: number | undefined): boolean {
-    return expiresAtMs !== undefined && expiresAtMs <= this.clock.timeMs()
+  #isPast(key: ByteString, expiresAtMs: number | undefined): boolean {
+    return expiresAtMs !== undefined && expiresAtMs <= this.clockOf(key).timeMs()
   }
 
   /** Gives a key another value. If the old value was a collection, even an expired one, its B+trees are removed. */

@@ -37,6 +37,8 @@ export interface Source {
   tombstone(kind: 'deletions' | 'expiries', key: ByteString): number
   /** Whether a key's hash tag, or the key itself if it has none, equals `tag`. */
   hasTag(key: ByteString, tag: ByteString): boolean
+  /** Only if the keys lie in several partitions: the clock of a key's partition. */
+  clockOf?(key: ByteString): ProgramClock | undefined
 }
 
 /** The records of one database's collections in one bucket. */
