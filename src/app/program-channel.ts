@@ -49,6 +49,8 @@ export class CallChannel {
   readonly #header: Int32Array
   readonly #body: Buffer
   readonly #port: MessagePort
+  /** The waiting call, once the node has read it. */
+  #request: unknown[] | undefined
 
   constructor(shared: SharedArrayBuffer, port: MessagePort) {
     this.#header = new Int32Array(shared, 0, 2)
@@ -71,10 +73,12 @@ export class CallChannel {
 
   /**
    * Responds to the waiting call, and blocks the node for up to `waitMs` until the next one arrives.
-   * @throws what `serve` throws
+   * @throws what `serve` throws. The call then keeps waiting
    */
   respond(serve: JobServer, waitMs: number): void {
-    this.#write((serve as (...request: unknown[]) => unknown)(...(this.#read() as unknown[])))
+    this.#request ??= this.#read() as unknown[]
+    this.#write((serve as (...request: unknown[]) => unknown)(...this.#request))
+    this.#request = undefined
     Atomics.store(this.#header, STATE, LISTENING)
     Atomics.notify(this.#header, STATE)
     Atomics.wait(this.#header, STATE, LISTENING, waitMs)

@@ -49,6 +49,8 @@ export class ProgramThread implements ProgramWorker {
   /** Ends the thread when the job is overdue, or when there has been none for a while. */
   #timer: NodeJS.Timeout | undefined
   #servedMs = 0
+  /** How often the job has been run on the event loop, after its thread had failed. */
+  #rerunCount = 0
 
   constructor(options: ProgramThreadOptions) {
     this.#options = options
@@ -60,6 +62,7 @@ export class ProgramThread implements ProgramWorker {
 
   start(job: ProgramJob): void {
     this.#job = job
+    this.#rerunCount = 0
     this.#outcome = undefined
     this.#setTimer(this.#options.msMax + GRACE_MS, () => this.#fail(timeExceeded(this.#options)))
     try {
@@ -76,12 +79,20 @@ export class ProgramThread implements ProgramWorker {
       this.#serveCalls(serve)
       return undefined
     }
+    const result = outcome instanceof LimitError ? this.#rerun(job, serve, outcome) : outcome
     this.#job = this.#outcome = undefined
-    if (!(outcome instanceof LimitError)) return outcome
-    // The thread has run out of time or memory, or has failed. Its job may have several pipelined commands, so they run
-    // again on the event loop: short ones succeed, and one that is too long for the event loop gets the thread's error.
+    return result
+  }
+
+  /**
+   * Runs a job on the event loop after its thread has failed, because it may have several pipelined commands: short ones
+   * succeed, and a long one gets the thread's error. Each call of `serve` that throws causes another run, so the limit
+   * falls, which bounds their total.
+   */
+  #rerun(job: ProgramJob, serve: JobServer, error: LimitError): JobResult {
+    const workMax = STEP_WORK_MAX / ++this.#rerunCount
     const checkLimits = (stepWork: number): void => {
-      if (stepWork > STEP_WORK_MAX) throw outcome
+      if (stepWork > workMax) throw error
     }
     return runJob(job, serve, { bucketOf, tagOf, scripts: this.#options.scripts, checkLimits })
   }
