@@ -22,6 +22,7 @@ const CORES = [
   'core/cluster-map',
   'core/kv',
   'core/redis',
+  'core/transactions',
   'core/disk-format'
 ]
 /** Modules of Node.js that only compute, without I/O. */
@@ -103,6 +104,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   base: { modules: [], files: ['protocols/types/index.ts'], packages: PURE_MODULES, pure: true },
   ...Object.fromEntries(CORES.map((name) => [name, core])),
+  'core/transactions': { ...core, modules: [...core.modules, 'core/placement', 'core/kv', 'core/redis'] },
   ports: core,
   node: { modules: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
   'disk/log': { modules: ['base', 'ports', 'core/disk-format'], packages: PURE_MODULES, pure: true },
@@ -297,6 +299,7 @@ export const NODE_MODULES: readonly string[] = [
   'scrub',
   'requests',
   'operations',
+  'transactions',
   'watches',
   'pubsub',
   'snapshots',

@@ -1,0 +1,286 @@
+import { assert, DecodeError, Prng, toRevision } from '../../base/index.js'
+import { changesBytes, encodeProgramOutput, resultSizeGuess } from '../../../protocols/kv/index.js'
+import type {
+  CoordinatedRequest,
+  Program,
+  ProgramOutput,
+  RecordFailure,
+  StoreResult,
+  Words
+} from '../../../protocols/kv/index.js'
+import {
+  createJobServer,
+  Keyspace,
+  ProgramCounters,
+  runProgram,
+  UnknownTimeError,
+  WorkLimitError,
+  WorkMeter
+} from '../redis/index.js'
+import type {
+  Changes,
+  Conditions,
+  Host,
+  JobResult,
+  JobServer,
+  Journal,
+  ProgramJob,
+  ProgramWorker
+} from '../redis/index.js'
+import type { FreeSpace } from '../../../protocols/replication/index.js'
+import { BatchState, UndeclaredKeyError, UnreadableRecordError } from './batch-state.js'
+import type { Footprint } from './footprint.js'
+import type { ParticipantSet } from './participant-set.js'
+import { MissingRecordError, type RecordCache } from './record-cache.js'
+import { runTransaction, type RunResult } from './run-transaction.js'
+
+/**
+ * A batch begins no further request once its effects and results have `bytes`, so that the largest step still fits into
+ * its log entry. A pass begins none after `passWork` units. After `passCount` passes or `work` units, or with
+ * `cachedBytes` of records, the batch ends with the requests that are done.
+ */
+const BATCH_MAX = {
+  bytes: 256 * 1024,
+  passWork: 30_000,
+  work: 300_000,
+  passCount: 32,
+  cachedBytes: 24 * 1024 * 1024
+} as const
+
+/** An upper bound on the bytes that a request, and each bucket that it changes, add to the commit record. */
+const OVERHEAD_BYTES = { request: 256, bucket: 32 } as const
+
+/** No node sees the writes of all partitions. So a listing is corrected only for its own program's writes. */
+const EMPTY_JOURNAL: Journal = { mark: () => 'batch', keysSince: () => [] }
+
+export interface BatchRequest {
+  readonly request: CoordinatedRequest
+  readonly footprint: Footprint
+  /** Seeds the request's random numbers, so that every pass needs the same records. */
+  readonly seed: number
+}
+
+/** What has become of a request. Only with `result` has it changed anything. */
+export type Outcome =
+  | { readonly kind: 'result'; readonly result: StoreResult }
+  | ({ readonly kind: 'failed' } & RecordFailure)
+  /** It has to run again with all buckets locked. */
+  | { readonly kind: 'undeclared' }
+  /** It has to run again, alone and in the worker thread. */
+  | { readonly kind: 'long' }
+
+const DISK_FULL: Outcome = {
+  kind: 'failed',
+  code: 'disk_full',
+  reason: 'that of a partition which the transaction needs'
+}
+const NO_TIME: Outcome = {
+  kind: 'failed',
+  code: 'misrouted',
+  reason: "a partition's master does not know the time yet"
+}
+const TOO_MANY_READS: Outcome = {
+  kind: 'failed',
+  code: 'overloaded',
+  reason: 'the transaction reads too much from several partitions; divide it, or give its keys a common {tag}'
+}
+
+export interface ExecutorOptions extends Pick<Conditions, 'hasWorker' | 'stepWorkMax'> {
+  readonly host: Host
+  /** That of the coordinator's partition, which stores the commit record. */
+  readonly freeSpace: FreeSpace
+}
+
+/**
+ * Executes the requests of one batch in order, and gives their effects to `ParticipantSet`. Commands are synchronous,
+ * so it works in passes, between which the caller fetches the cache's misses (`DESIGN.md`, "Execution").
+ */
+export class BatchExecutor {
+  /** The outcomes of the first requests. The others have not run. */
+  readonly outcomes: Outcome[] = []
+  readonly work = new WorkMeter()
+  readonly #requests: readonly BatchRequest[]
+  readonly #participants: ParticipantSet
+  readonly #cache: RecordCache
+  readonly #options: ExecutorOptions
+  readonly #state: BatchState
+  #bytes = 0
+  #passCount = 0
+  #serveJob: JobServer | undefined
+
+  /** @param requests `participants` must cover their footprints */
+  constructor(
+    requests: readonly BatchRequest[],
+    participants: ParticipantSet,
+    cache: RecordCache,
+    options: ExecutorOptions
+  ) {
+    this.#requests = requests
+    this.#participants = participants
+    this.#cache = cache
+    this.#options = options
+    this.#state = new BatchState(participants, cache)
+  }
+
+  /** The newest revision that the batch has used. */
+  get revision(): number {
+    return this.#state.revision
+  }
+
+  /**
+   * Runs the requests that have no outcome yet. Those from the first miss on only reveal further misses.
+   * @returns whether the batch is complete
+   */
+  runPass(): boolean {
+    const state = this.#state
+    const workMax = this.work.spent + BATCH_MAX.passWork
+    for (const request of this.#requests.slice(this.outcomes.length)) {
+      if (this.#bytes >= BATCH_MAX.bytes || this.work.spent >= workMax || this.#cache.hasManyMisses) break
+      const counts = new ProgramCounters()
+      let outcome: Outcome | undefined
+      try {
+        outcome = this.#run(request, counts)
+      } catch (error) {
+        if (state.isSpeculative) continue
+        outcome = toOutcome(error)
+        state.rollBack()
+      }
+      if (outcome === undefined) continue
+      this.outcomes.push(outcome)
+      this.#options.host.counts?.add(counts)
+    }
+    const { isSpeculative } = state
+    state.rollBack()
+    if (!isSpeculative) return true
+    const { passCount, work, cachedBytes } = BATCH_MAX
+    if (++this.#passCount < passCount && this.work.spent < work && this.#cache.sizeBytes < cachedBytes) return false
+    const mayUseWorker = this.#options.hasWorker === true && this.#requests[0]?.request.kind === 'program'
+    if (this.outcomes.length === 0) this.outcomes.push(mayUseWorker ? { kind: 'long' } : TOO_MANY_READS)
+    return true
+  }
+
+  /** @returns undefined if the run was speculative */
+  #run({ request, footprint, seed }: BatchRequest, counts: ProgramCounters): Outcome | undefined {
+    const [state, participants] = [this.#state, this.#participants]
+    const { bucket } = footprint
+    state.buckets = footprint.buckets
+    const keys = new Keyspace(state, participants.at(bucket).clock, this.work, true)
+    keys.beginProgram(state.revision, bucket)
+    const conditions = this.#conditionsOf(footprint)
+    const ran =
+      request.kind === 'transaction'
+        ? runTransaction(request.transaction, { state, participants, keys, bucket, freeSpace: conditions.freeSpace })
+        : runProgram(request.program, keys, this.#createHost(seed, counts), conditions)
+    if (ran === 'disk-full') return state.isSpeculative ? undefined : DISK_FULL
+    const changes = keys.takeChanges()
+    state.apply(changes, 'result' in ran ? ran.idempotency : undefined)
+    if (state.isSpeculative) return undefined
+    state.keep()
+    return this.#accept(changes, 'result' in ran ? ran : toRunResult(ran, changes))
+  }
+
+  #accept(changes: Changes, { result, idempotency }: RunResult): Outcome {
+    this.#participants.addChanges(changes)
+    if (idempotency !== undefined) this.#participants.addIdempotency(idempotency)
+    this.#bytes += changesBytes(changes) + resultSizeGuess(result) + (idempotency?.value.length ?? 0)
+    this.#bytes += OVERHEAD_BYTES.request + OVERHEAD_BYTES.bucket * changes.otherBuckets.length
+    return { kind: 'result', result }
+  }
+
+  #conditionsOf(footprint: Footprint): Conditions {
+    const { hasWorker, stepWorkMax, freeSpace } = this.#options
+    return { isLogged: true, freeSpace: this.#participants.freeSpaceFor(footprint, freeSpace), hasWorker, stepWorkMax }
+  }
+
+  #createHost(seed: number, counts: ProgramCounters): Host {
+    const { host } = this.#options
+    return {
+      random: new Prng(seed),
+      scripts: host.scripts,
+      counts,
+      journal: EMPTY_JOURNAL,
+      countReceivers: (message, index) => host.countReceivers?.(message, index) ?? 0,
+      onDefect: (error) => {
+        if (error instanceof UndeclaredKeyError || error instanceof UnreadableRecordError) throw error
+        // After a miss, only this step fails, so that the program's later steps reveal their misses too.
+        if (this.#state.isSpeculative && this.#state.assumesAbsent) return
+        if (host.onDefect === undefined) throw error
+        host.onDefect(error)
+      }
+    }
+  }
+
+  /**
+   * Starts or continues the batch's only request, a program, in the worker thread. That waits for each record, so
+   * nothing is speculative.
+   * @returns `done` if the batch is complete and the worker is free
+   */
+  pollJob(worker: ProgramWorker): 'running' | 'missing' | 'done' {
+    this.#serveJob ??= this.#startJob(worker)
+    let result: JobResult | undefined
+    try {
+      result = worker.poll(this.#serveJob)
+    } catch (error) {
+      if (error instanceof MissingRecordError) {
+        if (this.#cache.sizeBytes >= BATCH_MAX.cachedBytes) this.#cache.clear()
+        return 'missing'
+      }
+      worker.cancel()
+      this.outcomes.push(toOutcome(error))
+      return 'done'
+    }
+    if (result === undefined) return 'running'
+    const { output, changes, counts } = result
+    this.#options.host.counts?.add(counts)
+    this.#state.revision = changes.revision
+    if (typeof output === 'string') this.outcomes.push(output === 'disk-full' ? DISK_FULL : NO_TIME)
+    else this.outcomes.push(this.#accept(changes, toRunResult(output, changes)))
+    return 'done'
+  }
+
+  #startJob(worker: ProgramWorker): JobServer {
+    const [state, [only]] = [this.#state, this.#requests]
+    assert(only?.request.kind === 'program', 'only programs run in the worker')
+    state.buckets = only.footprint.buckets
+    state.assumesAbsent = false
+    const { counts } = this.#options.host
+    if (counts !== undefined) counts.longRuns++
+    worker.start(this.#buildJob(only.request.program, only))
+    const serve = createJobServer(state, this.#createHost(only.seed, new ProgramCounters()), () => false)
+    return (name, ...args) => {
+      if (name === 'keys') state.prefetch(args[0] as Words)
+      return serve(name, ...args)
+    }
+  }
+
+  #buildJob(program: Program, { footprint, seed }: BatchRequest): ProgramJob {
+    const { isComplete, generation, keyCount, revision } = this.#state
+    const scripts = program.scripts.map(({ sum, text }) => ({
+      sum,
+      text: text ?? this.#options.host.scripts?.textOf(sum)
+    }))
+    return {
+      program: { ...program, scripts },
+      source: { isComplete, generation, keyCount },
+      conditions: this.#conditionsOf(footprint),
+      revision,
+      time: this.#participants.at(footprint.bucket).time,
+      timeByBucket: this.#participants.timeByBucket,
+      seed
+    }
+  }
+}
+
+const toRunResult = (output: ProgramOutput, { revision }: Changes): RunResult => ({
+  result: { kind: 'program', revision: toRevision(revision), output: encodeProgramOutput(output), hasOffers: false }
+})
+
+/** @throws `error` itself, if it is a bug */
+function toOutcome(error: unknown): Outcome {
+  if (error instanceof UndeclaredKeyError) return { kind: 'undeclared' }
+  if (error instanceof WorkLimitError) return { kind: 'long' }
+  if (error instanceof UnknownTimeError) return NO_TIME
+  if (error instanceof UnreadableRecordError) return { kind: 'failed', ...error.failure }
+  if (error instanceof DecodeError) return { kind: 'failed', code: 'storage_failed', reason: error.message }
+  throw error
+}

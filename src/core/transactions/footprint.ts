@@ -1,0 +1,55 @@
+import { keyText, type Bucket } from '../../base/index.js'
+import { isReadOnly, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type { CoordinatedRequest, Program, RecordName, Transaction } from '../../../protocols/kv/index.js'
+import { recordKeyOf } from '../kv/index.js'
+import { bucketOf } from '../placement/index.js'
+import { bytesOf, hasWrites, keysOfCommand } from '../redis/index.js'
+
+/** What a request is known to access before it runs. */
+export interface Footprint {
+  /** The routing bucket. Its partition has the idempotency record, and the clock that `TIME` shows. */
+  readonly bucket: Bucket
+  /** The buckets to lock. The request may access no others, so nothing depends on what else is in its batch. */
+  readonly buckets: ReadonlySet<Bucket> | 'all'
+  readonly records: readonly RecordName[]
+}
+
+export const isReadRequest = (request: CoordinatedRequest): boolean =>
+  request.kind === 'program' ? !hasWrites(request.program.steps) : isReadOnly(request.transaction)
+
+const nameKey = (key: Uint8Array): RecordName => ({
+  type: 'key',
+  bucket: bucketOf(key),
+  name: keyText(key),
+  needsValue: false
+})
+
+/** @returns undefined for a request that no correct node sends: one outside database 0, or an empty one */
+export function footprintOf(request: CoordinatedRequest): Footprint | undefined {
+  return request.kind === 'program' ? programFootprint(request.program) : transactionFootprint(request.transaction)
+}
+
+function transactionFootprint(transaction: Transaction): Footprint | undefined {
+  const records = [...transaction.checks, ...transaction.operations].map(({ key }) => nameKey(key))
+  const bucket = records[0]?.bucket
+  if (transaction.database !== 0 || bucket === undefined) return undefined
+  const record = recordKeyOf(transaction)
+  if (record !== undefined) records.push({ type: 'idempotency', bucket, name: keyText(record), needsValue: true })
+  return { bucket, buckets: new Set(records.map((each) => each.bucket)), records }
+}
+
+function programFootprint({ database, bucket, steps }: Program): Footprint | undefined {
+  if (database !== 0 || steps.length === 0) return undefined
+  const keys = new Set(
+    steps.flatMap(({ checks, commands }) => [
+      ...checks.map(({ key }) => keyText(key)),
+      ...commands.flatMap(keysOfCommand)
+    ])
+  )
+  const records = [...keys]
+    .filter(({ length }) => length > 0 && length <= KEY_SIZE_BYTES_MAX)
+    .map((key) => nameKey(bytesOf(key)))
+  // A step with replies of its origin has called a command on the whole database, such as `DBSIZE`.
+  if (steps.some(({ originReplies }) => originReplies.length > 0)) return { bucket, buckets: 'all', records }
+  return { bucket, buckets: new Set([bucket, ...records.map((each) => each.bucket)]), records }
+}
