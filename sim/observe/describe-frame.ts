@@ -131,6 +131,12 @@ function describeWrite(write: LoggedWrite): string {
       return `on ${write.effects.keys.map(({ key }) => keyText(key)).join(', ')}`
     case 'time':
       return `of bucket ${write.bucket}`
+    case 'coordinate':
+      return write.request.kind
+    case 'result':
+      return write.result.kind
+    case 'two_phase':
+      return `${write.request.kind} for bucket ${write.bucket}`
   }
 }
 

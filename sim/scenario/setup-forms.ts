@@ -97,6 +97,7 @@ export const tuningFields: Fields<NodeTuning> = {
   scrubBytesPerSecond: required('scrub-rate', count(1, 2 ** 30)),
   commandMsMax: required('command-max', milliseconds(1, HOUR_MS)),
   inlineWorkMax: required('inline-work-max', count(1, 2 ** 30)),
+  lockedRevisionCount: required('locked-revisions', count(0, 2 ** 30)),
   renewedTimeoutMsMin: required('renewed-timeout-min', milliseconds(1, HOUR_MS)),
   historyMemoryBytesMax: required('history-memory-max', bytes),
   watchQueuesBytesMax: required('watch-queues-max', bytes),

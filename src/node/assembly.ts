@@ -67,6 +67,7 @@ import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { ReplicaVerifier } from './snapshots/replica-verifier.js'
 import { WatchService } from './watches/watch-service.js'
+import { TransactionService } from './transactions/transaction-service.js'
 
 /**
  * The callbacks through which the components of a node that are created first (replicas, cluster) call the components
@@ -139,6 +140,7 @@ export class NodeParts implements StoreContext {
   readonly listings: ListingScheduler
   readonly receivedRequests: PeerRequestHandler
   readonly store: StoreCallDispatcher
+  readonly transactions: TransactionService
   readonly snapshots: SnapshotReceiver
   readonly snapshotSender: SnapshotSender
   readonly transferProgress: ReplicaTransferProgress
@@ -252,6 +254,7 @@ export class NodeParts implements StoreContext {
     this.listings = new ListingScheduler(this.cluster)
     this.receivedRequests = new PeerRequestHandler(this, this.calls, this.gateway, this.scanCursors, held)
     this.store = new StoreCallDispatcher(this, () => this.pubsub.reportLoss())
+    this.transactions = new TransactionService(this)
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this, verified, this.scrubber)
     this.transferProgress = new ReplicaTransferProgress(this, this.snapshots, this.rebalancer)

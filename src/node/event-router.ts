@@ -13,7 +13,7 @@ import type { Hello } from './connections/link.js'
 import { findBootstrapBlocker } from './peers/bootstrap-blocker.js'
 import type { ChangeListener } from './replicas/state-machine/change-listener.js'
 import type { AppliedPosition } from './replicas/state-machine/machine.js'
-import type { PendingRead, ReadMoment } from './replicas/proposals/pending-request.js'
+import type { PendingRead, PendingWrite, ReadMoment } from './replicas/proposals/pending-request.js'
 import { repairMetadataRecord } from './scrub/repair-metadata.js'
 
 /**
@@ -72,6 +72,17 @@ export class EventRouter implements PartListener {
     const queue = this.#parts.replicas.queue(partition)
     assert(queue !== undefined, 'a replica that serves has a queue')
     this.#parts.queries.respond(queue, work, query, moment)
+  }
+
+  serveTwoPhase(partition: PartitionId, work: PendingWrite): void {
+    const queue = this.#parts.replicas.queue(partition)
+    assert(queue !== undefined, 'a replica that gets requests has a queue')
+    this.#parts.transactions.serve(queue, work)
+  }
+
+  get busyPartitions(): readonly PartitionId[] {
+    const { replicas, transactions } = this.#parts
+    return [...replicas.queues.longPrograms.busyPartitions, ...transactions.busyPartitions]
   }
 
   logTime(bucket: Bucket, deadlineMs: number, done: (error: string | undefined) => void): void {

@@ -248,6 +248,11 @@ const FIXED_TUNING = {
    */
   inlineWorkMax: 300_000,
   /**
+   * How many revisions a partition may use while some of its buckets are locked. With more, its other writes continue
+   * for longer, but each batch of transactions across partitions skips that many: at 1,000 a second, 2^53 lasts 35 years.
+   */
+  lockedRevisionCount: 8192,
+  /**
    * A request's timeout of at least this many ms restarts if the request has waited for a long program. That covers the
    * defaults of all front ends. A client that sets a shorter timeout prefers an error to waiting.
    */

@@ -14,5 +14,6 @@ export const noQueueServices: QueueServices & { readonly changes: undefined } = 
   nowMs: 0,
   revokedEpoch: 0,
   logTime: unexpected,
-  serveQuery: unexpected
+  serveQuery: unexpected,
+  serveTwoPhase: unexpected
 }

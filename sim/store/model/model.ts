@@ -287,6 +287,7 @@ export class StoreModel {
    */
   #write(partition: PartitionModel, peer: string, write: LoggedWrite, aheadMs: number): boolean {
     if (write.op === 'time' || write.op === 'program' || write.op === 'effects') return false
+    if (write.op === 'coordinate' || write.op === 'result' || write.op === 'two_phase') return false
     if (write.op === 'block') return this.#block(partition, peer, write.block, aheadMs)
     if (write.op === 'clear') {
       if (partition.holds(write.buckets.first)) this.#clear(partition, peer, write)

@@ -8,6 +8,8 @@ import type { Hello } from '../connections/link.js'
  * they may not import. `EventRouter` implements them.
  */
 export interface NodeEvents {
+  /** The partitions of this node's masters whose requests wait for a long program. */
+  readonly busyPartitions: readonly PartitionId[]
   /**
    * Sends a message to another member, in one frame with the other messages from this turn.
    * @param isUrgent whether it is a heartbeat that should bypass the entries still in flight

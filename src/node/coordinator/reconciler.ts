@@ -496,6 +496,12 @@ export class PlacementReconciler {
     const command = nextSliceCommand({ self, partition, slice, map })
     if (command?.kind === 'split' && !this.#isSplitDue(partition, map, nowMs)) return false
     if (command !== undefined && (isPlaced || command.kind !== 'seal')) {
+      const locks = this.#node.replicas.queue(partition)?.locks
+      if (locks?.lock !== undefined) {
+        locks.reserveForSliceChange(nowMs)
+        if (command.kind === 'split') this.#splitAtMs.set(partition, nowMs)
+        return false
+      }
       const proposal = replica.propose('slice', encodeSliceCommand(command))
       if (proposal.kind === 'accepted') this.#proposed.set(partition, proposal)
     } else if (!isPlaced && slice.sealed === undefined) {

@@ -14,10 +14,11 @@ import type { Program, ProgramStep, SizeLimits, StoreResult } from '../../../pro
 import { validateDatabase } from '../../ports/index.js'
 import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../ports/index.js'
 import type { CommandResponse } from '../requests/client-request.js'
-import { failure, checkMapKnown, openUntaggedGate, shortenTimeout } from './bucket-requests.js'
+import { checkMapKnown, failure, hasTwoPhaseCommit, openUntaggedGate, shortenTimeout } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from './transact.js'
+import { COORDINATOR_BUCKET } from '../../core/kv/index.js'
 
 /**
  * A partition keeps the replies to this node's Redis commands, in case the commands are retried. Once it keeps this
@@ -33,6 +34,9 @@ const OUTPUT_OVERHEAD_BYTES = 32
  * (`ownProgram`).
  */
 export const OWN_TIMEOUT_MS = 5000
+
+/** How a program runs: at any replica, through its partition's log, or at the transaction coordinator. */
+type Route = 'read' | 'write' | 'coordinate'
 
 interface KeptOutput {
   readonly sequence: number
@@ -84,6 +88,40 @@ export class ProgramDispatcher {
     const error = validateDatabase(request.database) ?? checkMapKnown(node.cluster)
     if (error !== undefined) return callback(failure(error))
     if (request.database !== 0) return this.#dispatch(request, request.steps, options, callback, ticket)
+    if (!hasTwoPhaseCommit(node)) return this.#runInPartition(request, options, callback, ticket)
+    if (request.hasUntaggedKeys === true && !node.untagged.isSinglePartition)
+      return this.#coordinate(request, options, callback, ticket)
+    const beganMs = node.turn.nowMs
+    // A step stops at a key of another partition if a script has not declared it, or if a split has intervened.
+    const onResponse = (response: ProgramResponse): void => {
+      if (response.kind === 'failed' || response.stop?.kind !== 'key') return callback(response)
+      if (request.steps[response.replies.length]!.tag === undefined) callback(response)
+      else if (response.replies.length > 0) callback({ ...response, stop: { kind: 'full' } })
+      else this.#coordinate(request, shortenTimeout(options, node.turn.nowMs - beganMs), callback, ticket)
+    }
+    this.#runInPartition(request, options, onResponse, ticket)
+  }
+
+  #coordinate(
+    request: ProgramRequest,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void,
+    ticket: number | undefined
+  ): void {
+    const program = buildProgram(request, request.steps.map(allowAnyKey), ticket)
+    const excess = validateSize(program, sizeLimitsOf(this.#node.cluster.clusterVersion))
+    if (excess === undefined) this.#sendWithoutScripts(program, 'coordinate', options, callback)
+    else callback(failure(excess))
+  }
+
+  /** Runs a program of database 0 in the partition of its first step. */
+  #runInPartition(
+    request: ProgramRequest,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void,
+    ticket: number | undefined
+  ): void {
+    const node = this.#node
     if (node.untagged.isOpen) return this.#dispatch(request, request.steps.map(allowAnyKey), options, callback, ticket)
     if (!node.untagged.isSinglePartition) return this.#dispatchWithTags(request, options, callback, ticket)
     const openAndRun = (): void =>
@@ -133,17 +171,7 @@ export class ProgramDispatcher {
     callback: (response: ProgramResponse) => void,
     ticket: number | undefined
   ): void {
-    const { database, protocol, scripts = [], permissions, replyBytesMax } = request
-    const full: Program = {
-      bucket: stepBucket(database, steps[0]),
-      database,
-      protocol,
-      steps,
-      scripts,
-      permissions,
-      replyBytesMax,
-      ticket
-    }
+    const full = buildProgram(request, steps, ticket)
     const isWrite = hasWrites(steps)
     const isProbed = isWrite && request.isOrdered !== true && onlyPolls(steps)
     if (isWrite && !isProbed && this.#node.cluster.clusterVersion >= CLUSTER_VERSION_BATCHES && isBatchable(full))
@@ -151,12 +179,13 @@ export class ProgramDispatcher {
     const excess = validateSize(full, sizeLimitsOf(this.#node.cluster.clusterVersion))
     if (excess !== undefined) return callback(failure(excess))
     if (isProbed) return this.#probe(request, full, options, callback)
-    if (isWrite || request.isOrdered !== true) return this.#sendWithoutScripts(full, isWrite, options, callback)
+    if (isWrite || request.isOrdered !== true)
+      return this.#sendWithoutScripts(full, isWrite ? 'write' : 'read', options, callback)
     // A read with `isOrdered` goes through the Raft log, so that it runs after the blocked commands that earlier writes
     // have woken. If its reply is too long for the log, it is run again as a plain read, outside the log.
-    this.#sendWithoutScripts({ ...full, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
+    this.#sendWithoutScripts({ ...full, replyBytesMax: LOGGED_READ_BYTES_MAX }, 'write', options, (first) => {
       if (first.kind === 'ran' && first.stop?.kind === 'full' && first.replies.length === 0)
-        this.#sendWithoutScripts(full, false, options, callback)
+        this.#sendWithoutScripts(full, 'read', options, callback)
       else callback(first)
     })
   }
@@ -173,7 +202,7 @@ export class ProgramDispatcher {
   ): void {
     const { turn } = this.#node
     const beganMs = turn.nowMs
-    this.#sendWithoutScripts(program, false, { ...options, consistency: 'linearizable' }, (response) => {
+    this.#sendWithoutScripts(program, 'read', { ...options, consistency: 'linearizable' }, (response) => {
       if (response.kind === 'failed' || response.stop?.kind !== 'full') return callback(response)
       const remaining = shortenTimeout(options, turn.nowMs - beganMs)
       this.#dispatch({ ...request, isOrdered: true }, program.steps, remaining, callback, program.ticket)
@@ -186,28 +215,23 @@ export class ProgramDispatcher {
    */
   #sendWithoutScripts(
     full: Program,
-    isLogged: boolean,
+    route: Route,
     options: StoreOptions,
     callback: (response: ProgramResponse) => void
   ): void {
     const { scripts } = full
     const short =
       scripts.length === 0 ? full : { ...full, scripts: scripts.map(({ sum }) => ({ sum, text: undefined })) }
-    this.#send(short, isLogged, options, (first) => {
-      if (first.kind === 'ran' && first.stop?.kind === 'scripts') this.#send(full, isLogged, options, callback)
+    this.#send(short, route, options, (first) => {
+      if (first.kind === 'ran' && first.stop?.kind === 'scripts') this.#send(full, route, options, callback)
       else callback(first)
     })
   }
 
-  #send(
-    program: Program,
-    isLogged: boolean,
-    options: StoreOptions,
-    callback: (response: ProgramResponse) => void
-  ): void {
+  #send(program: Program, route: Route, options: StoreOptions, callback: (response: ProgramResponse) => void): void {
     const { gateway, turn } = this.#node
-    const { bucket } = program
-    if (!isLogged) {
+    const bucket = route === 'coordinate' ? COORDINATOR_BUCKET : program.bucket
+    if (route === 'read') {
       gateway.query(
         bucket,
         { kind: 'program', program },
@@ -218,7 +242,11 @@ export class ProgramDispatcher {
       return
     }
     const decode = this.#createDecoder(bucket)
-    gateway.command(bucket, { op: 'program', program }, options, (done) => callback(decode(done)), turn.nowMs)
+    const write =
+      route === 'write'
+        ? ({ op: 'program', program } as const)
+        : ({ op: 'coordinate', request: { kind: 'program', program } } as const)
+    gateway.command(bucket, write, options, (done) => callback(decode(done)), turn.nowMs)
   }
 
   /**
@@ -262,6 +290,23 @@ export class ProgramDispatcher {
     const received = kept.outputs.map(({ sequence }) => sequence).filter((each) => each >= gateway.floor)
     const program = { ...ownProgram(bucket, 0), received }
     gateway.command(bucket, { op: 'program', program }, { timeoutMs: OWN_TIMEOUT_MS }, () => {}, turn.nowMs)
+  }
+}
+
+function buildProgram(
+  { database, protocol, scripts = [], permissions, replyBytesMax }: ProgramRequest,
+  steps: readonly ProgramStep[],
+  ticket: number | undefined
+): Program {
+  return {
+    bucket: stepBucket(database, steps[0]),
+    database,
+    protocol,
+    steps,
+    scripts,
+    permissions,
+    replyBytesMax,
+    ticket
   }
 }
 

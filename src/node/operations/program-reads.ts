@@ -10,7 +10,7 @@ import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Program, ProgramOutput, SizeLimits, WaitQuery } from '../../../protocols/kv/index.js'
 import { isApart } from '../replicas/proposals/blocked-command-table.js'
 import type { PreparedProgram } from '../replicas/proposals/long-program-runner.js'
-import { failed, LONG_READ } from '../replicas/proposals/pending-request.js'
+import { failed } from '../replicas/proposals/pending-request.js'
 import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-request.js'
 import { openAppliedKeyspace, ProgramStateReader } from '../replicas/proposals/program-state-reader.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
@@ -20,6 +20,8 @@ import type { RequestQueue } from '../replicas/proposals/request-queue.js'
  * for their processor time: this many bytes per unit of `WorkMeter`, which is about 1 µs.
  */
 const BYTES_PER_WORK = 128
+
+const LONG_READ = 'a long command runs only at the master'
 
 /**
  * Runs a read-only program (a list of Redis commands) on the replica's state, and responds to the pending request

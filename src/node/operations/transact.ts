@@ -1,6 +1,6 @@
 import { toRevision } from '../../base/index.js'
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
-import { spansBuckets, transactionBucket } from '../../core/kv/index.js'
+import { COORDINATOR_BUCKET, spansBuckets, transactionBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { CLUSTER_VERSION_ATOMIC_PARTITIONS, isReadOnly } from '../../../protocols/kv/index.js'
 import type { OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
@@ -9,7 +9,7 @@ import type { Failed, KvResponse, StoreOptions, TransactionResponse } from '../.
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
 import type { StoreContext } from './bucket-requests.js'
-import { checkMapKnown, failure, openUntaggedGate } from './bucket-requests.js'
+import { checkMapKnown, failure, hasTwoPhaseCommit, openUntaggedGate, shortenTimeout } from './bucket-requests.js'
 
 /**
  * The retry delay to tell a client if a partition has no space left to record its idempotency key. Space is freed
@@ -71,6 +71,7 @@ export function transact(
     return send(node, transaction, bucket, options, callback)
   if (isDivisible) return callback(failure(keysApart(transaction)))
   openUntaggedGate(node, options, callback, (isOpen, remaining) => {
+    if (!isOpen && hasTwoPhaseCommit(node)) return coordinate(node, transaction, remaining, callback)
     // Even with several partitions, send a transaction that has an idempotency key: it may be the retry of one that
     // committed before the cluster split. Only the partition of `bucket` can tell.
     const mayBeRetry =
@@ -91,16 +92,19 @@ function send(
     gateway,
     turn: { nowMs }
   } = node
-  const options: RequestOptions =
-    given.onTrace === undefined ? given : { ...given, tracer: new RequestTracer(node, given.onTrace) }
+  const options = withTracer(node, given)
+  const onResult = (result: StoreResult, ageMsMax: number): void => {
+    // A split has separated the keys. The session has recorded that, so no duplicate of this attempt can be applied.
+    if (isKeysApart(result) && given.isDivisible !== true && hasTwoPhaseCommit(node))
+      coordinate(node, transaction, shortenTimeout(given, node.turn.nowMs - nowMs), callback)
+    else callback(toResponse(transaction, result, ageMsMax))
+  }
   if (isReadOnly(transaction)) {
     gateway.query(
       bucket,
       { kind: 'transaction', transaction },
       options,
-      (found) => {
-        callback(found.kind === 'failed' ? found : toResponse(transaction, found.result.result, found.ageMsMax))
-      },
+      (found) => (found.kind === 'failed' ? callback(found) : onResult(found.result.result, found.ageMsMax)),
       nowMs
     )
   } else {
@@ -108,16 +112,35 @@ function send(
       bucket,
       { op: 'transaction', transaction },
       options,
-      (done) => {
-        callback(done.kind === 'failed' ? done : toResponse(transaction, done.result, 0))
-      },
+      (done) => (done.kind === 'failed' ? callback(done) : onResult(done.result, 0)),
       nowMs
     )
   }
 }
 
+/** Sends a transaction whose keys lie in several partitions to the transaction coordinator. */
+function coordinate(
+  node: StoreContext,
+  transaction: Transaction,
+  options: StoreOptions,
+  callback: (response: TransactionResponse) => void
+): void {
+  node.gateway.command(
+    COORDINATOR_BUCKET,
+    { op: 'coordinate', request: { kind: 'transaction', transaction } },
+    withTracer(node, options),
+    (done) => callback(done.kind === 'failed' ? done : toResponse(transaction, done.result, 0)),
+    node.turn.nowMs
+  )
+}
+
+const withTracer = (node: StoreContext, options: StoreOptions): RequestOptions =>
+  options.onTrace === undefined ? options : { ...options, tracer: new RequestTracer(node, options.onTrace) }
+
+const isKeysApart = (result: StoreResult): boolean => result.kind === 'rejected' && result.reason === 'keys_apart'
+
 function toResponse(transaction: Transaction, result: StoreResult, ageMsMax: number): TransactionResponse {
-  if (result.kind === 'rejected' && result.reason === 'keys_apart') return failure(keysApart(transaction))
+  if (isKeysApart(result)) return failure(keysApart(transaction))
   switch (result.kind) {
     case 'committed':
       return { kind: 'committed', revision: result.revision, results: result.results, ageMsMax }

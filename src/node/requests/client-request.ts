@@ -15,6 +15,7 @@ import type { RequestChannel } from '../connections/outbox.js'
 import { clientNumberOf } from '../replicas/proposals/idempotency-reserve.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/proposals/pending-request.js'
 import { hasIdempotencyKey } from '../replicas/state-machine/write-needs.js'
+import { isReadRequest } from '../../core/transactions/index.js'
 
 /**
  * How long a request waits for this node to find the partition's master, in ms. After that, it is forwarded through
@@ -23,7 +24,7 @@ import { hasIdempotencyKey } from '../replicas/state-machine/write-needs.js'
 const DETOUR_AFTER_MS = 1000
 
 export type CommandResponse = { readonly kind: 'command'; readonly result: StoreResult } | Failed
-export type QueryResponse<Kind extends Query['kind'] = Query['kind']> =
+export type QueryResponse<Kind extends QueryResult['kind'] = QueryResult['kind']> =
   | { readonly kind: 'query'; readonly result: QueryResult & { readonly kind: Kind }; readonly ageMsMax: number }
   | Failed
 export type GatewayResponse = KvResponse | CommandResponse | QueryResponse | ProgramResponse
@@ -94,8 +95,8 @@ export class ClientRequest implements PendingRead, PendingWrite {
   readonly query: Query | undefined
   isTimeLogged = false
   readonly consistency: Consistency
-  /** Whether a slave has rejected this read because it is so expensive that it needs the master's worker thread. */
-  isLongRead = false
+  /** Whether a slave has redirected this read to the master, as it does for locked keys and long programs. */
+  needsMaster = false
   /** The time at which the request times out. Only `BusyPartitionTracker` postpones it. */
   deadlineMs: number
   readonly timeoutMs: number
@@ -203,6 +204,12 @@ export class ClientRequest implements PendingRead, PendingWrite {
     return this.#gateway.floor
   }
 
+  /** Whether the request may change data. The transaction coordinator gets reads in the form of writes. */
+  get isWrite(): boolean {
+    const { write } = this
+    return write !== undefined && (write.op !== 'coordinate' || !isReadRequest(write.request))
+  }
+
   get isBatched(): boolean {
     return this.batch > 0
   }
@@ -285,11 +292,12 @@ export function matchesRequest(response: RequestResult, { write, query }: Client
     case 'failed':
       return true
     case 'query':
-      return response.result.kind === query?.kind
+      return response.result.kind === (write?.op === 'two_phase' ? 'two-phase' : query?.kind)
     case 'result': {
       const { kind } = response.result
       return (
         write !== undefined &&
+        write.op !== 'two_phase' &&
         (kind === 'expired' || (kind === 'set' || kind === 'delete') === (write.op === 'set' || write.op === 'delete'))
       )
     }

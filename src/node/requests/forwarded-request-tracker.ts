@@ -79,7 +79,10 @@ const COPY_AFTER_REQUESTS = 64
 const fetchesValues = ({ write, isWait }: ClientRequest): boolean =>
   write === undefined
     ? !isWait
-    : write.op === 'program' || (write.op === 'transaction' && write.transaction.operations.some(returnsValue))
+    : write.op === 'program' ||
+      write.op === 'coordinate' ||
+      write.op === 'two_phase' ||
+      (write.op === 'transaction' && write.transaction.operations.some(returnsValue))
 
 /** Tells which nodes have a partition's replicas. `ReplicaDirectory` implements this interface. */
 export interface ReplicaLocations {
@@ -138,6 +141,7 @@ export class ForwardedRequestTracker {
    * writes (blocks) may wait long at their master, so they may use only half of `BYTES_MAX`.
    */
   admits({ bytes, write }: ClientRequest, peer: PeerId): boolean {
+    if (write?.op === 'two_phase') return true // the values in flight may be waiting for its lock
     if (write?.op === 'block') return (this.#bytes.get(peer) ?? 0) < BYTES_MAX / 2
     return bytes <= SMALL_VALUE_BYTES_MAX || (this.#bytes.get(peer) ?? 0) < BYTES_MAX
   }

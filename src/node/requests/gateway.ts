@@ -33,7 +33,7 @@ import type { ReplicaLocations } from './forwarded-request-tracker.js'
 import { RequestBatchPolicy } from './request-batch-policy.js'
 import { OpenRequestRingBuffer } from './open-request-ring-buffer.js'
 import { UnroutedRequestQueue } from './unrouted-request-queue.js'
-import { LONG_READ, NO_KEY } from '../replicas/proposals/pending-request.js'
+import { NO_KEY } from '../replicas/proposals/pending-request.js'
 import type { RequestResult } from '../replicas/proposals/pending-request.js'
 
 /** How long a rejected request waits before it is routed again, in ms, if the rejection named no other node to try. */
@@ -240,11 +240,11 @@ export class Gateway implements RequestOwner {
    * Submits a write other than a plain set or delete to the Raft log of the partition that has `bucket`. May be called
    * at any point in an iteration of the main loop.
    */
-  command(
+  command<Write extends Exclude<LoggedWrite, WriteOperation>>(
     bucket: Bucket,
-    write: Exclude<LoggedWrite, WriteOperation>,
+    write: Write,
     options: RequestOptions,
-    callback: (response: CommandResponse) => void,
+    callback: (response: Write['op'] extends 'two_phase' ? QueryResponse<'two-phase'> : CommandResponse) => void,
     nowMs: number
   ): void {
     this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency: 'linearizable' }, options, callback, nowMs)
@@ -368,7 +368,9 @@ export class Gateway implements RequestOwner {
     const respond = callback as (response: GatewayResponse) => void
     const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
-    const rejection = this.#checkAdmission(partition, requester)
+    // Two-phase commit passes the limits, because the requests that fill them may be waiting for its locks.
+    const rejection =
+      write?.op === 'two_phase' && !this.#closed ? undefined : this.#checkAdmission(partition, requester)
     if (rejection !== undefined) {
       this.#failed++
       respond({ kind: 'failed', detail: rejection })
@@ -467,7 +469,7 @@ export class Gateway implements RequestOwner {
     const detail = request.requester?.invalidation?.()
     request.epoch = this.#node.cluster.epoch
     if (detail === undefined) return false
-    const mayHaveWritten = request.write !== undefined && (request.batchedIn ?? request).uncertain
+    const mayHaveWritten = request.isWrite && (request.batchedIn ?? request).uncertain
     this.#finish(request, {
       kind: 'failed',
       detail: mayHaveWritten
@@ -497,14 +499,14 @@ export class Gateway implements RequestOwner {
     ) {
       if (this.#detours.size > 0 && queue.replica.master !== undefined) this.#detours.delete(request.partition)
       if (request.write === undefined) {
-        if (request.consistency === 'local' && !request.isLongRead) {
+        if (request.consistency === 'local' && !request.needsMaster) {
           request.stage = 'local'
           queue.readLocal(request, nowMs)
           return true
         }
         if (queue.replica.master === undefined) return this.#tryDetour(request, nowMs)
         const needsMaster =
-          ((request.isWait || request.isLongRead) && !queue.replica.isMaster) || queue.sendsReadsToMaster(nowMs)
+          ((request.isWait || request.needsMaster) && !queue.replica.isMaster) || queue.sendsReadsToMaster(nowMs)
         const elsewhere = needsMaster ? this.#node.cluster.peerOf(queue.replica.master) : undefined
         if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
         request.stage = 'local'
@@ -684,15 +686,14 @@ export class Gateway implements RequestOwner {
   onSettled(request: ClientRequest, result: RequestResult): void {
     if (request.stage === 'done') return
     if (result.kind === 'failed') this.#onRejected(request, result)
-    else if (request.write !== undefined || !this.#dropIfInvalidated(request))
-      this.#finish(request, toResponse(result, request))
+    else if (request.isWrite || !this.#dropIfInvalidated(request)) this.#finish(request, toResponse(result, request))
   }
 
   #onRejected(request: ClientRequest, result: RequestResult & { kind: 'failed' }): void {
     const { code, reason, master } = result
     const isWrite = request.write !== undefined
     const mayRespond = !request.uncertain
-    if (reason === LONG_READ) request.isLongRead = true
+    if (code === 'not_master' && master !== undefined) request.needsMaster = true
     if (result.forgottenMs !== undefined && request.beganMs !== undefined)
       return this.#onSessionForgotten(request, result.forgottenMs, reason)
     switch (code) {
@@ -816,7 +817,7 @@ export class Gateway implements RequestOwner {
 
   #abort(request: ClientRequest, cause: string): void {
     const { partition, lastReason: reason, stage, uncertain } = request.batchedIn ?? request
-    if (request.write === undefined) {
+    if (!request.isWrite) {
       const detail: KvErrorDetail =
         request.stage === 'idle' ? this.#withoutQuorum(partition, reason) : { code: 'read_timeout', reason: cause }
       this.#finish(request, { kind: 'failed', detail })

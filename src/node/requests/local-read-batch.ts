@@ -90,6 +90,7 @@ class PartitionRead implements PendingRead {
     for (const at of this.places) {
       const bucket = buckets[at]!
       if (reads.readBytes >= bytesMax || !machine.owns(bucket)) break
+      if (database === 0 && machine.isLocked(bucket)) break
       const stored = machine.read(bucket, keys[at]!, database)
       reads.readBytes += stored?.value.length ?? 0
       if (stored?.typeTag !== undefined || queue.mayHaveExpired(stored?.expiresAtMs)) break

@@ -86,7 +86,7 @@ export class PeerRequestHandler {
    * both streams, and arrives after any such response.
    */
   inquiry(from: PeerId, ids: readonly number[]): void {
-    const { busyPartitions } = this.#node.replicas.queues.longPrograms
+    const { busyPartitions } = this.#node.events
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids), busyPartitions } as const
     this.#node.outbox.kv(from, reply, 'kv')
     if (reply.ids.length > 0) this.#node.outbox.kv(from, reply, 'values')
@@ -105,7 +105,10 @@ export class PeerRequestHandler {
         response: request.isTraced === true ? this.#withTrace(request, result, nowMs) : toResponse(id, result)
       })
     }
-    if (this.waiting > this.requestsMax) {
+    const isTwoPhase = request.op === 'write' && request.command.write.op === 'two_phase'
+    if (isTwoPhase && !this.#node.cluster.isMember(from))
+      return settle(failed('misrouted', 'only members take part in two-phase commit'))
+    if (this.waiting > this.requestsMax && !isTwoPhase) {
       settle(failed('overloaded', `${this.waiting} forwarded requests are waiting`))
       return
     }

@@ -1,4 +1,4 @@
-import { toBucket } from '../../base/index.js'
+import { toBucket, writeBucketLock, writePendingCommit, Writer } from '../../base/index.js'
 import type { Bucket, BucketRange, Hasher } from '../../base/index.js'
 import { isValueRecord } from '../../core/kv/index.js'
 import type { KeyRange } from '../../ports/index.js'
@@ -251,7 +251,7 @@ const sizeOf = (records: readonly BucketRecord[]): number =>
 function createBucketResults({ counts, revision }: KvMachine, { first, last }: BucketRange): BucketScanResult[] {
   const readings = Array.from({ length: last - first + 1 }, (_, at): BucketScanResult => {
     const bucket = toBucket(first + at)
-    const facts = at === 0 ? `${revision} ${counts.timeMs} ${counts.forgottenMs}` : ''
+    const facts = at === 0 ? `${revision} ${counts.timeMs} ${counts.forgottenMs}${describeTwoPhase(counts)}` : ''
     return { bucket, keyCount: counts.keyCountIn(bucket), facts, fault: 'none', reason: '', vote: NO_VOTE }
   })
   const add = (bucket: Bucket, facts: string): void => {
@@ -263,4 +263,12 @@ function createBucketResults({ counts, revision }: KvMachine, { first, last }: B
   for (const { bucket, expiryBytes, idempotencyBytes } of counts.entries.buckets)
     add(bucket, `;${expiryBytes} ${idempotencyBytes}`)
   return readings
+}
+
+/** The lock and the pending commits as text. Empty without any, as in older releases. */
+function describeTwoPhase({ lock, pendingCommits }: KvMachine['counts']): string {
+  const writer = new Writer()
+  if (lock !== undefined) writeBucketLock(writer, lock)
+  for (const each of pendingCommits) writePendingCommit(writer, each)
+  return writer.finish().toString('hex')
 }

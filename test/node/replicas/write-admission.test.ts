@@ -39,6 +39,7 @@ function decision(operation: object, troubles: readonly Trouble[]): string {
         if (has('unreadable')) throw new DecodeError('planted')
       }
     },
+    locks: {},
     clock: { stamp: () => (has('no time') ? undefined : {}) }
   } as unknown as ProposingQueue
   const limits = {
@@ -47,7 +48,8 @@ function decision(operation: object, troubles: readonly Trouble[]): string {
   }
   const admission = new WriteAdmission(queue, limits, { has: () => has('proposed before') })
   const found = admission.decide({ operation, epoch: 1, sequence: 1 } as PendingWrite, admission.beginEntry(), 0)
-  if (found.kind === 'admit' || found.kind === 'forgotten' || found.kind === 'unreadable') return found.kind
+  if (found.kind === 'admit' || found.kind === 'locked' || found.kind === 'forgotten' || found.kind === 'unreadable')
+    return found.kind
   if (found.kind === 'repeat') return `repeat: ${found.result?.kind}`
   return `${found.kind === 'wait' ? 'wait' : found.code}: ${found.reason}`
 }

@@ -10,6 +10,7 @@ import { UnreadableRecord } from '../../replicas/state-machine/stored-values.js'
 import { DeadRecordFinder } from './dead-record-finder.js'
 import type { WatchedKeysRpc } from './watched-keys.js'
 import type { Round } from './watched-expiry-finder.js'
+import { isRemovalLocked } from '../../../core/kv/index.js'
 
 /** How often a master checks for expired keys, in ms. */
 const CHECK_EVERY_MS = 1000
@@ -62,6 +63,10 @@ interface Job {
    * measurement. It is taken when the job becomes active, and renewed whenever the backlog has not grown.
    */
   progress: Progress
+  /** `KvState.skippedRemovalCount` when the job began. After a skipped removal, its read cursors are too far. */
+  readonly skippedRemovalCount: number
+  /** Whether the job has removals that wait for the partition's lock. */
+  isLocked: boolean
 }
 
 interface Progress {
@@ -161,6 +166,7 @@ export class ExpiryReaper {
       const { timeMs, clock } = queue
       const isDue =
         job.isReading ||
+        job.isLocked ||
         job.dead.dueBuckets(timeMs).length > 0 ||
         (clock.isSlow && timeMs >= machine.counts.timeMs + SLOW_UNLOGGED_MS_MAX)
       if (!isDue && machine.counts.clearedCount === 0) continue
@@ -200,7 +206,7 @@ export class ExpiryReaper {
     let freeCount = backgroundThrottle.freeKeyCount(nowMs)
     for (const job of [...this.#active]) {
       if (readingCount >= ROUNDS_MAX) return
-      if (isInFlight(job) || job.queue.replica.holdsWrites(nowMs)) continue
+      if (isInFlight(job) || job.isLocked || job.queue.replica.holdsWrites(nowMs)) continue
       const isOverdue = nowMs >= job.progress.atMs + BACKLOG_MS_MAX
       // A partition whose backlog of expired keys is growing ignores the pauses of `backgroundThrottle`, so that
       // deletion keeps up with clients that write expiring keys.
@@ -268,7 +274,20 @@ export class ExpiryReaper {
   }
 
   #propose(job: Job, removals: readonly Removal[], nowMs: number): void {
-    const { replica, machine, clock } = job.queue
+    const {
+      replica,
+      machine,
+      clock,
+      locks: { lock }
+    } = job.queue
+    if (lock !== undefined && removals.some((removal, at) => isRemovalLocked(lock, removal, machine.revision + at))) {
+      job.isLocked = true
+      return job.queue.awaitUnlock(undefined, () => {
+        job.isLocked = false
+        if (isCurrent(job)) this.#propose(job, removals, this.#node.turn.nowMs)
+        else this.#end(job)
+      })
+    }
     const stamp = machine.counts.expiryBytes > 0 ? clock.stamp(machine.counts.timeMs, nowMs) : undefined
     if (stamp === undefined && removals.length === 0) return
     replica.tick(nowMs) // an idle replica's clock is out of date
@@ -317,11 +336,12 @@ function newJob(queue: RequestQueue, nowMs: number): Job {
     },
     machine
   } = queue
-  const idle = { isReading: false, lastIndex: 0, countMax: 0 }
+  const idle = { isReading: false, isLocked: false, lastIndex: 0, countMax: 0 }
   return {
     queue,
     term,
     sliceVersion: machine.sliceVersion,
+    skippedRemovalCount: machine.state.skippedRemovalCount,
     dead: new DeadRecordFinder(machine),
     prompt: new Set(),
     progress: progressOf(queue, nowMs),
@@ -343,8 +363,11 @@ const hasGrown = ({
 const mayRemove = ({ replica, machine, hasLongProgram }: RequestQueue): boolean =>
   replica.isMaster && replica.serves && machine.sealed === undefined && !hasLongProgram
 
-const isCurrent = ({ queue, term, sliceVersion }: Job): boolean =>
-  mayRemove(queue) && queue.replica.group.term === term && queue.machine.sliceVersion === sliceVersion
+const isCurrent = ({ queue, term, sliceVersion, skippedRemovalCount }: Job): boolean =>
+  mayRemove(queue) &&
+  queue.replica.group.term === term &&
+  queue.machine.sliceVersion === sliceVersion &&
+  queue.machine.state.skippedRemovalCount === skippedRemovalCount
 
 const isInFlight = ({ isReading, lastIndex, queue }: Job): boolean =>
   isReading || queue.replica.group.appliedIndex < lastIndex

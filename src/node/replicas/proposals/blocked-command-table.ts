@@ -1,4 +1,4 @@
-import { BUCKET_COUNT, keyText, generationOfId } from '../../../base/index.js'
+import { BUCKET_COUNT, generationOfId, keyText, toBucket } from '../../../base/index.js'
 import type { Bucket, PeerId } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { countUnread } from '../../../core/redis/index.js'
@@ -46,12 +46,30 @@ export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isR
 const RESEND_QUERY = failed('misrouted', 'this node has not followed an offer in time')
 
 /**
- * Identifies a set of keys: a bucket number, or `WHOLE_DATABASE`. While an element of one of these keys is reserved for
- * a blocked command, such as `BLPOP`, other Redis commands on the whole set wait.
+ * Identifies a set of keys: a bucket of database 0, `WHOLE_DATABASE`, or a bucket of `OTHER_DATABASES`. While an element
+ * of one of these keys is reserved for a blocked command, such as `BLPOP`, other Redis commands on the whole set wait.
  */
 export type WaitScope = number
 /** The `WaitScope` of database 0 in a partition that has all buckets. */
 const WHOLE_DATABASE: WaitScope = BUCKET_COUNT
+
+/** Added to a bucket for the `WaitScope` of its databases above 0, which are never locked. */
+const OTHER_DATABASES = 2 * BUCKET_COUNT
+
+export type ScopeSet = Pick<ReadonlySet<WaitScope>, 'has'>
+
+export const bucketOfScope = (scope: WaitScope): Bucket => toBucket(scope % BUCKET_COUNT)
+
+export function waitScopeOf({ counts }: KvMachine, bucket: Bucket, database: number): WaitScope {
+  if (database > 0) return OTHER_DATABASES + bucket
+  return counts.hasAllBuckets ? WHOLE_DATABASE : bucket
+}
+
+/** Whether a transaction across partitions has locked any key of a scope. */
+export function isScopeLocked(machine: KvMachine, scope: WaitScope): boolean {
+  if (machine.counts.lock === undefined || scope >= OTHER_DATABASES) return false
+  return scope === WHOLE_DATABASE || machine.isLocked(bucketOfScope(scope))
+}
 
 /**
  * Whether a blocked command waits for keys of several buckets in a cluster with several partitions. Only a cluster with
@@ -218,11 +236,7 @@ export class BlockedCommandTable {
   }
 
   scopeOf(work: PendingWrite): WaitScope {
-    return this.#scopeOf(work.bucket, databaseOf(work))
-  }
-
-  #scopeOf(bucket: Bucket, database: number): WaitScope {
-    return database === 0 && this.#machine.counts.hasAllBuckets ? WHOLE_DATABASE : bucket
+    return waitScopeOf(this.#machine, work.bucket, databaseOf(work))
   }
 
   get count(): number {
@@ -242,7 +256,7 @@ export class BlockedCommandTable {
 
   add(work: PendingRead, query: WaitQuery): void {
     const { deadlineMs } = work
-    const scope = this.#scopeOf(work.bucket, query.database)
+    const scope = waitScopeOf(this.#machine, work.bucket, query.database)
     const endMs = Math.ceil((deadlineMs - query.endsBeforeMs) / END_STEP_MS) * END_STEP_MS
     this.#enter({ work, scope, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, queues: [] })
   }
@@ -336,7 +350,7 @@ export class BlockedCommandTable {
    * Whether a scope outside `held` has work for its blocked commands: an open offer for `takeClaims` or, if `mayOffer`
    * is set, a key that `offer` has to check for new elements.
    */
-  isDue(held: ReadonlySet<WaitScope>, mayOffer: boolean): boolean {
+  isDue(held: ScopeSet, mayOffer: boolean): boolean {
     for (const { scope } of this.#offers.values()) if (!held.has(scope)) return true
     if (mayOffer) for (const { scope } of this.#due) if (!held.has(scope)) return true
     return false
@@ -346,7 +360,7 @@ export class BlockedCommandTable {
    * Closes the offers of elements to blocked commands, except in the `held` scopes.
    * @returns the programs that have arrived to take those elements, in the order of the offers
    */
-  takeClaims(held: ReadonlySet<WaitScope>): PendingWrite[] {
+  takeClaims(held: ScopeSet): PendingWrite[] {
     const claims: PendingWrite[] = []
     for (const [name, { scope, claim }] of this.#offers) {
       if (held.has(scope)) continue
@@ -368,7 +382,8 @@ export class BlockedCommandTable {
   delays(work: PendingWrite): boolean {
     if (this.#offers.size === 0) return false
     const offers = [...this.#offers.values()].filter(({ scope }) => scope === this.scopeOf(work))
-    if (offers.length === 0) return false
+    // A claim may wait long for a lock, and a delayed write holds up those of all other buckets.
+    if (offers.length === 0 || this.#machine.counts.lock !== undefined) return false
     const names = writtenNames(work)
     const awaited =
       this.#delayed.get(work) ?? offers.findLast(({ queue }) => queue !== undefined && names.includes(queue.name))

@@ -1,5 +1,5 @@
 import { createJobServer, STEP_WORK_MAX } from '../../../core/redis/index.js'
-import type { Host, JobResult, JobServer, Limit, ProgramJob, ProgramWorker } from '../../../core/redis/index.js'
+import type { JobResult, JobServer, ProgramJob, ProgramWorker } from '../../../core/redis/index.js'
 import type { PartitionId } from '../../../base/index.js'
 import { CLUSTER_VERSION_LONG_PROGRAMS } from '../../../../protocols/kv/index.js'
 import type { ByteString, Program } from '../../../../protocols/kv/index.js'
@@ -53,6 +53,7 @@ export class LongProgramRunner {
   /** The program of each partition that has one, oldest first. */
   readonly #programs = new Map<ProposingQueue, LongProgram>()
   #run: Run | undefined
+  #isAcquired = false
 
   constructor(worker: ProgramWorker | undefined, services: QueueServices, inlineWorkMax: number) {
     this.#worker = worker
@@ -81,7 +82,22 @@ export class LongProgramRunner {
 
   /** Whether `poll` would start a program. */
   get wantsTurn(): boolean {
-    return this.#programs.size > 0 && this.#run === undefined && [...this.#programs.keys()].some(isDrained)
+    return this.#programs.size > 0 && this.#isWorkerFree && [...this.#programs.keys()].some(isDrained)
+  }
+
+  get #isWorkerFree(): boolean {
+    return this.#run === undefined && !this.#isAcquired
+  }
+
+  /** Gives the worker to the transaction coordinator until `releaseWorker`. Undefined while a partition needs it. */
+  acquireWorker(): ProgramWorker | undefined {
+    if (this.#programs.size > 0) return undefined
+    this.#isAcquired = true
+    return this.#worker
+  }
+
+  releaseWorker(): void {
+    this.#isAcquired = false
   }
 
   has(queue: ProposingQueue): boolean {
@@ -103,7 +119,7 @@ export class LongProgramRunner {
     this.#run?.queue.replica.tick(this.#services.nowMs) // an idle replica's clock is out of date
     if (this.#run !== undefined) this.#continue(this.#run)
     for (const [queue, program] of this.#programs) {
-      if (this.#run !== undefined) return
+      if (!this.#isWorkerFree) return
       if (!queue.replica.isMaster || !queue.machine.owns(program.work.bucket))
         this.reject(queue, failed('misrouted', 'the partition has changed during a long command'))
       else if (isDrained(queue)) this.#start(queue, program)
@@ -143,7 +159,7 @@ export class LongProgramRunner {
     if (result === undefined) return
     this.#run = undefined
     this.#programs.delete(queue)
-    addCounts(this.#services.programHost, result)
+    this.#services.programHost.counts?.add(result.counts)
     prepared.finish(result)
   }
 
@@ -158,11 +174,4 @@ export class LongProgramRunner {
     this.#run = undefined
     this.#worker!.cancel()
   }
-}
-
-function addCounts({ counts }: Host, { counts: added }: JobResult): void {
-  if (counts === undefined) return
-  counts.commands += added.commands
-  counts.scripts += added.scripts
-  for (const [limit, count] of Object.entries(added.limitsExceeded)) counts.limitsExceeded[limit as Limit] += count
 }

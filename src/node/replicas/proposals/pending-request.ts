@@ -70,7 +70,7 @@ export interface PendingWrite {
 
 /** A replica whose state is new enough for a linearizable read. `RequestQueue` implements this interface. */
 export interface ReadableReplica {
-  readonly machine: Pick<KvMachine, 'owns' | 'read'>
+  readonly machine: Pick<KvMachine, 'owns' | 'isLocked' | 'read'>
   mayHaveExpired(expiresAtMs: number | undefined): boolean
   countRead(bytes: number): void
 }
@@ -116,9 +116,6 @@ export function notMaster(master: MemberId | undefined): RequestResult {
 /** The reason that is given for a request whose key does not belong to the partition that got the request. */
 export const MOVED = 'the key has moved to another partition, or is about to move'
 
-/** The reason with which a slave rejects a read-only program that has to run in the master's worker thread. */
-export const LONG_READ = 'a long command runs only at the master'
-
 /**
  * Handles a request whose key cannot be read from the disk. If only one record is unreadable, the request waits until
  * that record is repaired. After any other disk failure the request fails, and the replica needs a resync.
@@ -126,7 +123,7 @@ export const LONG_READ = 'a long command runs only at the master'
  * @throws `error` itself, unless it comes from the disk or from a damaged record
  */
 export function awaitRepair(
-  work: PendingWrite | PendingRead,
+  work: Pick<PendingWrite | PendingRead, 'settle'>,
   error: unknown,
   replica: Replica,
   again: () => void
@@ -149,6 +146,7 @@ export function awaitRepair(
 function readableRecordKey(record: Uint8Array): string {
   const parsed = parseRecordKey(record)
   if (parsed.kind === 'tree') return 'a part of a collection that this request names'
+  if (parsed.kind === 'commit') return 'the effects of a transaction across partitions'
   return parsed.kind === 'value' ? readableKey(parsed.key) : "this request's idempotency key"
 }
 
@@ -177,4 +175,6 @@ export interface QueueServices {
   logTime(bucket: Bucket, deadlineMs: number, done: (error: string | undefined) => void): void
   /** Serves a read that has a `query`, such as a scan, instead of a single key. See `QueryExecutor.respond`. */
   serveQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
+  /** Serves a write with the operation `coordinate` or `two_phase`. See `TransactionService.serve`. */
+  serveTwoPhase(partition: PartitionId, work: PendingWrite): void
 }

@@ -128,6 +128,11 @@ export class ProgramBatch {
     this.#moment = writeClock(this.time)
   }
 
+  /** The partition's newest revision after the programs so far. */
+  get revision(): number {
+    return this.#revision
+  }
+
   get isFull(): boolean {
     return this.#executed.length >= BATCH_MAX.count || this.#bytes >= BATCH_MAX.bytes
   }

@@ -1,8 +1,8 @@
-import { DecodeError, toBucket, toLongLivedBytes } from '../../../base/index.js'
+import { DecodeError, toLongLivedBytes } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { UnknownTimeError } from '../../../core/redis/index.js'
 import type { JobResult } from '../../../core/redis/index.js'
-import { encodeCommandEntry, programBytes, typeOfTag, VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import { encodeCommandEntry, writeValueBytes, typeOfTag, VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { Program, WaitQuery } from '../../../../protocols/kv/index.js'
 import { DiskError } from '../../../ports/index.js'
 import type { FreeSpace } from '../../../ports/index.js'
@@ -12,7 +12,15 @@ import type { ProposalTracker } from './proposal-tracker.js'
 import { failed, MOVED, notMaster } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
 import type { ProgramThrottle } from './program-throttle.js'
-import { isApart, READY, BlockedCommandTable } from './blocked-command-table.js'
+import {
+  BlockedCommandTable,
+  bucketOfScope,
+  isApart,
+  isScopeLocked,
+  READY,
+  waitScopeOf,
+  type ScopeSet
+} from './blocked-command-table.js'
 import type { WaitScope } from './blocked-command-table.js'
 import { isMissingInput, ProgramBatch } from './program-batch.js'
 import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from './write-admission.js'
@@ -140,13 +148,60 @@ export class ProgramQueue {
     if (this.count === 0) return 0
     const { nowMs } = this.#limits.services
     if (nowMs < this.#limits.programThrottle.pausedUntilMs) return 0
-    if (this.#waiters.count === 0) return this.#programs.length + this.#longReads.length
-    const held = this.#waiters.heldScopes
-    const count =
-      held.size === 0
-        ? this.#programs.length
-        : this.#programs.filter((work) => !held.has(this.#waiters.scopeOf(work))).length
-    return count + this.#longReads.length + Number(this.#waiters.isDue(held, nowMs >= this.#mastership.gathersUntilMs))
+    const held = this.#heldScopes
+    const wakeCount = Number(
+      this.#waiters.count > 0 && this.#waiters.isDue(held, nowMs >= this.#mastership.gathersUntilMs)
+    )
+    if (held === NO_SCOPES) return this.#programs.length + this.#longReads.length + wakeCount
+    const { revision } = this.#queue.machine
+    const due = this.#programs.filter(
+      (work) => !held.has(this.#waiters.scopeOf(work)) && !this.#mayExceedLimit(work, revision)
+    )
+    return due.length + Number(this.#findLongRead() >= 0) + wakeCount
+  }
+
+  /** The scopes whose programs have to wait: for a blocked command's claim, or for the partition's lock. */
+  get #heldScopes(): ScopeSet {
+    const { machine } = this.#queue
+    const offered = this.#waiters.count === 0 ? NO_SCOPES : this.#waiters.heldScopes
+    if (machine.counts.lock === undefined) return offered.size === 0 ? NO_SCOPES : offered
+    return { has: (scope) => offered.has(scope) || isScopeLocked(machine, scope) }
+  }
+
+  /** Whether a program that runs after `revision` might exceed the revision limit of the partition's lock. */
+  #mayExceedLimit(work: PendingWrite, revision: number): boolean {
+    const { lock } = this.#queue.machine.counts
+    return lock !== undefined && revision + (programOf(work).callLengths?.length ?? 1) > lock.revisionLimit
+  }
+
+  /** The index of the first long read whose keys are not locked, or -1. */
+  #findLongRead(): number {
+    const { machine } = this.#queue
+    return this.#longReads.findIndex(
+      ({ program: { bucket, database } }) => !isScopeLocked(machine, waitScopeOf(machine, bucket, database))
+    )
+  }
+
+  /** Notes that a commit changes a key of database 0, so that its blocked commands are checked after the release. */
+  onKeyChanged(key: Uint8Array): void {
+    this.#waiters.changed(0, key)
+  }
+
+  /**
+   * Applies the checks of a program to a request that the transaction coordinator is about to run. Its earlier commit
+   * records must be applied.
+   * @param wasAdmitted whether an earlier batch has admitted it, and so counted it against the rate of large writes
+   * @returns false if the request has got its response
+   */
+  admitCoordinated(work: PendingWrite, wasAdmitted: boolean, nowMs: number): boolean {
+    const admission =
+      this.#proposer.admission.precheck(work) ??
+      (this.#queue.replica.group.needsFullLog
+        ? LOG_FULL
+        : this.#checkAdmission(work, true, wasAdmitted ? 0 : writeValueBytes(work.operation), nowMs))
+    if (admission.kind === 'admit' || admission.kind === 'wait') return true
+    this.#proposer.keepOut(work, admission)
+    return false
   }
 
   add(work: PendingWrite): void {
@@ -221,7 +276,7 @@ export class ProgramQueue {
     this.#mastership = { term, sliceVersion: machine.sliceVersion, hasAllBuckets, gathersUntilMs: nowMs + GATHER_MS }
     this.#leastSizeBytes = Infinity
     this.#waiters.reject(
-      (scope) => reroutesAll || !(hasAllBuckets || machine.owns(toBucket(scope))),
+      (scope) => reroutesAll || !(hasAllBuckets || machine.owns(bucketOfScope(scope))),
       failed('misrouted', MOVED)
     )
   }
@@ -267,8 +322,9 @@ export class ProgramQueue {
    * at a master that has applied its whole log (`isDrained`).
    */
   run(nowMs: number): void {
-    if (this.#longReads.length === 0 || !this.#isLongReadNext) this.#runBatch(nowMs)
-    const read = this.hasLongProgram ? undefined : this.#longReads.shift()
+    const at = this.#findLongRead()
+    if (at < 0 || !this.#isLongReadNext) this.#runBatch(nowMs)
+    const read = at < 0 || this.hasLongProgram ? undefined : this.#longReads.splice(at, 1)[0]
     this.#isLongReadNext = read === undefined
     if (read !== undefined) this.#limits.longPrograms.add(this.#queue, read)
   }
@@ -276,7 +332,7 @@ export class ProgramQueue {
   #beginBatch(nowMs: number): ProgramBatch {
     const { machine, clock } = this.#queue
     const stamp = clock.stamp(machine.counts.timeMs, nowMs)
-    return new ProgramBatch(machine, this.#limits, stamp, this.#freeSpace(), this.#waiters)
+    return new ProgramBatch(machine, this.#limits, stamp, this.freeSpace(), this.#waiters)
   }
 
   #runBatch(nowMs: number): void {
@@ -284,7 +340,7 @@ export class ProgramQueue {
     if (this.#waiters.count > 0) this.checkMastership(nowMs)
     const waiters = this.#waiters
     const batch = this.#beginBatch(nowMs)
-    const held = waiters.count === 0 ? NO_SCOPES : waiters.heldScopes
+    const held = this.#heldScopes
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
     const claimed = new Set<WaitScope>()
     // The scopes with a chain of blocked commands: a woken command has moved its element to a key on which other
@@ -302,6 +358,7 @@ export class ProgramQueue {
         batch.isFull ||
         batch.work.spent >= programThrottle.left ||
         held.has(scope) ||
+        this.#mayExceedLimit(work, batch.revision) ||
         batch.collidesWith(work)
       if (mustWait) this.#programs.push(work)
       else if (this.#runOne(batch, work, nowMs) && hasTicket) chained.add(scope)
@@ -377,7 +434,7 @@ export class ProgramQueue {
    * The level of free disk space under which the next batch of Redis commands runs. It decides whether commands that
    * add data are allowed.
    */
-  #freeSpace(): FreeSpace {
+  freeSpace(): FreeSpace {
     const { replica, machine } = this.#queue
     if (replica.group.hasReserve) {
       this.#leastSizeBytes = Infinity
@@ -403,7 +460,8 @@ export class ProgramQueue {
     const program = programOf(work)
     let wakes = false
     let admission =
-      this.#proposer.admission.precheck(work) ?? (result ? ADMIT : this.#checkAdmission(work, program, nowMs))
+      this.#proposer.admission.precheck(work) ??
+      (result ? ADMIT : this.#checkAdmission(work, program.steps.length > 0, writeValueBytes(work.operation), nowMs))
     try {
       if (admission.kind === 'admit') {
         const { group } = this.#queue.replica
@@ -428,19 +486,24 @@ export class ProgramQueue {
     return wakes
   }
 
-  #checkAdmission({ peer, generation, floor }: PendingWrite, program: Program, nowMs: number): Admission {
+  #checkAdmission(
+    { peer, generation, floor }: PendingWrite,
+    hasOutput: boolean,
+    bytes: number,
+    nowMs: number
+  ): Admission {
     const { state } = this.#queue.machine
     if (!state.acceptsCommandsFrom(peer)) return { kind: 'repeat', result: { kind: 'expired' } }
     const session = state.session(peer)
     if (
-      program.steps.length > 0 &&
+      hasOutput &&
       session?.generation === generation &&
       session.outcomes.keepsMoreOutputThan(KEPT_OUTPUT_BYTES_MAX, floor)
     )
       return reject('misrouted', 'the partition keeps too many replies that this node has not confirmed')
     // Cap the size that a program counts against the rate limit for large writes. On a small node, a few large programs
     // cause a memory shortage by themselves. Counted in full, they would block each other until they time out.
-    const chargedBytes = Math.min(programBytes(program), VALUE_SIZE_BYTES_MAX)
+    const chargedBytes = Math.min(bytes, VALUE_SIZE_BYTES_MAX)
     return this.#limits.largeWrites.admits(chargedBytes, nowMs) ? ADMIT : SHORT_OF_MEMORY
   }
 }

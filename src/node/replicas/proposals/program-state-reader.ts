@@ -57,6 +57,11 @@ export class ProgramStateReader implements Source {
     return recordOf(this.#machine.peekRecord(bucket, record, text))
   }
 
+  /** Reads an internal record by its key within a bucket. */
+  record(bucket: Bucket, record: Uint8Array): SourceRecord | undefined {
+    return recordOf(this.#machine.peekRecord(bucket, record))
+  }
+
   treesOf(bucket: Bucket): TreeSource {
     const { treeBytes, garbageCount } = this.#machine.counts.treesOf(bucket, this.database)
     return { treeBytes, garbageCount, treeRecord: (id) => this.#readTreeRecord(bucket, id) }

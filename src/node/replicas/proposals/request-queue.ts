@@ -14,6 +14,10 @@ import type { PendingRead, PendingWrite, QueueServices, ReadMoment, RequestResul
 import type { ProgramThrottle } from './program-throttle.js'
 import type { BackgroundThrottle } from './background-throttle.js'
 import { WriteProposer } from './write-proposer.js'
+import { isReadLocked } from '../../../core/kv/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
+import { LOCKED, LockWaitQueue } from './lock-wait-queue.js'
+import type { ProgramQueue } from './program-queue.js'
 
 const NO_STATE = 'this replica is being installed or has stopped'
 
@@ -91,6 +95,7 @@ export interface RequestQueueOwner {
 export class RequestQueue implements ReplicaListener {
   readonly machine: KvMachine
   readonly clock: PartitionClock
+  readonly locks: LockWaitQueue = new LockWaitQueue(this)
   readonly #expiryBarrier: ExpiryReadBarrier
   #replica: Replica | undefined
   readonly #owner: RequestQueueOwner
@@ -139,6 +144,7 @@ export class RequestQueue implements ReplicaListener {
       this.#writes.waitingCount > 0 ||
       this.hasPrograms ||
       this.hasBlocks ||
+      this.locks.count > 0 ||
       this.readsWaiting > 0 ||
       this.#pendingReads.length > 0
     )
@@ -153,6 +159,7 @@ export class RequestQueue implements ReplicaListener {
       this.#writes.waitingCount +
       this.#writes.heldCount +
       this.#writes.programs.count +
+      this.locks.count +
       this.readsWaiting +
       this.#writes.proposedCount +
       this.#pendingReads.length
@@ -167,6 +174,17 @@ export class RequestQueue implements ReplicaListener {
   /** Whether a program runs in the worker thread, or is about to. Any new log entry would make it start again. */
   get hasLongProgram(): boolean {
     return this.#writes.programs.hasLongProgram
+  }
+
+  /** What transactions across partitions share with this partition's own programs. */
+  get programs(): Pick<ProgramQueue, 'admitCoordinated' | 'freeSpace' | 'onKeyChanged'> {
+    return this.#writes.programs
+  }
+
+  /** Calls `resume` once the partition's lock is released, unless `work` times out first. */
+  awaitUnlock(work: PendingRead | PendingWrite | undefined, resume: () => void): void {
+    this.locks.add(work, resume)
+    this.#owner.busy(this)
   }
 
   get longPrograms(): Pick<LongProgramRunner, 'isAvailable' | 'inlineWorkMax'> {
@@ -235,6 +253,9 @@ export class RequestQueue implements ReplicaListener {
 
   /** Queues a write. If this replica is not the master, the write is rejected at the end of the turn. */
   write(work: PendingWrite): void {
+    const { op } = work.operation
+    if (op === 'coordinate' || op === 'two_phase')
+      return this.#owner.services.serveTwoPhase(this.machine.partition, work)
     this.#writes.add(work)
     if (work.isBatched === true) this.#owner.commitDelay.addBatched(work.peer)
     this.#owner.busy(this)
@@ -386,13 +407,16 @@ export class RequestQueue implements ReplicaListener {
       if (pending.reads.length === 0) this.#takeReads(pending.id)
     }
     this.#writes.expireWaiting(nowMs)
+    this.locks.expire(nowMs)
   }
 
   readReady(id: number): void {
-    for (const work of this.#takeReads(id)) {
-      if (this.#owner.readBudgetBytes > 0) this.#serve(work, LINEARIZABLE)
-      else this.#postpone(work, this.replica.group.appliedIndex)
-    }
+    for (const work of this.#takeReads(id)) this.#serveOrPostpone(work)
+  }
+
+  #serveOrPostpone(work: PendingRead): void {
+    if (this.#owner.readBudgetBytes > 0) this.#serve(work, LINEARIZABLE)
+    else this.#postpone(work, this.replica.group.appliedIndex)
   }
 
   readRejected(id: number, reason = 'the mastership changed before the read was confirmed'): void {
@@ -524,6 +548,7 @@ export class RequestQueue implements ReplicaListener {
       work.settle(failed('misrouted', MOVED))
       return
     }
+    if (!moment.isLocal && this.#waitsForLock(work)) return
     try {
       if (work.readKeys !== undefined) work.readKeys(this)
       else if (work.query === undefined) this.#get(work, moment)
@@ -531,6 +556,20 @@ export class RequestQueue implements ReplicaListener {
     } catch (error) {
       this.#onReadError(work, moment, error)
     }
+  }
+
+  /**
+   * Delays a linearizable read of locked keys, which a committed transaction may have changed. A slave rejects the read
+   * instead, because it learns of the release late, and perhaps together with the next lock.
+   * @returns whether the read must not be served now
+   */
+  #waitsForLock(work: PendingRead): boolean {
+    const { counts } = this.machine
+    if (counts.lock === undefined || work.readKeys !== undefined) return false // `readKeys` checks each key
+    if (!isReadLocked(counts.lock, work.query, work.bucket, counts.hasAllBuckets, bucketOf)) return false
+    if (this.replica.isMaster) this.awaitUnlock(work, () => this.#serveOrPostpone(work))
+    else work.settle(failed('not_master', LOCKED, this.replica.master))
+    return true
   }
 
   #onReadError(work: PendingRead, moment: ReadMoment, error: unknown): void {

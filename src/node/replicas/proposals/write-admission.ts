@@ -1,6 +1,6 @@
 import type { Bucket } from '../../../base/index.js'
 import { DecodeError } from '../../../base/index.js'
-import { IDEMPOTENCY_BYTES_MAX, limitFactorOf, locateKey, valueBytesOf } from '../../../core/kv/index.js'
+import { IDEMPOTENCY_BYTES_MAX, isWriteLocked, limitFactorOf, locateKey, valueBytesOf } from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import {
   blockKeyCount,
@@ -23,6 +23,7 @@ import type { PendingWrite, QueueServices } from './pending-request.js'
 import type { Replica } from '../replica/replica.js'
 import { UnreadableRecord } from '../state-machine/stored-values.js'
 import { hasIdempotencyKey, needsFreeSpace, needsTime, repeatableOf } from '../state-machine/write-needs.js'
+import type { LockWaitQueue } from './lock-wait-queue.js'
 
 /**
  * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values.
@@ -35,7 +36,7 @@ const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
  * records take fewer bytes than this. Otherwise clients could not free space: the client library sends such a key with
  * every delete, even one that finds nothing to delete.
  */
-const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
+export const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
 /**
  * Each key of a bulk write (block) counts as at least this many bytes of its log entry. So the limit on an entry's size
  * also limits the work of applying it.
@@ -47,6 +48,8 @@ export type Admission =
   | { readonly kind: 'admit' }
   /** The write has to wait, and is considered again for a later log entry. */
   | { readonly kind: 'wait'; readonly reason: string }
+  /** The write has to wait for the partition's lock, while others may pass it. */
+  | { readonly kind: 'locked' }
   /** The replica cannot read something that the write needs. */
   | { readonly kind: 'unreadable'; readonly error: Error }
   /** The write is rejected, and has changed nothing. */
@@ -71,6 +74,7 @@ export const NO_TIME = reject(
   "the master does not know the time yet: it has heard too few members' clocks"
 )
 export const SHORT_OF_MEMORY = reject('overloaded', 'the master is short of memory, and takes only a few large values')
+const WAIT_FOR_LOCK: Admission = { kind: 'locked' }
 const WAIT_FOR_READS: Admission = { kind: 'wait', reason: 'unapplied transactions touch many large values' }
 const WAIT_FOR_MERGE: Admission = { kind: 'wait', reason: 'an unapplied merge may add the buckets of its keys' }
 const WAIT_FOR_SLAVES: Admission = { kind: 'wait', reason: 'the log keeps entries for a slave that catches up' }
@@ -120,6 +124,7 @@ export interface ProposingQueue {
   readonly replica: Replica
   readonly machine: KvMachine
   readonly clock: PartitionClock
+  readonly locks: Pick<LockWaitQueue, 'lock'>
 }
 
 /** The write limits that all partitions of the node share. */
@@ -205,6 +210,8 @@ export class WriteAdmission {
 
     const prior = this.precheck(work)
     if (prior !== undefined) return prior
+    const { lock } = this.#queue.locks
+    if (lock !== undefined && isWriteLocked(lock, write, work.bucket, machine.revision, bucketOf)) return WAIT_FOR_LOCK
     if (write.op === 'transaction' && this.#mayGainKeysOf(write.transaction)) return WAIT_FOR_MERGE
     if (!entry.hasFreeSpace && (needsFreeSpace(write) || this.#needsSpaceForKey(work)))
       return this.#findDuplicate(work) ?? NO_FREE_SPACE

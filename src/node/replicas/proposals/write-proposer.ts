@@ -31,7 +31,10 @@ const OPEN_BLOCK_BYTES_MAX = 1024 * 1024
  */
 const BYTES_PER_KEY = 64
 
-type WritingQueue = ProposingQueue & { write(work: PendingWrite): void }
+type WritingQueue = ProposingQueue & {
+  write(work: PendingWrite): void
+  awaitUnlock(work: PendingWrite, resume: () => void): void
+}
 
 const FORGOTTEN = 'the partition has forgotten the writes of that time'
 
@@ -236,6 +239,7 @@ export class WriteProposer implements ProgramProposer {
    */
   keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void {
     if (admission.kind === 'reject') work.settle(failed(admission.code, admission.reason))
+    else if (admission.kind === 'locked') this.#queue.awaitUnlock(work, () => this.#writes.push(work))
     else if (admission.kind === 'unreadable')
       awaitRepair(work, admission.error, this.#queue.replica, () => {
         this.#queue.write(work)

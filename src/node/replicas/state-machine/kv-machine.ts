@@ -1,4 +1,13 @@
-import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../../base/index.js'
+import {
+  assert,
+  DecodeError,
+  emptySlice,
+  hasBucket,
+  toBucket,
+  toLogIndex,
+  toRevision,
+  unreachable
+} from '../../../base/index.js'
 import type {
   Bucket,
   BucketRange,
@@ -304,6 +313,12 @@ export class KvMachine implements Machine {
     return this.#state.owns(bucket)
   }
 
+  /** Whether a transaction across partitions has locked database 0 in this bucket. */
+  isLocked(bucket: Bucket): boolean {
+    const { lock } = this.counts
+    return lock !== undefined && hasBucket(lock.buckets, bucket)
+  }
+
   /**
    * The newest applied value of a key. Undefined if the key is absent, or has expired as of the latest time recorded in
    * the Raft log.
@@ -533,6 +548,7 @@ export class KvMachine implements Machine {
    */
   #reslice(command: SliceCommand, { index, term }: AppliedPosition): boolean {
     const state = this.#state
+    if (state.counts.lock !== undefined) return true // the master proposes the command again after the release
     const {
       range: { first, last },
       sealed,

@@ -1,0 +1,72 @@
+import type { Bucket, BucketRange } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import type { Footprint } from '../../core/transactions/index.js'
+import type { StoreContext } from '../operations/bucket-requests.js'
+import { REQUEST_TIMEOUT_MS, RETRY_MS, sendToMaster } from './two-phase-rpc.js'
+
+/** No log entry has this position, so an abort that names it only shows that a partition can commit entries. */
+const PROBE = { kind: 'abort', lockId: { partition: 0, term: 0, index: 0 } } as const
+
+/** The share of the slowest latency that still counts after the next batch. */
+const LATENCY_DECAY = 7 / 8
+
+interface Unresponsive {
+  readonly range: BucketRange
+  readonly reason: string
+  probeAtMs: number
+}
+
+/**
+ * Tracks which participants do not respond, so that they delay one batch and not all. Their requests are rejected, and
+ * retried by their origins, until a probe succeeds.
+ */
+export class ParticipantMonitor {
+  readonly #node: StoreContext
+  readonly #unresponsive = new Map<Bucket, Unresponsive>()
+  #slowestMs = 0
+
+  constructor(node: StoreContext) {
+    this.#node = node
+  }
+
+  /** How long a batch waits for a response, in ms. It adapts, so that a slow participant is not always skipped. */
+  get timeoutMs(): number {
+    return Math.max(this.#node.options.tuning.electionTimeoutMsMin, Math.min(REQUEST_TIMEOUT_MS, 2 * this.#slowestMs))
+  }
+
+  recordLatency(latencyMs: number): void {
+    this.#slowestMs = Math.max(this.#slowestMs, latencyMs)
+  }
+
+  onBatchCommitted(): void {
+    this.#slowestMs *= LATENCY_DECAY
+  }
+
+  markUnresponsive(bucket: Bucket): void {
+    const { range, position } = partitionAt(this.#node.cluster.map!, bucket)
+    const reason = `partition ${position}, which the transaction needs, does not respond`
+    this.#unresponsive.set(bucket, { range, reason, probeAtMs: 0 })
+  }
+
+  /** Why a request cannot run now, or undefined if it can. Probes the partitions that it waits for. */
+  findBlocker({ buckets }: Footprint): string | undefined {
+    let reason: string | undefined
+    for (const [bucket, each] of this.#unresponsive) {
+      const { first, last } = each.range
+      if (buckets !== 'all' && ![...buckets].some((needed) => needed >= first && needed <= last)) continue
+      this.#probe(bucket, each)
+      reason ??= each.reason
+    }
+    return reason
+  }
+
+  #probe(bucket: Bucket, partition: Unresponsive): void {
+    const { turn } = this.#node
+    if (turn.nowMs < partition.probeAtMs) return
+    partition.probeAtMs = Infinity
+    sendToMaster(this.#node, bucket, PROBE, (response) => {
+      if (response === undefined) partition.probeAtMs = turn.nowMs + RETRY_MS
+      else this.#unresponsive.delete(bucket)
+    })
+  }
+}

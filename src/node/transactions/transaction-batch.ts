@@ -1,0 +1,214 @@
+import { BUCKET_COUNT, FULL_BUCKET_SET, hasBucket, toBucket, toBucketSet } from '../../base/index.js'
+import type { BatchId, Bucket, BucketRange, BucketSet } from '../../base/index.js'
+import { FETCH_BYTES_MAX, FETCH_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
+import type {
+  FetchRequest,
+  Prepared,
+  PrepareRequest,
+  RecordName,
+  RecordQuery,
+  TwoPhaseResponse
+} from '../../../protocols/kv/index.js'
+import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
+import type { ProgramWorker } from '../../core/redis/index.js'
+import {
+  BatchExecutor,
+  ParticipantSet,
+  RecordCache,
+  type BatchRequest,
+  type Outcome
+} from '../../core/transactions/index.js'
+import type { StoreContext } from '../operations/bucket-requests.js'
+import type { RequestQueue } from '../replicas/proposals/request-queue.js'
+import type { ParticipantMonitor } from './participant-monitor.js'
+import { sendToMaster } from './two-phase-rpc.js'
+
+export interface BatchContext {
+  readonly node: StoreContext
+  /** The coordinator's partition. */
+  readonly queue: RequestQueue
+  readonly monitor: ParticipantMonitor
+  /** Called when `advance` may have something to do. */
+  readonly onResponse: () => void
+}
+
+const namesIn = ({ first, last }: BucketRange, names: readonly RecordName[]): RecordName[] =>
+  names.filter(({ bucket }) => bucket >= first && bucket <= last)
+
+/** The part of `names` that lies in a range, with its share of the bytes that may be fetched at a time. */
+function queryFor(range: BucketRange, all: readonly RecordName[]): RecordQuery {
+  const names = namesIn(range, all)
+  return { names, bytesMax: Math.max(1, Math.floor((FETCH_BYTES_MAX * names.length) / Math.max(1, all.length))) }
+}
+
+/** One batch, from its prepares until it is executed. `TransactionCoordinator` then decides it. */
+export class TransactionBatch<Request extends BatchRequest> {
+  readonly id: BatchId
+  readonly requests: readonly Request[]
+  readonly participants = new ParticipantSet()
+  /** Once the batch is executed: the outcome of each request that should not simply be in the next batch. */
+  readonly outcomes = new Map<Request, Outcome>()
+  readonly #context: BatchContext
+  readonly #buckets: BucketSet
+  readonly #declared: readonly RecordName[]
+  readonly #recoveryCount: number
+  readonly #cache = new RecordCache()
+  /** The buckets to which a request of the current phase is in flight. */
+  readonly #awaited = new Set<Bucket>()
+  #phase: 'preparing' | 'executing' | 'executed' | 'failed' = 'preparing'
+  #deadlineMs = Infinity
+  /** Why a participant has not granted its lock. */
+  #rejection = 'a partition that the transaction needs does not respond'
+  #execution: { readonly executor: BatchExecutor; readonly requests: readonly Request[] } | undefined
+  #worker: ProgramWorker | undefined
+
+  /**
+   * Sends the prepares.
+   * @param worker given if the only request is a long program. The batch releases it
+   */
+  constructor(context: BatchContext, id: BatchId, requests: readonly Request[], worker: ProgramWorker | undefined) {
+    this.id = id
+    this.requests = requests
+    this.#context = context
+    this.#worker = worker
+    const sets = requests.map(({ footprint }) => footprint.buckets)
+    this.#buckets = sets.every((set) => set !== 'all') ? toBucketSet(sets.flatMap((set) => [...set])) : FULL_BUCKET_SET
+    this.#declared = requests.flatMap(({ footprint }) => footprint.records).slice(0, FETCH_RECORD_COUNT_MAX)
+    this.#recoveryCount = recoveryCountOf(context.node.cluster.map!)
+    this.#prepare(0, BUCKET_COUNT - 1)
+  }
+
+  get isLong(): boolean {
+    return this.#worker !== undefined
+  }
+
+  /** The newest revision that the batch has used. */
+  get revision(): number {
+    return this.#execution?.executor.revision ?? 0
+  }
+
+  /** Sends a prepare to each partition that has buckets of the batch from `first` to `last`, according to the map. */
+  #prepare(first: number, last: number): void {
+    const buckets = this.#buckets
+    for (let next = first; next <= last; next++) {
+      if (!hasBucket(buckets, next)) continue
+      const bucket = toBucket(next)
+      next = Math.min(last, partitionAt(this.#context.node.cluster.map!, bucket).range.last)
+      const range = { first: bucket, last: toBucket(next) }
+      const query = queryFor(range, this.#declared)
+      this.#send(bucket, { kind: 'prepare', batch: this.id, buckets, query }, (response) => {
+        if (this.#phase === 'preparing') this.#awaited.delete(bucket)
+        if (response?.kind === 'prepared') this.#onPrepared(response, range, query)
+        else if (response?.kind === 'rejected') this.#rejection = response.reason
+      })
+    }
+  }
+
+  #onPrepared(prepared: Prepared, requested: BucketRange, { names }: RecordQuery): void {
+    if (this.#phase === 'preparing' && !this.participants.add(prepared)) this.#phase = 'failed'
+    if (!this.participants.has(prepared)) return this.#sendAbort(prepared) // too late: no commit will name this lock
+    if (this.#phase !== 'preparing') return
+    this.#cache.add(namesIn(prepared.range, names), prepared.records)
+    this.#prepare(prepared.range.last + 1, requested.last) // the partition may have fewer buckets than the map says
+  }
+
+  #send(
+    bucket: Bucket,
+    request: PrepareRequest | FetchRequest,
+    callback: (response: TwoPhaseResponse | undefined) => void
+  ): void {
+    const { node, monitor, onResponse } = this.#context
+    const sentMs = node.turn.nowMs
+    this.#awaited.add(bucket)
+    this.#deadlineMs = sentMs + monitor.timeoutMs
+    sendToMaster(node, bucket, request, (response) => {
+      if (response !== undefined) monitor.recordLatency(node.turn.nowMs - sentMs)
+      callback(response)
+      if (this.#awaited.size === 0) onResponse()
+    })
+  }
+
+  /** Takes the next step, if the responses that it needs are there. */
+  advance(nowMs: number): 'waiting' | 'executed' | 'failed' {
+    const { node, monitor } = this.#context
+    // A recovery may have dropped one of the locks, or the writes that the batch has read.
+    if (recoveryCountOf(node.cluster.map!) !== this.#recoveryCount) this.#phase = 'failed'
+    if (this.#awaited.size > 0 && this.#phase !== 'failed') {
+      if (nowMs < this.#deadlineMs) return 'waiting'
+      for (const bucket of this.#awaited) monitor.markUnresponsive(bucket)
+      this.#awaited.clear()
+      if (this.#phase === 'executing') this.#phase = 'failed'
+    }
+    if (this.#phase === 'preparing') this.#beginExecution()
+    if (this.#phase === 'executing') this.#execute(nowMs)
+    return this.#phase === 'executed' || this.#phase === 'failed' ? this.#phase : 'waiting'
+  }
+
+  #beginExecution(): void {
+    const { node, queue } = this.#context
+    const requests: Request[] = []
+    for (const request of this.requests) {
+      if (this.participants.covers(request.footprint)) requests.push(request)
+      else this.outcomes.set(request, { kind: 'failed', code: 'misrouted', reason: this.#rejection })
+    }
+    const executor = new BatchExecutor(requests, this.participants, this.#cache, {
+      host: node.replicas.queues.services.programHost,
+      freeSpace: queue.programs.freeSpace(),
+      hasWorker: queue.longPrograms.isAvailable,
+      stepWorkMax: queue.longPrograms.inlineWorkMax
+    })
+    this.#execution = { executor, requests }
+    this.#phase = requests.length === 0 ? 'executed' : 'executing'
+  }
+
+  #execute(nowMs: number): void {
+    const { executor, requests } = this.#execution!
+    const { programThrottle } = this.#context.node.replicas.queues
+    if (this.#worker === undefined) {
+      if (nowMs < programThrottle.pausedUntilMs) return
+      const spentBefore = executor.work.spent
+      const isComplete = executor.runPass()
+      programThrottle.spend(executor.work.spent - spentBefore, nowMs)
+      if (!isComplete) return this.#fetch()
+    } else {
+      programThrottle.excuseLongTurns(nowMs)
+      const progress = executor.pollJob(this.#worker)
+      if (progress === 'missing') this.#fetch()
+      if (progress !== 'done') return
+      this.#releaseWorker()
+    }
+    for (const [at, outcome] of executor.outcomes.entries()) this.outcomes.set(requests[at]!, outcome)
+    this.#phase = 'executed'
+  }
+
+  #fetch(): void {
+    const misses = this.#cache.takeMisses()
+    for (const { prepared } of new Set(misses.map(({ bucket }) => this.participants.at(bucket)))) {
+      const { lockId, range } = prepared
+      const query = queryFor(range, misses)
+      this.#send(range.first, { kind: 'fetch', lockId, query }, (response) => {
+        if (response?.kind !== 'fetched') return
+        this.#awaited.delete(range.first)
+        this.#cache.add(query.names, response.records)
+      })
+    }
+  }
+
+  /** Releases the locks. Must not be called once the commit record has been proposed. */
+  abort(): void {
+    this.#phase = 'failed'
+    this.#worker?.cancel()
+    this.#releaseWorker()
+    for (const { prepared } of this.participants.all) this.#sendAbort(prepared)
+  }
+
+  /** If the abort is lost, the participant finds out by querying the lock's status. */
+  #sendAbort({ lockId, range }: Prepared): void {
+    sendToMaster(this.#context.node, range.first, { kind: 'abort', lockId }, () => {})
+  }
+
+  #releaseWorker(): void {
+    if (this.#worker !== undefined) this.#context.node.replicas.queues.longPrograms.releaseWorker()
+    this.#worker = undefined
+  }
+}
