@@ -489,7 +489,10 @@ export class CommandDispatcher implements Context, JobHost {
     ) {
       return this.#reject(pending, NOT_IN_TRANSACTION)
     }
-    if (queued.isAborted) return pending.done(QUEUED)
+    if (queued.isAborted) {
+      const action = command.kind === 'keyed' ? attempt(() => command.action(given, this)) : null
+      return pending.done(isError(action) && WRONG_SUBCOMMAND.test(action.text) ? action : QUEUED)
+    }
     if (command.kind !== 'keyed') queued.localCount++
     if (command.kind === 'publish') {
       if (queued.publications.size === PUBLICATION_COUNT_MAX)

@@ -158,6 +158,17 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       }
     }))
 
+  test('an aborted transaction still reports a malformed subcommand', () =>
+    withRedis({}, ({ connect }) =>
+      converse(connect(), [
+        ['MULTI', '+OK'],
+        ['GET', /^-ERR wrong number/],
+        ['XGROUP SETID', "-ERR wrong number of arguments for 'xgroup|setid' command"],
+        ['SET a 1', '+QUEUED'],
+        ['EXEC', /^-EXECABORT/]
+      ])
+    ))
+
   test('EXEC is rejected after a WATCH that failed, even if another succeeded', () =>
     withRedis({}, async ({ connect, node }) => {
       const client = connect()
