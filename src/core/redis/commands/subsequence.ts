@@ -8,34 +8,37 @@ import { readCommand } from './command.js'
 import type { Args, Context } from './command.js'
 
 /**
- * The work units (a measure of CPU time) charged for each cell of the `LCS` dynamic programming table. A command's work
- * is limited, so this limits the table to about 20 MB.
+ * The work units for each cell of the dynamic programming table. A single charge is limited, so the table may have
+ * 150 million cells, or 19 MB. Redis allows 134 million by default.
  */
-const CELL_COST = 0.03
+const CELL_COST = { allocation: 0.002, computation: 0.02 } as const
 
 /** A common substring: its offset in each string, and its length. */
 type Run = [left: number, right: number, length: number]
 
 /** Finds the longest common subsequence, and returns its contiguous matches, last first. Ties break as in Redis. */
 function findCommonRuns(left: ByteString, right: ByteString, work: WorkMeter): Run[] {
-  const width = right.length + 1
-  work.spend(CELL_COST * (left.length + 1) * width)
-  // The dynamic programming table: the length of the longest common subsequence of the first `row` bytes of `left` and
-  // the first `column` bytes of `right`.
-  const lengths = new Uint16Array((left.length + 1) * width)
-  const lengthAt = (row: number, column: number): number => lengths[row * width + column]!
-  for (let row = 0; row < left.length; row++)
-    for (let column = 0; column < right.length; column++)
-      lengths[(row + 1) * width + column + 1] =
-        left.charCodeAt(row) === right.charCodeAt(column)
-          ? lengthAt(row, column) + 1
-          : Math.max(lengthAt(row, column + 1), lengthAt(row + 1, column))
+  const width = right.length
+  work.spend(CELL_COST.allocation * left.length * width)
+  // Only two rows of the table are kept: the lengths of the longest common subsequences of the first `row` bytes of
+  // `left` and each prefix of `right`. For the traceback, a cell's bit says that it took its length from the row above.
+  let [above, current] = [new Uint16Array(width + 1), new Uint16Array(width + 1)]
+  const fromAbove = new Uint8Array(Math.ceil((left.length * width) / 8))
+  for (let row = 0, cell = 0; row < left.length; row++, [above, current] = [current, above]) {
+    work.spend(CELL_COST.computation * (width + 1))
+    for (let column = 0; column < width; column++, cell++) {
+      const isMatch = left.charCodeAt(row) === right.charCodeAt(column)
+      current[column + 1] = isMatch ? above[column]! + 1 : Math.max(above[column + 1]!, current[column]!)
+      if (above[column + 1]! > current[column]!) fromAbove[cell >> 3]! |= 1 << (cell & 7)
+    }
+  }
+  const isFromAbove = (cell: number): boolean => ((fromAbove[cell >> 3]! >> (cell & 7)) & 1) === 1
   const runs: Run[] = []
   for (let [row, column] = [left.length, right.length]; row > 0 && column > 0;) {
     let length = 0
     while (length < row && left[row - 1 - length] === right[column - 1 - length]) length++
     if (length > 0) runs.push([(row -= length), (column -= length), length])
-    else if (lengthAt(row - 1, column) > lengthAt(row, column - 1)) row--
+    else if (isFromAbove((row - 1) * width + column - 1)) row--
     else column--
   }
   return runs
