@@ -116,7 +116,8 @@ export class CollectionCommandGenerator {
       this.#pick(split('u1 i1 u5 i5 u8 i8 u16 i32 u53 u63 i63 i64 u64')),
       this.#oneIn(3) ? `#${this.#chance.below(4)}` : String(this.#chance.below(this.#oneIn(10) ? 2000 : 70))
     ],
-    operand: () => String(BigInt(this.#chance.between(-3, 3)) << BigInt(this.#pick([0, 0, 3, 7, 30, 61]))),
+    // Not below -2^62, from where Redis saturates in the wrong direction.
+    operand: () => String(BigInt(this.#chance.between(-2, 3)) << BigInt(this.#pick([0, 0, 3, 7, 30, 61]))),
     sketch: () => (this.#lastKey = this.#prefix + this.#pick(SKETCHES)),
     visitors: () => this.#times(this.#chance.below(2000), () => `visitor:${this.#chance.below(1e6)}`),
     places: () => `${this.#prefix}places`,
