@@ -22,10 +22,16 @@ interface Build {
   readonly title: string
   readonly version: string
   readonly main: string
+  readonly usesTags?: boolean
 }
 
 export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
   gokeydb: buildRow('the working tree', findWorkingTree),
+  tagged: buildRow("the working tree, with a hash tag in each transaction's keys", async () => ({
+    ...(await findWorkingTree()),
+    title: 'GoKeyDB with tags',
+    usesTags: true
+  })),
   baseline: buildRow(`commit ${BASELINE_COMMIT}`, () => buildCommit(BASELINE_COMMIT)),
   etcd: programRow('three members of etcd 3.4 or 3.5', { title: 'etcd', program: 'etcd' }, startEtcd),
   redis: programRow('one Redis that syncs every write', { title: 'one Redis', program: 'redis-server' }, startRedis)
@@ -49,14 +55,14 @@ function buildRow(about: string, findBuild: () => Promise<Build>): SystemRow {
   return {
     about,
     async prepare(layouts) {
-      const { title, version, main } = await findBuild()
+      const { title, version, main, usesTags = false } = await findBuild()
       return layouts.map((layout) => ({
         title:
           layouts.length === 1
             ? title
             : `${title}, ${layout.partitions === 'auto' ? 'default' : countText(layout.partitions, 'partition')}`,
         version: `GoKeyDB ${version}`,
-        start: () => startGoKeyDb(temporaryDirectory(), { ...layout, main })
+        start: async () => ({ ...(await startGoKeyDb(temporaryDirectory(), { ...layout, main })), usesTags })
       }))
     }
   }

@@ -4,7 +4,8 @@ import { importLoad, scanLoad } from './clients/command-line.js'
 import { failoverLoad, httpLoad } from './clients/http.js'
 import { jobsLoad, libraryLoad } from './clients/libraries.js'
 import { pubSubLoad } from './clients/pubsub.js'
-import { commandLoad, stringLoad } from './clients/redis-benchmark.js'
+import { commandLoad, multiKeyLoad, stringLoad } from './clients/redis-benchmark.js'
+import { transactionLoad } from './clients/transactions.js'
 import type { Workload } from './runner.js'
 
 type Prepare = Workload['prepare']
@@ -30,8 +31,13 @@ const command =
   ({ redisPorts, redisDatabase = 0 }) =>
     redisPorts && commandLoad(redisPorts[0], `--dbnum ${redisDatabase} -c 50 -r 100000 ${words}`)
 
+const multiKey =
+  (name: 'mset' | 'mget'): Prepare =>
+  ({ redisPorts }) =>
+    redisPorts && multiKeyLoad(redisPorts[0], name, 64)
+
 const library =
-  (operation: 'set' | 'get'): Prepare =>
+  (operation: 'set' | 'get' | 'transaction'): Prepare =>
   (system) =>
     system.http && libraryLoad(system, operation, 64)
 
@@ -51,12 +57,26 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   'get-pipelined': { title: 'Redis GET, pipelines of 16', prepare: pipelined('get') },
   'set-library': { title: 'Sets by connect() or etcd3 (gRPC), 64 at a time', prepare: library('set') },
   'get-library': { title: 'Gets by connect() or etcd3 (gRPC), 64 at a time', prepare: library('get') },
+  txn: {
+    title: 'Two-key transactions, 64 connections',
+    prepare: (system) => system.http && transactionLoad(system, 64)
+  },
+  'txn-library': {
+    title: 'Two-key transactions by connect() or etcd3 (gRPC), 64 at a time',
+    prepare: library('transaction')
+  },
+  mset: { title: 'MSET of 10 keys, 64 connections', prepare: multiKey('mset') },
+  mget: { title: 'MGET of 10 keys, 64 connections', prepare: multiKey('mget') },
   hset: { title: 'HSET, 50 connections', prepare: command('hset h __rand_int__ value') },
   zadd: { title: 'ZADD, 50 connections', prepare: command('zadd z __rand_int__ __rand_int__') },
   lpush: { title: 'LPUSH, 50 connections', prepare: command('lpush l value') },
   jobs: {
     title: 'BullMQ jobs, added and completed',
     prepare: ({ redisPorts, redisDatabase = 0 }) => redisPorts && jobsLoad(redisPorts[0], redisDatabase)
+  },
+  'jobs-db0': {
+    title: 'BullMQ jobs in database 0, without a tag',
+    prepare: ({ redisPorts }) => redisPorts && jobsLoad(redisPorts[0], 0)
   },
   pubsub: {
     title: 'Messages received by 100 subscribers',

@@ -49,6 +49,7 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
     },
     redisPorts: [entryPort, ...ports.filter((each) => each !== entryPort)],
     redisDatabase: partitions === 'auto' ? 0 : 1,
+    usesTags: false,
     main,
     logLines: () => cluster.processes.flatMap(({ err }) => err.split('\n')),
     stop: () => cluster.killAll()
@@ -59,7 +60,10 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
  * Waits until every partition has a master and, with automatic placement, the masters are spread evenly.
  * @returns the name of each partition's master
  */
-async function waitForMasters(url: string, { nodes, partitions: setting, placement }: Layout): Promise<string[]> {
+export async function waitForMasters(
+  url: string,
+  { nodes, partitions: setting, placement }: Omit<Layout, 'via'>
+): Promise<string[]> {
   const partitions = setting === 'auto' ? autoPartitionCount(nodes, Math.min(3, nodes)) : setting
   // The most partitions that one node may lead once the cluster has settled. Without this check the wait could end too
   // early, because the first node starts as the preferred master of all partitions.

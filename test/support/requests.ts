@@ -16,6 +16,8 @@ export interface Request {
   readonly method: RequestTemplate['method']
   readonly path: string
   readonly body: string | undefined
+  /** Default: a form. */
+  readonly contentType?: string
 }
 
 /** The default size of a value. */
@@ -44,10 +46,10 @@ export function requestOf({ method, path, body }: RequestTemplate, key: number, 
 }
 
 /** Serializes an HTTP request to raw bytes. */
-export function bytesOf({ method, path, body }: Request, base: string): Buffer {
-  const form =
+export function bytesOf({ method, path, body, contentType }: Request, base: string): Buffer {
+  const bodyHeaders =
     body === undefined
       ? ''
-      : `Content-Type: application/x-www-form-urlencoded\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`
-  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: ${new URL(base).host}\r\n${form}\r\n${body ?? ''}`)
+      : `Content-Type: ${contentType ?? 'application/x-www-form-urlencoded'}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`
+  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: ${new URL(base).host}\r\n${bodyHeaders}\r\n${body ?? ''}`)
 }

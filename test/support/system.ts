@@ -17,6 +17,8 @@ export interface System {
   readonly redisPorts?: readonly [number, ...number[]]
   /** The lowest database in which a Redis transaction may use any keys. Default: 0. */
   readonly redisDatabase?: number
+  /** Whether clients give the keys of a transaction a common hash tag. */
+  readonly usesTags?: boolean
   /** The path of the GoKeyDB build's executable. */
   readonly main?: string
   stop(): Promise<void>

@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { requireProgram } from './programs.js'
 import { endWithTests, temporaryDirectory } from '../process/processes.js'
 import { bytesOf, keyCountOf, requestOf, VALUE_BYTES } from './requests.js'
-import type { RequestTemplate } from './requests.js'
+import type { Request, RequestTemplate } from './requests.js'
 
 /** The figures of one wrk run. `count` and `perSecond` cover only successful requests. */
 type WrkResult = Readonly<Record<'count' | 'perSecond' | 'p50Ms' | 'p99Ms' | 'slowestMs' | 'failures', number>>
@@ -50,16 +50,23 @@ export function prepareWrk(
   work: RequestTemplate,
   valueBytes = VALUE_BYTES
 ): (options: WrkOptions) => Promise<WrkResult> {
+  const requests = Array.from({ length: keyCountOf(valueBytes) }, (_, key) => requestOf(work, key, valueBytes))
+  return prepareWrkRequests(work.base, requests)
+}
+
+/** Like `prepareWrk`, for any requests to the server at `base`. */
+export function prepareWrkRequests(
+  base: string,
+  requests: readonly Request[]
+): (options: WrkOptions) => Promise<WrkResult> {
   requireProgram('wrk')
   const directory = temporaryDirectory()
   const [script, file] = [join(directory, 'load.lua'), join(directory, 'requests')]
-  const requests = Array.from({ length: keyCountOf(valueBytes) }, (_, key) =>
-    bytesOf(requestOf(work, key, valueBytes), work.base)
-  )
+  const encoded = requests.map((request) => bytesOf(request, base))
   writeFileSync(script, SCRIPT)
-  writeFileSync(file, Buffer.concat(requests.flatMap((bytes) => [Buffer.from(`${bytes.length}\n`), bytes])))
+  writeFileSync(file, Buffer.concat(encoded.flatMap((bytes) => [Buffer.from(`${bytes.length}\n`), bytes])))
   return async ({ connections, seconds, onStart }) => {
-    const args = ['-t1', `-c${connections}`, `-d${seconds}s`, '--timeout', '10s', '-s', script, work.base, '--', file]
+    const args = ['-t1', `-c${connections}`, `-d${seconds}s`, '--timeout', '10s', '-s', script, base, '--', file]
     const running = promisify(execFile)('wrk', args)
     endWithTests(running.child)
     onStart?.(running.child)

@@ -11,6 +11,7 @@ import { quantile } from '../../support/statistics.js'
 import type { System } from '../../support/system.js'
 import type { Load } from '../runner.js'
 import { range, timeOperations } from './common.js'
+import { keyPairOf } from './transactions.js'
 
 const BULK_JOB_COUNT = 500
 const WORKER_CONCURRENCY = 50
@@ -18,6 +19,7 @@ const WORKER_CONCURRENCY = 50
 interface KeyValueClient {
   set(key: string, value: string): PromiseLike<unknown>
   get(key: string): PromiseLike<unknown>
+  setAtomically(keys: readonly string[], value: string): PromiseLike<unknown>
   close(): Promise<void>
 }
 
@@ -25,13 +27,25 @@ interface KeyValueClient {
 type Etcd3 = new (options: { hosts: string }) => {
   put(key: string): { value(value: string): PromiseLike<unknown> }
   get(key: string): PromiseLike<unknown>
+  readonly kv: { txn(request: object): PromiseLike<unknown> }
   close(): void
 }
 
 /** Connects a client library to the system: etcd3 for etcd, and for GoKeyDB the client of the measured build. */
 async function connectTo({ main, url }: System): Promise<KeyValueClient> {
-  if (main !== undefined)
-    return ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)
+  if (main !== undefined) {
+    const db = await ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)
+    return {
+      set: (key, value) => db.set(key, value),
+      get: (key) => db.get(key),
+      setAtomically(keys, value) {
+        const transaction = db.atomic()
+        for (const key of keys) transaction.set(key, value)
+        return transaction.commit()
+      },
+      close: () => db.close()
+    }
+  }
   const library = createRequire(`${await installPackages('bench', 'test/bench/packages')}/`)('etcd3') as {
     Etcd3: Etcd3
   }
@@ -39,17 +53,26 @@ async function connectTo({ main, url }: System): Promise<KeyValueClient> {
   return {
     set: (key, value) => etcd.put(key).value(value),
     get: (key) => etcd.get(key),
+    setAtomically: (keys, value) =>
+      etcd.kv.txn({
+        success: keys.map((key) => ({ request_put: { key: Buffer.from(key), value: Buffer.from(value) } }))
+      }),
     close: async () => etcd.close()
   }
 }
 
-/** Sets or gets of random keys through the Node.js client of GoKeyDB or etcd. */
-export async function libraryLoad(system: System, operation: 'set' | 'get', concurrency: number): Promise<Load> {
+/** Sets, gets or transactions of random keys through the Node.js client of GoKeyDB or etcd. */
+export async function libraryLoad(
+  system: System,
+  operation: 'set' | 'get' | 'transaction',
+  concurrency: number
+): Promise<Load> {
   const client = await connectTo(system)
   const values = range(keyCountOf(VALUE_BYTES)).map(() => randomBytes(0.75 * VALUE_BYTES).toString('base64'))
   const calls = {
     set: async (key: number) => void (await client.set(`key-${key}`, values[key]!)),
-    get: async (key: number) => void (await client.get(`key-${key}`))
+    get: async (key: number) => void (await client.get(`key-${key}`)),
+    transaction: async (pair: number) => void (await client.setAtomically(keyPairOf(system, pair), values[pair]!))
   }
   if (operation === 'get') await each(range(values.length), concurrency, calls.set)
   return {

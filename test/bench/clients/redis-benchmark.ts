@@ -1,5 +1,5 @@
 import { run } from '../../support/programs.js'
-import { keyCountOf } from '../../support/requests.js'
+import { keyCountOf, VALUE_BYTES } from '../../support/requests.js'
 import type { Load } from '../runner.js'
 import type { LoadShape } from './common.js'
 
@@ -30,15 +30,26 @@ export const commandLoad = (port: number, args: string, countMin = 500): Load =>
   }
 })
 
+async function preloadKeys(port: number, valueBytes: number): Promise<void> {
+  const keyCount = keyCountOf(valueBytes)
+  const load = commandLoad(port, `-t set -P 16 -r ${keyCount} -d ${valueBytes}`)
+  await load.run({ seconds: 0, count: PRELOAD_FACTOR * keyCount })
+}
+
+/** `MSET` or `MGET` of ten random keys of database 0, without tags. */
+export async function multiKeyLoad(port: number, command: 'mset' | 'mget', connections: number): Promise<Load> {
+  if (command === 'mget') await preloadKeys(port, VALUE_BYTES)
+  const entry = command === 'mget' ? ' key:__rand_int__' : ` key:__rand_int__ ${'x'.repeat(VALUE_BYTES)}`
+  return commandLoad(port, `-c ${connections} -r ${keyCountOf(VALUE_BYTES)} ${command}${entry.repeat(10)}`)
+}
+
 /** `SET` or `GET` of random keys, with `pipeline` commands at a time on each connection. */
 export async function stringLoad(
   port: number,
   { operation, connections, valueBytes }: LoadShape,
   pipeline: number
 ): Promise<Load> {
-  const keyCount = keyCountOf(valueBytes)
-  const data = `-r ${keyCount} -d ${valueBytes}`
-  if (operation === 'get')
-    await commandLoad(port, `-t set -P 16 ${data}`).run({ seconds: 0, count: PRELOAD_FACTOR * keyCount })
+  const data = `-r ${keyCountOf(valueBytes)} -d ${valueBytes}`
+  if (operation === 'get') await preloadKeys(port, valueBytes)
   return commandLoad(port, `-t ${operation} -c ${connections} -P ${pipeline} ${data}`, 10 * connections * pipeline)
 }
