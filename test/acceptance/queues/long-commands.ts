@@ -3,12 +3,14 @@ import assert from 'node:assert/strict'
 import { anonymousMib } from '../../process/memory-groups.js'
 import { each, eventually } from '../../process/processes.js'
 import { RespClient } from '../../server/redis/resp-client.js'
-import { Cluster } from '../../support/cluster.js'
+import { Cluster, getPartitions, waitUntilRedundant } from '../../support/cluster.js'
+import { waitForMasters } from '../../support/gokeydb-system.js'
 import { option, parseOptions } from '../../support/options.js'
 import { exitWithTotals, reportCheck, runMain } from '../checks.js'
 import { loadBullMq } from './bullmq.js'
 
-const USAGE = 'npm run suite -- long-commands [--jobs 30000] [--children 5000] [--memory-mib 256] [--ms-max N]'
+const USAGE =
+  'npm run suite -- long-commands [--partitions 16] [--jobs 30000] [--children 5000] [--memory-mib 256] [--ms-max N]'
 const BULK_JOB_COUNT = 250
 /** Increments each of `ARGV[1]` counters. */
 const INCREMENT_ALL = "for i = 1, ARGV[1] do redis.call('INCR', 'counter:' .. i) end return redis.call('INCR', 'runs')"
@@ -18,6 +20,21 @@ const SUM_ALL =
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const readMetric = async (url: string, name: string): Promise<string> =>
   String((await (await fetch(`${url}/metrics`)).text()).match(new RegExp(`^gokeydb_${name}.*`, 'gm')))
+
+const waitForEvenMasters = (cluster: Cluster, partitions: number): Promise<unknown> =>
+  waitForMasters(cluster.at(0), { nodes: 3, partitions, placement: 'automatic' })
+
+/** Starts three nodes. The masters of several partitions are spread, so that scripts fetch records from other nodes. */
+async function startCluster(partitions: number, flags: readonly string[]): Promise<Cluster> {
+  if (partitions === 1) return Cluster.start(3, 'auto', 0, flags)
+  const cluster = new Cluster({ flags: ['--log-level=warn', ...flags] })
+  await cluster.configure(3, partitions, { isAutomatic: true })
+  await cluster.startAll()
+  await waitForEvenMasters(cluster, partitions)
+  await waitUntilRedundant(cluster.at(0))
+  assert.equal(await new RespClient(cluster.ports[0]!).call('FLUSHDB'), '+OK') // waiting for masters writes keys
+  return cluster
+}
 
 /** Runs `act` while each node has a client that writes. Fails if one of those writes fails, or a term changes. */
 async function runBesideWrites(cluster: Cluster, act: () => Promise<unknown>): Promise<string> {
@@ -53,12 +70,15 @@ async function killDuringScript(cluster: Cluster, origin: 'master' | 'slave', co
   assert.ok(added === 1 || (added === 0 && origin === 'master'), `applied ${added} times`)
   assert.equal(await slave.call(['EVAL_RO', SUM_ALL, 1, 'runs', count]), String((runs + added) * count))
   await cluster.revive(master)
-  await eventually('the mastership has returned', async () => (await cluster.masterOf(0)) === master)
+  const partitions = (await getPartitions(cluster.at(0))).length
+  if (partitions > 1) await waitForEvenMasters(cluster, partitions)
+  else await eventually('the mastership has returned', async () => (await cluster.masterOf(0)) === master)
   return added === 1 ? 'once' : 'not at all'
 }
 
 await runMain(USAGE, async () => {
-  const { jobCount, childCount, memoryMib, msMax } = parseOptions({
+  const { partitions, jobCount, childCount, memoryMib, msMax } = parseOptions({
+    partitions: option.number('--partitions', 1),
     jobCount: option.number('--jobs', 30_000),
     childCount: option.number('--children', 5000),
     memoryMib: option.number('--memory-mib', Infinity),
@@ -67,7 +87,7 @@ await runMain(USAGE, async () => {
   const { Queue, FlowProducer } = await loadBullMq()
   const flags = memoryMib === Infinity ? [] : [`--memory=${memoryMib}MiB`]
   if (msMax > 0) flags.push(`--command-ms-max=${msMax}`) // for an overloaded machine
-  const cluster = await Cluster.start(3, 'auto', 0, flags)
+  const cluster = await startCluster(partitions, flags)
   const check = (claim: string, run: () => Promise<string>): Promise<void> =>
     reportCheck(claim, run, () => cluster.describe())
   let peakMib = 0
