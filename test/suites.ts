@@ -121,6 +121,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'damaged files on real nodes, and what repairs and scrubs cost (needs iproute2, wrk)'
   ),
   store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),
+  transfers: row(
+    'rest',
+    30,
+    acceptance('transfers/main'),
+    'transactions across partitions, and backups, under faults and scaling (needs root, iproute2)'
+  ),
   embedded: row(
     'rest',
     15,
