@@ -21,6 +21,14 @@ groups:
           summary: '{{ $value | humanizePercentage }} of the requests fail, and not through a fault of the client.'
           action: Look at gokeydb_requests_total by outcome. For `overloaded`, slow the clients down or add nodes. For the others, run `gokeydb check`.
 
+      - alert: GoKeyDBLockStalled
+        expr: gokeydb_lock_age_max_seconds > 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A transaction across partitions has kept keys on {{ $labels.instance }} locked for {{ $value | humanizeDuration }}. They cannot be read or written.
+          action: Run `gokeydb check`. Only the master of partition 0 releases locks, so start its missing nodes or repair the network. Use `gokeydb recover` only if their disks are lost permanently.
+
       - alert: GoKeyDBNodeDown
         expr: up{job=~"gokeydb.*"} == 0
         for: 2m

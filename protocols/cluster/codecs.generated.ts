@@ -176,6 +176,7 @@ import type {
   SlowKey,
   SurveyReply,
   SurveyRequest,
+  TransactionActivity,
   VerdictState,
   WatchedKeys,
   WatchedReply,
@@ -5352,6 +5353,50 @@ export function readBucketLoad(reader: Reader): BucketLoad {
 
 export const bucketLoadCodec = messageCodec('bucket load', writeBucketLoad, readBucketLoad)
 
+export function writeTransactionActivity(writer: Writer, message: TransactionActivity): void {
+  writer.uint(1, message.ratesMs)
+  writer.uint(2, message.transactions)
+  writer.uint(3, message.lockWaits)
+  writer.uint(4, message.lockWaitMicros)
+}
+
+export function readTransactionActivity(reader: Reader): TransactionActivity {
+  let seen = 0
+  let ratesMs = 0
+  let transactions = 0
+  let lockWaits = 0
+  let lockWaitMicros = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        ratesMs = reader.uint()
+        break
+      case 2:
+        transactions = reader.uint()
+        break
+      case 3:
+        lockWaits = reader.uint()
+        break
+      case 4:
+        lockWaitMicros = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('transaction activity', seen, 0b11110)
+  const message: TransactionActivity = { ratesMs, transactions, lockWaits, lockWaitMicros }
+  return message
+}
+
+export const transactionActivityCodec = messageCodec(
+  'transaction activity',
+  writeTransactionActivity,
+  readTransactionActivity
+)
+
 export function writeActivityReply(writer: Writer, message: ActivityReply): void {
   writer.uint(1, message.id)
   writer.uint(2, message.activity.ratesMs)
@@ -5387,6 +5432,11 @@ export function writeActivityReply(writer: Writer, message: ActivityReply): void
     writeBucketLoad(writer, item)
     writer.end(begun9)
   }
+  if (message.activity.crossPartition !== undefined) {
+    const begun10 = writer.begin(10)
+    writeTransactionActivity(writer, message.activity.crossPartition)
+    writer.end(begun10)
+  }
 }
 
 export function readActivityReply(reader: Reader): ActivityReply {
@@ -5400,6 +5450,7 @@ export function readActivityReply(reader: Reader): ActivityReply {
   const hotKeys: HotKey[] = []
   const slowKeys: SlowKey[] = []
   const loads: BucketLoad[] = []
+  let crossPartition: TransactionActivity | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -5443,6 +5494,9 @@ export function readActivityReply(reader: Reader): ActivityReply {
           throw new DecodeError(`too many loads in activity reply: more than ${ACTIVITY_LOAD_COUNT_MAX}`)
         loads.push(readBucketLoad(reader.message()))
         continue
+      case 10:
+        crossPartition = readTransactionActivity(reader.message())
+        break
       default:
         reader.skip()
         continue
@@ -5450,7 +5504,8 @@ export function readActivityReply(reader: Reader): ActivityReply {
     seen = markSeen(seen, field)
   }
   requireFields('activity reply', seen, 0b1001110)
-  const activityGroup: NodeActivity = { ratesMs, failures, reads, writes, windowMs, hotKeys, slowKeys, loads }
+  const activityGroup: Mutable<NodeActivity> = { ratesMs, failures, reads, writes, windowMs, hotKeys, slowKeys, loads }
+  if (crossPartition !== undefined) activityGroup.crossPartition = crossPartition
   const message: ActivityReply = { kind: 'activity-reply', id, activity: activityGroup }
   return message
 }

@@ -1287,6 +1287,16 @@ export interface BucketLoad {
   readonly maxMicros: number
 }
 
+/** The transactions across partitions that a node has coordinated recently, and the lock waits at its masters. */
+export interface TransactionActivity {
+  /** The other fields cover this many ms, up to now. */
+  readonly ratesMs: number
+  readonly transactions: number
+  readonly lockWaits: number
+  /** The total duration of these waits. */
+  readonly lockWaitMicros: number
+}
+
 /** A summary of one node's recent client requests. No decision of the cluster depends on it. */
 export interface ActivityReply {
   readonly kind: 'activity-reply'
@@ -1310,6 +1320,10 @@ export interface NodeActivity {
   readonly hotKeys: readonly HotKey[]
   readonly slowKeys: readonly SlowKey[]
   readonly loads: readonly BucketLoad[]
+  /**
+   * Absent if the node has neither coordinated a transaction across partitions nor had a lock wait since its start.
+   */
+  readonly crossPartition?: TransactionActivity
 }
 
 /** Requests that a partition's master log a comparison of these buckets. The log entry is the only response. */

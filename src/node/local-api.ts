@@ -214,6 +214,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
         ...this.parts.gateway.inFlight,
         requestsOfOthers: this.parts.receivedRequests.waiting,
         ...this.parts.replicas.inFlight,
+        ...this.parts.transactions.inFlight,
         ...this.parts.rebalancer.inFlight,
         surveyClients: this.parts.surveys.count + this.parts.activity.count,
         ...this.parts.watches.inFlight,

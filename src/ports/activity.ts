@@ -40,6 +40,12 @@ export interface Rates {
   readonly failuresPerSecond: number
   readonly readMs: Latency | undefined
   readonly writeMs: Latency | undefined
+  /** Transactions across partitions. Only in the cluster's total, and only once there have been any. */
+  readonly crossPartition?: {
+    readonly transactionsPerSecond: number
+    readonly lockWaitsPerSecond: number
+    readonly lockWaitMeanMs: number | undefined
+  }
 }
 
 /** A key with its database, and the position of its partition in the key space. */

@@ -68,6 +68,7 @@ export interface Measurements {
   /** The keys and values that scans have read from this node's disk. */
   readonly scanReadBytes: number
   readonly pubsub: PubSubMeasurement
+  readonly crossPartition: TransactionMeasurement
   /** Counts of the Redis commands and Lua scripts that the replicas on this node have run (`ProgramCounters`). */
   readonly programs: {
     readonly commands: number
@@ -84,6 +85,25 @@ export interface Measurements {
   rates(): Rates
   replicas(): readonly ReplicaMeasurement[]
   gossip(): GossipMeasurement
+}
+
+/** This node's part in transactions across partitions (`src/core/transactions/DESIGN.md`). */
+export interface TransactionMeasurement {
+  /** The requests that it has executed and committed as the coordinator, including reads and failed checks. */
+  readonly transactions: number
+  /** A batch is in neither count if the mastership ended while its commit record was being replicated. */
+  readonly batches: Readonly<Record<'committed' | 'aborted', number>>
+  readonly batchesLockingAll: number
+  readonly passes: number
+  /** The requests that it has accepted as the coordinator, and that have no response yet. */
+  readonly waiting: number
+  readonly pendingCommits: number
+  /** The requests that have finished waiting for a lock at a master on this node, and their total wait. */
+  readonly lockWaits: number
+  readonly lockWaitMs: number
+  /** The masters on this node that hold a lock, and the longest time for which one has held its lock. */
+  readonly lockedPartitions: number
+  readonly lockAgeMsMax: number
 }
 
 export interface PubSubMeasurement {

@@ -112,6 +112,8 @@ export class Gateway implements RequestOwner {
   #nowMs: number
   #checkAtMs: number
   #waiting = 0
+  /** The open requests of two-phase commit. They are no client's, so the other counts and the limits omit them. */
+  #twoPhaseCount = 0
   #completed = 0
   #failed = 0
   #closed = false
@@ -164,6 +166,7 @@ export class Gateway implements RequestOwner {
   get inFlight(): Readonly<Record<string, number>> {
     return {
       requests: this.#waiting,
+      twoPhaseRequests: this.#twoPhaseCount,
       requestsToRoute: this.#idle.length + this.batches.waitingCount + this.#unrouted.count,
       requestsForwarded: this.#forwarded.size,
       writesNumbered: this.#writes.next - this.#writes.floor
@@ -372,7 +375,7 @@ export class Gateway implements RequestOwner {
     const rejection =
       write?.op === 'two_phase' && !this.#closed ? undefined : this.#checkAdmission(partition, requester)
     if (rejection !== undefined) {
-      this.#failed++
+      if (write?.op !== 'two_phase') this.#failed++
       respond({ kind: 'failed', detail: rejection })
       return undefined
     }
@@ -388,7 +391,8 @@ export class Gateway implements RequestOwner {
     request.requester = requester
     if (write !== undefined) this.#writes.open(request)
     if (write !== undefined && this.#node.options.hasNoReplicas === true) request.beganMs = this.#beganMs(nowMs)
-    this.#waiting++
+    if (write?.op === 'two_phase') this.#twoPhaseCount++
+    else this.#waiting++
     if (requester !== undefined) this.#shares.add(requester.client, 1)
     this.#deadlines.add(request)
     if (!this.batches.add(request, nowMs)) this.#idle.push(request)
@@ -849,6 +853,10 @@ export class Gateway implements RequestOwner {
     this.batches.finish(request, this.#node.turn.nowMs)
     this.#deadlines.remove(request)
     if (request.write !== undefined) this.#writes.close(request.sequence)
+    if (request.write?.op === 'two_phase') {
+      this.#twoPhaseCount--
+      return request.callback(response)
+    }
     this.#waiting--
     if (request.requester !== undefined) this.#shares.release(request.requester.client, 1)
     if (request.programBatch === undefined) {

@@ -30,7 +30,7 @@ export function activityReport(
 ): ActivityReport {
   const replies = nodes.filter((node): node is NodeActivityReply => node.activity !== undefined)
   return {
-    total: computeRates(replies.map(({ activity }) => activity)),
+    total: { ...computeRates(replies.map(({ activity }) => activity)), ...computeCrossPartitionRates(replies) },
     nodes: nodes.map(({ name, activity }) => ({ name, rates: activity && computeRates([activity]) })),
     windowSeconds: WINDOW_MS / 1000,
     hotKeys: findHotKeys(map, replies),
@@ -56,6 +56,21 @@ export function computeRates(
     failuresPerSecond: rounded(failures),
     readMs: latencyOf(reads),
     writeMs: latencyOf(writes)
+  }
+}
+
+function computeCrossPartitionRates(replies: readonly NodeActivityReply[]): Pick<Rates, 'crossPartition'> {
+  const activities = replies.flatMap(({ activity }) => activity.crossPartition ?? [])
+  if (activities.length === 0) return {}
+  const sumRates = (name: 'transactions' | 'lockWaits' | 'lockWaitMicros'): number =>
+    activities.reduce((sum, each) => sum + perSecond(each[name], each.ratesMs), 0)
+  const lockWaits = sumRates('lockWaits')
+  return {
+    crossPartition: {
+      transactionsPerSecond: rounded(sumRates('transactions')),
+      lockWaitsPerSecond: rounded(lockWaits),
+      lockWaitMeanMs: lockWaits === 0 ? undefined : rounded(sumRates('lockWaitMicros') / lockWaits / 1000)
+    }
   }
 }
 

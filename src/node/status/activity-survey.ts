@@ -1,6 +1,6 @@
 import { Prng } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
-import type { NodeActivity } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
 import type { ActivityCallback, ActivityReport } from '../../ports/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { BroadcastRpc } from '../calls/broadcast-rpc.js'
@@ -56,7 +56,7 @@ export class ActivitySurvey {
       everyMs: Infinity,
       startMode: 'at-once',
       callback: (_request, _from, reply, nowMs) => {
-        if (node.cluster.map !== undefined) reply({ activity: meter.activity(node.cluster.map, nowMs) })
+        if (node.cluster.map !== undefined) reply({ activity: this.#ownActivity(node.cluster.map, nowMs) })
       },
       onLateReply: (member, { id, activity }, nowMs) => {
         if (id === this.#id) this.#take(member, activity, nowMs)
@@ -99,6 +99,11 @@ export class ActivitySurvey {
     )
   }
 
+  #ownActivity(map: ClusterMap, nowMs: number): NodeActivity {
+    const crossPartition = this.#node.replicas.queues.transactionMeter.activity(nowMs)
+    return { ...this.#meter.activity(map, nowMs), ...(crossPartition && { crossPartition }) }
+  }
+
   #take(member: MemberId, activity: NodeActivity, nowMs: number): void {
     if (this.#silent.delete(member)) this.#replies.set(member, { activity, atMs: nowMs })
   }
@@ -121,7 +126,7 @@ export class ActivitySurvey {
     const { map, selfMember } = this.#node.cluster
     if (map === undefined) return undefined
     for (const [member, { atMs }] of this.#replies) if (nowMs - atMs > REPLY_AGE_MS_MAX) this.#replies.delete(member)
-    const own = this.#meter.activity(map, nowMs)
+    const own = this.#ownActivity(map, nowMs)
     const nodes = map.members.map(({ id, name }) => ({
       name,
       activity: id === selfMember ? own : this.#replies.get(id)?.activity

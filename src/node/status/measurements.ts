@@ -40,6 +40,7 @@ export function collectMeasurements(
     isScaling: map?.plan?.state === 'running' || map?.plan?.state === 'cancelling',
     scanReadBytes: queries.scans.totals.readBytes,
     pubsub: pubsub.measurement,
+    crossPartition: view.transactions.measurement,
     programs: programHost.counts,
     blockedCommands: store.blocked.count,
     rates: () => computeRates([meter.rates(nowMs)]),

@@ -24,6 +24,7 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { Rebalancer } from '../coordinator/rebalancer.js'
 import { masterlessCount } from '../coordinator/tolerance.js'
 import type { MastersView, ToleranceView } from '../coordinator/tolerance.js'
+import type { TransactionService } from '../transactions/transaction-service.js'
 import type { ReplicaTransferProgress } from './transfer-progress.js'
 import type { IntegrityReporter } from './integrity-reporter.js'
 
@@ -36,6 +37,7 @@ export interface NodeView {
   readonly peerManager: PeerManager
   readonly replicas: ReplicaSet
   readonly gateway: Gateway
+  readonly transactions: TransactionService
   readonly commit: GroupCommit
   readonly health: MemberHealth
   readonly routes: RelayManager

@@ -75,6 +75,7 @@ export class TransactionBatch<Request extends BatchRequest> {
     this.#buckets = sets.every((set) => set !== 'all') ? toBucketSet(sets.flatMap((set) => [...set])) : FULL_BUCKET_SET
     this.#declared = requests.flatMap(({ footprint }) => footprint.records).slice(0, FETCH_RECORD_COUNT_MAX)
     this.#recoveryCount = recoveryCountOf(context.node.cluster.map!)
+    if (this.#buckets === FULL_BUCKET_SET) context.node.replicas.queues.transactionMeter.totals.batchesLockingAll++
     this.#prepare(0, BUCKET_COUNT - 1)
   }
 
@@ -163,11 +164,12 @@ export class TransactionBatch<Request extends BatchRequest> {
 
   #execute(nowMs: number): void {
     const { executor, requests } = this.#execution!
-    const { programThrottle } = this.#context.node.replicas.queues
+    const { programThrottle, transactionMeter } = this.#context.node.replicas.queues
     if (this.#worker === undefined) {
       if (nowMs < programThrottle.pausedUntilMs) return
       const spentBefore = executor.work.spent
       const isComplete = executor.runPass()
+      transactionMeter.totals.passes++
       programThrottle.spend(executor.work.spent - spentBefore, nowMs)
       if (!isComplete) return this.#fetch()
     } else {
@@ -196,6 +198,7 @@ export class TransactionBatch<Request extends BatchRequest> {
 
   /** Releases the locks. Must not be called once the commit record has been proposed. */
   abort(): void {
+    this.#context.node.replicas.queues.transactionMeter.totals.batches.aborted++
     this.#phase = 'failed'
     this.#worker?.cancel()
     this.#releaseWorker()

@@ -99,6 +99,11 @@ export class TransactionCoordinator {
     return this.#requests.size === 0 && this.queue.machine.counts.pendingCommits.length === 0
   }
 
+  /** The requests without a response, including those of the current batch. */
+  get requestCount(): number {
+    return this.#requests.size
+  }
+
   /** Whether the current batch is a long program. */
   get isBusy(): boolean {
     return this.#batch?.isLong === true
@@ -209,6 +214,8 @@ export class TransactionCoordinator {
       this.#commits.sendBatch(this.#decision.commits)
       this.#committedMs = nowMs
       this.#monitor.onBatchCommitted()
+      const results = [...batch.outcomes.values()].filter(({ kind }) => kind === 'result')
+      this.#node.replicas.queues.transactionMeter.recordCommit(results.length, nowMs)
       return this.#endBatch(batch)
     }
     const progress = batch.advance(nowMs)

@@ -56,8 +56,8 @@ export class TransactionParticipant {
   #prepares: Array<Waiting<PrepareRequest>> = []
   #releases: Array<Waiting<Release>> = []
   #proposed: (Waiting<PrepareRequest | Release> & { readonly index: number }) | undefined
-  /** The partition's lock, when to query its status next, and the last response. */
-  #watched: { readonly lock: BucketLock; queryAtMs: number; status: LockStatus } | undefined
+  /** The partition's lock, since when this master knows it, when to query its status next, and the last response. */
+  #watched: { readonly lock: BucketLock; readonly sinceMs: number; queryAtMs: number; status: LockStatus } | undefined
 
   constructor(node: StoreContext, queue: RequestQueue) {
     this.#node = node
@@ -84,6 +84,12 @@ export class TransactionParticipant {
   /** Whether the lock belongs to a long program. */
   get isBusy(): boolean {
     return this.#watched?.status === 'busy'
+  }
+
+  /** For how long this master has held the lock, in ms. Undefined without a lock. */
+  get lockAgeMs(): number | undefined {
+    if (this.#lock === undefined) return undefined
+    return this.#lock === this.#watched?.lock ? this.#node.turn.nowMs - this.#watched.sinceMs : 0
   }
 
   add(work: PendingWrite, request: PrepareRequest | FetchRequest | Release): void {
@@ -231,7 +237,7 @@ export class TransactionParticipant {
   #watchLock(nowMs: number): void {
     const lock = this.#lock
     if (lock !== this.#watched?.lock)
-      this.#watched = lock && { lock, queryAtMs: nowMs + STATUS_EVERY_MS, status: 'wait' }
+      this.#watched = lock && { lock, sinceMs: nowMs, queryAtMs: nowMs + STATUS_EVERY_MS, status: 'wait' }
     const watched = this.#watched
     if (watched === undefined || nowMs < watched.queryAtMs) return
     const { id: lockId, batch } = watched.lock

@@ -1,4 +1,5 @@
 import type { PartitionId } from '../../base/index.js'
+import type { TransactionMeasurement } from '../../ports/index.js'
 import type { StoreContext } from '../operations/bucket-requests.js'
 import { COORDINATOR_BUCKET } from '../../core/kv/index.js'
 import { failed, MOVED, notMaster, type PendingWrite } from '../replicas/proposals/pending-request.js'
@@ -33,6 +34,21 @@ export class TransactionService {
     const queues = [...this.#participants].filter(([, { isBusy }]) => isBusy).map(([queue]) => queue)
     if (this.#coordinator?.isBusy === true) queues.push(this.#coordinator.queue)
     return queues.map(({ machine }) => machine.partition)
+  }
+
+  get inFlight(): Readonly<Record<string, number>> {
+    return { coordinatedRequests: this.#coordinator?.requestCount ?? 0, participants: this.#participants.size }
+  }
+
+  get measurement(): TransactionMeasurement {
+    const agesMs = [...this.#participants.values()].flatMap(({ lockAgeMs }) => lockAgeMs ?? [])
+    return {
+      ...this.#node.replicas.queues.transactionMeter.totals,
+      waiting: this.#coordinator?.requestCount ?? 0,
+      pendingCommits: this.#coordinator?.queue.machine.counts.pendingCommits.length ?? 0,
+      lockedPartitions: agesMs.length,
+      lockAgeMsMax: Math.max(0, ...agesMs)
+    }
   }
 
   /** Takes a client's request for the coordinator, or a request of the protocol. */

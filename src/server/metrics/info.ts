@@ -85,6 +85,7 @@ export const INFO_SECTIONS: Readonly<Record<string, (readings: Readings) => Info
   Requests: topic(TOPICS.requests),
   Pubsub: topic(TOPICS.pubsub),
   Programs: topic(TOPICS.programs),
+  Transactions: topic(TOPICS.transactions),
   Partitions: topic(TOPICS.partitions),
   Disk: topic(TOPICS.disk),
   Scrub: topic(TOPICS.scrub),

@@ -154,6 +154,23 @@ function programs({ node, redis }: Readings): Family[] {
   ]
 }
 
+function transactions({ node }: Readings): Family[] {
+  if (node === undefined) return []
+  const own = node.crossPartition
+  return [
+    counter('cross_partition_transactions_total', 'Requests that this node has coordinated.', own.transactions),
+    gauge('cross_partition_transactions_waiting', 'Requests that wait at the coordinator.', own.waiting),
+    counter('cross_partition_batches_total', 'Batches of two-phase commit.', by('outcome', own.batches)),
+    counter('cross_partition_batches_locking_all_total', 'Batches that locked all buckets.', own.batchesLockingAll),
+    counter('cross_partition_passes_total', 'Passes in which batches were executed.', own.passes),
+    gauge('cross_partition_pending_commits', 'Commits that are kept for their participants.', own.pendingCommits),
+    counter('lock_waits_total', 'Requests that have waited for locked buckets at masters here.', own.lockWaits),
+    counter('lock_wait_seconds_total', 'The total duration of those waits.', own.lockWaitMs / 1000),
+    gauge('locked_partitions', 'Masters on this node that have locked buckets.', own.lockedPartitions),
+    gauge('lock_age_max_seconds', 'The age of their oldest lock.', own.lockAgeMsMax / 1000)
+  ]
+}
+
 function http({ routes = new Map() }: Readings): Family[] {
   const all = [...routes]
   return [
@@ -490,6 +507,7 @@ export const TOPICS = {
   http,
   pubsub,
   programs,
+  transactions,
   partitions,
   disk,
   scrub,

@@ -70,6 +70,7 @@ export const ALERT_CASES: Readonly<Record<string, AlertCase>> = {
     quiet: { gokeydb_partitions_masterless: '0+0x29 4 0' }
   },
   GoKeyDBRequestsFailing: { firing: requests('unknown'), quiet: requests('conflict') },
+  GoKeyDBLockStalled: on('gokeydb_lock_age_max_seconds', 60, 10),
   GoKeyDBNodeDown: on('up', 0, 1),
   GoKeyDBNodeNotReady: {
     firing: { gokeydb_ready: steady(0), gokeydb_replica_transfer_active: steady(0) },

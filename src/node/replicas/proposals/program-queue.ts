@@ -292,9 +292,17 @@ export class ProgramQueue {
     this.checkMastership(nowMs)
     this.#waiters.expire(nowMs, timedOut)
     this.#waiters.checkGroups(nowMs, isUnreadable)
+    if (this.#queue.machine.counts.lock !== undefined) this.#measureLockWaits()
     // Do not let event loop lag trigger a leadership transfer while a long program runs. The program would only start
     // again at the new master, and cause the same lag there.
     if (this.hasLongProgram) this.#limits.programThrottle.excuseLongTurns(nowMs)
+  }
+
+  #measureLockWaits(): void {
+    const { machine, locks } = this.#queue
+    for (const work of this.#programs)
+      if (isScopeLocked(machine, this.#waiters.scopeOf(work)) || this.#mayExceedLimit(work, machine.revision))
+        locks.beginWait(work)
   }
 
   /**
@@ -311,6 +319,7 @@ export class ProgramQueue {
   }
 
   settleAll(response: RequestResult): void {
+    this.#queue.locks.endWaits()
     this.#limits.longPrograms.reject(this.#queue, response)
     for (const { work } of this.#longReads.splice(0)) work.settle(response)
     for (const work of this.#programs.splice(0)) work.settle(response)

@@ -18,6 +18,7 @@ import { isReadLocked } from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { LOCKED, LockWaitQueue } from './lock-wait-queue.js'
 import type { ProgramQueue } from './program-queue.js'
+import type { TransactionMeter } from './transaction-meter.js'
 
 const NO_STATE = 'this replica is being installed or has stopped'
 
@@ -74,6 +75,7 @@ export interface RequestQueueOwner {
   readonly commitDelay: Pick<CommitDelay, 'addBatched'>
   readonly backgroundThrottle: BackgroundThrottle
   readonly programThrottle: ProgramThrottle
+  readonly transactionMeter: TransactionMeter
   readonly longPrograms: LongProgramRunner
   readonly services: QueueServices
   /**
@@ -95,7 +97,7 @@ export interface RequestQueueOwner {
 export class RequestQueue implements ReplicaListener {
   readonly machine: KvMachine
   readonly clock: PartitionClock
-  readonly locks: LockWaitQueue = new LockWaitQueue(this)
+  readonly locks: LockWaitQueue
   readonly #expiryBarrier: ExpiryReadBarrier
   #replica: Replica | undefined
   readonly #owner: RequestQueueOwner
@@ -121,6 +123,7 @@ export class RequestQueue implements ReplicaListener {
   constructor(owner: RequestQueueOwner, machine: KvMachine) {
     this.#owner = owner
     this.machine = machine
+    this.locks = new LockWaitQueue(this, owner)
     this.clock = new PartitionClock(owner.services.time)
     this.#writes = new WriteProposer(this, owner)
     this.#expiryBarrier = new ExpiryReadBarrier(owner.services, (work) => {

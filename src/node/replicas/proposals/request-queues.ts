@@ -9,6 +9,7 @@ import { LargeWriteThrottle } from './large-write-throttle.js'
 import { LongProgramRunner } from './long-program-runner.js'
 import type { QueueServices } from './pending-request.js'
 import { ProgramThrottle } from './program-throttle.js'
+import { TransactionMeter } from './transaction-meter.js'
 import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
 import { BackgroundThrottle } from './background-throttle.js'
@@ -35,6 +36,7 @@ export class RequestQueues implements RequestQueueOwner {
   wantsTurn = false
   readonly backgroundThrottle = new BackgroundThrottle()
   readonly programThrottle = new ProgramThrottle()
+  readonly transactionMeter = new TransactionMeter()
   readonly largeWrites: LargeWriteThrottle
   readonly longPrograms: LongProgramRunner
   readonly services: QueueServices

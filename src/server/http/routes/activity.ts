@@ -13,7 +13,13 @@ const rates = s.object(
     writesPerSecond: s.number(),
     failuresPerSecond: s.number(),
     readMs: latency,
-    writeMs: latency
+    writeMs: latency,
+    crossPartition: s.optional(
+      s.object(
+        { transactionsPerSecond: s.number(), lockWaitsPerSecond: s.number(), lockWaitMeanMs: s.nullable(s.number()) },
+        'Transactions across partitions. Only in `total`, and only once there have been any.'
+      )
+    )
   },
   'Of the last few seconds.'
 )
