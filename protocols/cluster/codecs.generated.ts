@@ -4823,6 +4823,17 @@ export function writeSurveyReply(writer: Writer, message: SurveyReply): void {
   }
   if (message.condition.isStopping !== undefined) writer.bool(14, message.condition.isStopping)
   if (message.condition.limitErrors !== undefined) writer.uint(15, message.condition.limitErrors)
+  if (message.condition.stalledLocks !== undefined) {
+    assert(message.condition.stalledLocks.length <= SURVEY_PARTITION_COUNT_MAX, 'too many stalledLocks in survey reply')
+    if (message.condition.stalledLocks.length > 0) {
+      const begun16 = writer.begin(16)
+      for (const item of message.condition.stalledLocks) {
+        assert(item <= 4294967295, 'partition id out of range')
+        writer.varint(item)
+      }
+      writer.end(begun16)
+    }
+  }
 }
 
 export function readSurveyReply(reader: Reader): SurveyReply | undefined {
@@ -4843,6 +4854,7 @@ export function readSurveyReply(reader: Reader): SurveyReply | undefined {
   let scrub: ScrubSummary | undefined
   let isStopping: true | undefined
   let limitErrors: number | undefined
+  let stalledLocks: PartitionId[] | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -4918,6 +4930,17 @@ export function readSurveyReply(reader: Reader): SurveyReply | undefined {
         }
         break
       }
+      case 16: {
+        for (const list = reader.message(); list.remaining > 0;) {
+          if (stalledLocks?.length === SURVEY_PARTITION_COUNT_MAX)
+            throw new DecodeError(`too many stalledLocks in survey reply: more than ${SURVEY_PARTITION_COUNT_MAX}`)
+          const item = list.varint() as PartitionId
+          if (!(item <= 4294967295)) throw new DecodeError(`partition id out of range: ${item}`)
+          stalledLocks ??= []
+          stalledLocks.push(item)
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -4933,6 +4956,7 @@ export function readSurveyReply(reader: Reader): SurveyReply | undefined {
   if (scrub !== undefined) conditionGroup.scrub = scrub
   if (isStopping !== undefined) conditionGroup.isStopping = isStopping
   if (limitErrors !== undefined) conditionGroup.limitErrors = limitErrors
+  if (stalledLocks !== undefined) conditionGroup.stalledLocks = stalledLocks
   const message: SurveyReply = { kind: 'survey-reply', id, mastered, reported, condition: conditionGroup }
   return message
 }

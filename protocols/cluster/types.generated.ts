@@ -1193,6 +1193,8 @@ export interface NodeCondition {
   readonly isStopping?: true
   /** How many `LIMIT` errors the node's Redis clients have got in the last ten minutes. */
   readonly limitErrors?: number
+  /** The partitions whose master is the sender, and has held one lock for longer than a transaction should take. */
+  readonly stalledLocks?: readonly PartitionId[]
 }
 
 /** A setting that was edited in a node's file. */

@@ -6,7 +6,7 @@ import type { Facts } from './facts.js'
 import { agreementFindings, conditionFindings, otherClusterFindings, presenceFindings } from './member-findings.js'
 import { ReplicaMoveSummary } from './replica-move-summary.js'
 import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.js'
-import { availabilityFindings, safetyFindings } from './partition-findings.js'
+import { availabilityFindings, lockFindings, safetyFindings } from './partition-findings.js'
 import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.js'
 import { QuorumCalculator, healthOf } from './quorum-calculator.js'
 import { formatQuantity, toSentence } from './words.js'
@@ -52,6 +52,7 @@ export function buildOverview(gathered: Facts): Overview {
   const findings = [
     ...otherClusterFindings(facts, state),
     ...availabilityFindings(facts, state, votes),
+    ...lockFindings(facts, state, votes),
     ...ownFindings(facts),
     ...damageFindings(facts, state),
     ...presenceFindings(state, votes),

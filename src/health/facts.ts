@@ -23,6 +23,7 @@ export interface SurveyedFacts extends Pick<
   readonly scrub?: SurveyedMember['scrub']
   /** The member's recent `LIMIT` errors, up to `REPEATED_LIMIT_ERRORS`. */
   readonly limitErrors?: number | undefined
+  readonly stalledLocks?: SurveyedMember['stalledLocks']
   readonly isNew?: boolean | undefined
   readonly replicaTransfer?: { readonly done: number; readonly total: number; readonly isIdle: boolean } | undefined
 }
@@ -38,6 +39,7 @@ export function surveyedFacts(member: SurveyedMember): SurveyedFacts {
     cannotReach,
     isNew,
     faults,
+    stalledLocks: member.stalledLocks,
     limitErrors: member.limitErrors && Math.min(member.limitErrors, REPEATED_LIMIT_ERRORS),
     scrub: scrub && { ...scrub, ageMs: scrub.ageMs - (scrub.ageMs % 60_000) },
     replicaTransfer: replicaTransfer && {

@@ -110,6 +110,36 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
   }
 }
 
+/** Findings about locks of two-phase commit that persist. Only the master of partition 0 can release them. */
+export function* lockFindings({ surveyed }: Facts, state: ClusterState, votes: QuorumCalculator): Iterable<Finding> {
+  const ids = new Set(surveyed.flatMap(({ stalledLocks = [] }) => stalledLocks))
+  const locked = affected(state, ({ id }) => ids.has(id))
+  if (locked === undefined) return
+  const coordinator = state.partitions[0]!
+  const master = votes.masterOf(coordinator)
+  const effect = 'the locked keys cannot be read or written, and all other writes there may stop too'
+  if (master === undefined) {
+    const remedy =
+      votes.spare(coordinator) < 0
+        ? `Bring ${formatList(votes.missing(coordinator))} back. Only if the disks are permanently lost`
+        : 'Only if none can be elected because of damage'
+    yield {
+      code: 'locks_blocked',
+      severity: 'critical',
+      what: `Locks in ${locked.text} wait until partition 0 has a master or is recovered: ${effect}.`,
+      next: `Its next master releases them, and resumes transactions across partitions. ${remedy}: "gokeydb recover" frees the locks, but may keep half a transaction (docs/how-to/disaster-recovery.md).`
+    }
+  } else {
+    const masters = namesIn([coordinator, ...locked.partitions], (partition) => [votes.masterOf(partition) ?? master])
+    yield {
+      code: 'locks_stalled',
+      severity: 'critical',
+      what: `A transaction has held locks in ${locked.text} for several seconds: ${effect}.`,
+      next: `${master}, the master of partition 0, releases them; they never time out. If this lasts, look for slow disks, damage or blocked connections in the logs of ${formatList(masters)}.`
+    }
+  }
+}
+
 /** Findings about partitions that work, but are less safe than they should be. */
 export function* safetyFindings(
   state: ClusterState,

@@ -289,6 +289,8 @@ export interface SurveyedMember extends MemberReport {
   readonly scrub?: ScrubSummary
   /** How many `LIMIT` errors its Redis clients have got in the last ten minutes. Absent if none. */
   readonly limitErrors?: number
+  /** The ids of the partitions whose master it is, and which a transaction keeps locked too long. Absent if none. */
+  readonly stalledLocks?: readonly number[]
   readonly freeSpace: FreeSpace | undefined
   readonly freeBytes: number | undefined
   /** The names of running members that this member has tried in vain to connect to, for at least ten seconds. */

@@ -56,6 +56,7 @@ function ownCondition(view: NodeView): NodeCondition {
   const { ready, checks } = readinessReport(view)
   const replicaTransfer = view.transferProgress.report(nowMs)
   const limitErrors = view.ports.recentLimitErrorCount?.() ?? 0
+  const { stalledLocks } = view.transactions
   const faults = view.integrity.faultsWithResyncs()
   const { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage } = view.integrity.report()
   return {
@@ -68,6 +69,7 @@ function ownCondition(view: NodeView): NodeCondition {
     ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
     ...(hasFaults(faults) ? { faults } : {}),
     ...(limitErrors > 0 ? { limitErrors } : {}),
+    ...(stalledLocks.length > 0 ? { stalledLocks } : {}),
     scrub: { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage },
     localHealth: peerManager.localHealth,
     freeSpace: commit.freeSpace,
@@ -107,6 +109,7 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyRe
       ...(condition?.faults === undefined ? {} : { faults: condition.faults }),
       ...(condition?.scrub === undefined ? {} : { scrub: condition.scrub }),
       ...(condition?.limitErrors === undefined ? {} : { limitErrors: condition.limitErrors }),
+      ...(condition?.stalledLocks === undefined ? {} : { stalledLocks: condition.stalledLocks }),
       localHealth: condition?.localHealth,
       freeSpace: condition?.freeSpace,
       freeBytes: condition?.freeBytes,

@@ -31,6 +31,12 @@ import { isMasterIn, propose, respond, sendToMaster } from './two-phase-rpc.js'
 /** The interval at which the coordinator is queried about a lock that persists, in ms. */
 const STATUS_EVERY_MS = 250
 
+/**
+ * The age in ms from which a lock is reported as stalled. `normal` outlasts an election. `longProgram` applies while the
+ * coordinator keeps confirming that one runs, which may take 10 s.
+ */
+const STALLED_AFTER_MS = { normal: 3000, longProgram: 30_000 } as const
+
 /** The share of a partition's idempotency budget that batches may fill. The rest is reserved for its own clients. */
 const IDEMPOTENCY_SHARE = 3 / 4
 
@@ -58,6 +64,8 @@ export class TransactionParticipant {
   #proposed: (Waiting<PrepareRequest | Release> & { readonly index: number }) | undefined
   /** The partition's lock, since when this master knows it, when to query its status next, and the last response. */
   #watched: { readonly lock: BucketLock; readonly sinceMs: number; queryAtMs: number; status: LockStatus } | undefined
+  /** When the coordinator last reported a long program. */
+  #busyMs = -Infinity
 
   constructor(node: StoreContext, queue: RequestQueue) {
     this.#node = node
@@ -90,6 +98,11 @@ export class TransactionParticipant {
   get lockAgeMs(): number | undefined {
     if (this.#lock === undefined) return undefined
     return this.#lock === this.#watched?.lock ? this.#node.turn.nowMs - this.#watched.sinceMs : 0
+  }
+
+  get isStalled(): boolean {
+    const { normal, longProgram } = STALLED_AFTER_MS
+    return (this.lockAgeMs ?? 0) >= (this.#node.turn.nowMs < this.#busyMs + normal ? longProgram : normal)
   }
 
   add(work: PendingWrite, request: PrepareRequest | FetchRequest | Release): void {
@@ -244,6 +257,7 @@ export class TransactionParticipant {
     watched.queryAtMs = Infinity
     sendToMaster(this.#node, COORDINATOR_BUCKET, { kind: 'status', lockId, batch }, (response) => {
       watched.status = response?.kind === 'status' ? response.status : 'wait'
+      if (watched.status === 'busy') this.#busyMs = this.#node.turn.nowMs
       if (watched.status !== 'abort') watched.queryAtMs = this.#node.turn.nowMs + STATUS_EVERY_MS
       else if (watched === this.#watched) this.#abort(lockId)
     })

@@ -36,6 +36,11 @@ export class TransactionService {
     return queues.map(({ machine }) => machine.partition)
   }
 
+  /** The partitions whose master is on this node, and has held one lock for too long. */
+  get stalledLocks(): PartitionId[] {
+    return [...this.#participants].flatMap(([{ machine }, { isStalled }]) => (isStalled ? machine.partition : []))
+  }
+
   get inFlight(): Readonly<Record<string, number>> {
     return { coordinatedRequests: this.#coordinator?.requestCount ?? 0, participants: this.#participants.size }
   }

@@ -47,6 +47,9 @@ const memberSchema = s.namedObject(
     ),
     scrub: s.optional(s.object(scrubFields)),
     limitErrors: s.optional(s.integer('The LIMIT errors of its Redis clients in the last ten minutes, if any.')),
+    stalledLocks: s.optional(
+      s.array(s.integer(), 'The ids of the partitions whose master it is, and which stay locked too long, if any.')
+    ),
     freeSpace: s.optional(s.nullable(freeSpace)),
     freeBytes: s.optional(s.nullable(s.number())),
     cannotReach: s.optional(s.nullable(s.array(s.string())))
