@@ -27,6 +27,16 @@ const FIGURES: readonly Figure[] = [
   { title: 'Failures per second', valueOf: (rates) => rates.failuresPerSecond, format: formatCount }
 ]
 
+const CROSS_PARTITION_FIGURES: readonly Figure[] = [
+  {
+    title: 'Cross-partition transactions/s',
+    valueOf: (rates) => rates.crossPartition?.transactionsPerSecond,
+    format: formatCount
+  },
+  { title: 'Lock waits per second', valueOf: (rates) => rates.crossPartition?.lockWaitsPerSecond, format: formatCount },
+  { title: 'Mean lock wait', valueOf: (rates) => rates.crossPartition?.lockWaitMeanMs ?? undefined, format: formatMs }
+]
+
 /** The cluster's request rates and latencies, each with a chart. */
 export function Traffic({
   activity: { data, error, samples }
@@ -35,10 +45,10 @@ export function Traffic({
 }): JSX.Element {
   const hasContact = useStore(live).error === undefined
   const rates = hasContact && error === undefined ? data?.total : undefined
-  return (
-    <section aria-label="Requests of clients">
+  const renderRow = (label: string, figures: readonly Figure[]): JSX.Element => (
+    <section aria-label={label}>
       <dl class="activity-figures">
-        {FIGURES.map((figure) => {
+        {figures.map((figure) => {
           const value = rates === undefined ? undefined : figure.valueOf(rates)
           return (
             <div class="card">
@@ -53,6 +63,12 @@ export function Traffic({
         })}
       </dl>
     </section>
+  )
+  return (
+    <>
+      {renderRow('Requests of clients', FIGURES)}
+      {data?.total.crossPartition && renderRow('Transactions across partitions', CROSS_PARTITION_FIGURES)}
+    </>
   )
 }
 

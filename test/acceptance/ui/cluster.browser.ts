@@ -78,6 +78,19 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
         )
         return (await hot.count()) > 0 && /^[1-9]/.test(await writes.innerText())
       })
+      const across = tab.page.getByRole('region', { name: 'Transactions across partitions' }).locator('.value')
+      expect.is(await across.count(), 0)
+      const body = JSON.stringify({ operations: ['a', 'b'].map((key) => ({ op: 'set', key, value: 'x' })) })
+      await eventually('the page shows transactions across partitions, and lock waits', async () => {
+        const batch = fetch(`${url}/v1/batch`, {
+          method: 'POST',
+          headers: { 'content-type': 'application/json' },
+          body
+        })
+        for (let count = 0; count < 5; count++) await setKey(url, 'a', 'y')
+        await (await batch).text()
+        return (await across.allInnerTexts()).filter((text) => /[1-9]/.test(text)).length === 3
+      })
       await tab.checkAppearances('activity')
       await hot.click()
       await tab.page.getByText('its value').waitFor()
