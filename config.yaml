@@ -70,9 +70,9 @@ network:
   #   A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the
   #   system choose. Default: none; the HTTP port serves Redis clients in any case.
   # redis_database: 0
-  #   The database in which a Redis connection begins: 0 to 65535, default 0. With several partitions, the keys of a
-  #   transaction in database 0 need a common hash tag. Each other database lies in one partition and needs no tags.
-  #   Give all nodes the same number.
+  #   The database in which a Redis connection begins: 0 to 65535, default 0. With several partitions, transactions in
+  #   database 0 are faster with a common hash tag. Each other database lies in one partition and needs no tags. Give
+  #   all nodes the same number.
   # redis_timeout: 30s
   #   How long a Redis command waits for its partition to have a master, or for memory: up to 60s, with a unit (5s,
   #   500ms). Default 30s. Raising it hides longer outages from clients; lowering it gives them TRYAGAIN or UNKNOWN

@@ -481,8 +481,8 @@ export interface ClusterMap {
   /** The invites and the revoked nodes. Absent until the first invite or revocation of a node. */
   readonly admission?: MapAdmission
   /**
-   * Set before the first transaction runs whose keys have no common hash tag, and never cleared. Such transactions work
-   * only while the cluster has one partition. Only from `CLUSTER_VERSION_ATOMIC_PARTITIONS` on.
+   * Set before the first transaction runs whose keys have no common hash tag, and never cleared. Such transactions are
+   * fastest while the cluster has one partition. Only from `CLUSTER_VERSION_ATOMIC_PARTITIONS` on.
    */
   readonly hasUntaggedTransactions?: true
   /**
@@ -679,7 +679,7 @@ export interface MapScaling {
   readonly placement: ConfiguredPlacement | undefined
   /** Set if the coordinator begins the plan by itself, because members have joined. */
   readonly isAutomatic?: true
-  /** Set if an operator has confirmed that untagged transactions may stop working. */
+  /** Set if an operator has confirmed that untagged transactions may become slower and less available. */
   readonly isConfirmed?: true
 }
 
@@ -995,7 +995,7 @@ export interface PlanView {
   readonly left: readonly PlanStep[]
   /** As in `ClusterMap`. */
   readonly hasAutoPartitions?: true
-  /** Set in a preview of a plan that would stop untagged transactions from working. */
+  /** Set in a preview of a plan after which untagged transactions would need two-phase commit. */
   readonly needsConfirmation?: true
 }
 

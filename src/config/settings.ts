@@ -217,7 +217,7 @@ export const SETTINGS = {
     usedAs: 'redisDatabase',
     ...number(integerSchema(0, DATABASE_MAX)),
     default: 0,
-    comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. With several partitions, the keys of a transaction in database 0 need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
+    comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. With several partitions, transactions in database 0 are faster with a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
   },
   'network.redis_timeout': {
     usedIn: 'src/app/client-ports.ts',

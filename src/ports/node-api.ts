@@ -133,7 +133,7 @@ export interface StatusReport extends Counters {
 export interface PartitioningReport {
   /** Whether the cluster splits by itself as members join. */
   readonly auto: boolean
-  /** Whether transactions on keys without a common hash tag have ever been used. They need a single partition. */
+  /** Whether transactions on keys without a common hash tag have ever been used. They stop automatic splits. */
   readonly untaggedTransactions: boolean
   /**
    * The automatic split that follows if the present members stay, or undefined if there is none. `inMs` is undefined
@@ -356,7 +356,7 @@ export interface PlanReport {
   readonly partitions: { readonly from: number; readonly to: number; readonly now: number }
   /** Whether the number of partitions is `auto` at present. */
   readonly auto: boolean
-  /** In a preview: what the plan would stop from working, so that it needs confirmation. Otherwise empty. */
+  /** In a preview: what the plan would cost clients, so that it needs confirmation. Otherwise empty. */
   readonly warning: string
   readonly stages: readonly PlanStage[]
   readonly steps: { readonly done: number; readonly total: number }
@@ -557,7 +557,7 @@ export interface ChangeMemberOptions extends CallOptions {
 }
 
 export interface ScaleOptions extends CallOptions {
-  /** Whether the operator accepts that untagged transactions stop working. Without it, such a plan is rejected. */
+  /** Whether the operator accepts that untagged transactions become slower. Without it, such a plan is rejected. */
   readonly isConfirmed?: boolean
 }
 

@@ -367,7 +367,7 @@ suite('gokeydb scale and automatic partitions', ({ test }) => {
   const posts = ({ requests }: ScaleCommandFixture): string[] => requests.filter((each) => each.startsWith('POST'))
   const AUTO: Plan = { ...NONE, auto: true }
 
-  test('a plan that stops untagged transactions needs --yes, or a yes at the prompt', async () => {
+  test('a plan that slows untagged transactions needs --yes, or a yes at the prompt', async () => {
     const CONFIRMED = ['POST /v1/cluster/scale?partitions=8&confirm=true']
     for (const [flag, reply, expected, lastLine] of [
       [{}, undefined, [], 'failed: nothing was changed; to scale anyway, add --yes'],

@@ -38,7 +38,7 @@ export type ScaleAction =
   | { readonly kind: 'show' }
   /** Show the steps that a change to this number of partitions would take. */
   | { readonly kind: 'propose'; readonly partitions: number }
-  /** Start scaling. `isConfirmed` (`--yes`) accepts that transactions without a common hash tag may stop working. */
+  /** Start scaling. `isConfirmed` (`--yes`) accepts that transactions without a common hash tag become slower. */
   | { readonly kind: 'begin'; readonly partitions: number; readonly isConfirmed?: true }
   /** Let the cluster split by itself as members join. */
   | { readonly kind: 'auto' }
@@ -60,7 +60,7 @@ After "scale auto", the cluster splits by itself as members join; a number turns
   words: ['auto', 'cancel'],
   flags: {
     'dry-run': { help: 'shows every split, merge and move that would be needed, and changes nothing' },
-    yes: { help: 'scales without a prompt, even if transactions without a hash tag stop working' },
+    yes: { help: 'scales without a prompt, even if transactions without a hash tag become slower' },
     ...ONE_NODE_FLAGS,
     json: { help: 'prints the plan as JSON; a change first shows its progress on stderr' }
   },

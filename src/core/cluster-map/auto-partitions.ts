@@ -1,5 +1,7 @@
 import { PARTITION_COUNT_MAX } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import { CLUSTER_VERSION_TWO_PHASE } from '../../../protocols/kv/index.js'
+import { clusterVersionOf } from './lookup.js'
 
 /** The rules of `partitions: auto` (`src/node/coordinator/SCALING.md`, "Automatic partitions"). */
 
@@ -24,7 +26,7 @@ export function autoPartitionCount(memberCount: number, replicaCount: number): n
 
 /**
  * Whether changing to `partitionCount` would split the cluster's only partition while clients use untagged transactions
- * (on keys without a common hash tag). Those need a single partition.
+ * (on keys without a common hash tag). Those would then need two-phase commit.
  */
 export const breaksUntaggedTransactions = (map: ClusterMap, partitionCount: number): boolean =>
   map.hasUntaggedTransactions === true && map.partitions.length === 1 && partitionCount > 1
@@ -38,6 +40,12 @@ export function autoSplitTarget(map: ClusterMap, memberCount: number): number | 
   return count > map.partitions.length && !breaksUntaggedTransactions(map, count) ? count : undefined
 }
 
-/** What stops working if a cluster with untagged transactions gets several partitions, as text for operators. */
-export const UNTAGGED_WARNING =
-  'clients have used transactions, scripts or multi-key commands on keys without a common hash tag; with several partitions these fail (CROSSSLOT, keys_apart), and pipelines, MSET and backups are no longer ordered or atomic across keys'
+/** What untagged transactions do with several partitions, as the predicate of a sentence for operators. */
+export const describeUntaggedCost = (map: ClusterMap): string =>
+  clusterVersionOf(map) >= CLUSTER_VERSION_TWO_PHASE
+    ? 'are slower and depend on partition 0'
+    : `fail (CROSSSLOT, keys_apart) until the cluster version is ${CLUSTER_VERSION_TWO_PHASE}`
+
+/** What an operator confirms before a cluster with untagged transactions gets several partitions. */
+export const buildUntaggedWarning = (map: ClusterMap): string =>
+  `clients have used transactions, scripts or multi-key commands on keys without a common hash tag; with several partitions these ${describeUntaggedCost(map)}, other requests wait for the keys that they lock (also for as long as partition 0 is unavailable), and pipelines keep their order only within a tag (docs/how-to/transactions.md)`

@@ -16,7 +16,13 @@ export {
   type ExpectingInput,
   type OwnStatus
 } from './bootstrap-types.js'
-export { autoPartitionCount, autoSplitTarget, breaksUntaggedTransactions, UNTAGGED_WARNING } from './auto-partitions.js'
+export {
+  autoPartitionCount,
+  autoSplitTarget,
+  breaksUntaggedTransactions,
+  buildUntaggedWarning,
+  describeUntaggedCost
+} from './auto-partitions.js'
 export { ownStatus } from './bootstrap-expected.js'
 export { describeBootstrap } from './bootstrap-report.js'
 export { startBootstrap, stepBootstrap } from './bootstrap.js'

@@ -10,7 +10,7 @@ import type {
   ScalePlan
 } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
-import { breaksUntaggedTransactions, UNTAGGED_WARNING } from './auto-partitions.js'
+import { breaksUntaggedTransactions, buildUntaggedWarning } from './auto-partitions.js'
 import { isSameList } from './group-roles.js'
 import { clusterVersionOf, memberByName } from './lookup.js'
 import { changed, reject, unchanged } from './map-step.js'
@@ -103,13 +103,13 @@ function beginPlan(map: ClusterMap, command: Scale): MapStep {
   }
   if (isSameShape(from, shape))
     return members.length === map.members.length ? unchanged(map) : changed(map, { members, memberIdMax })
-  // A split that breaks transactions without a common hash tag needs an operator's confirmation. Check this at apply
+  // A split that slows transactions without a common hash tag needs an operator's confirmation. Check this at apply
   // time, because their first use may have been recorded after this command was proposed.
   if (breaksUntaggedTransactions(map, partitionCount) && command.isConfirmed !== true)
     return reject(
       map,
       'outdated',
-      `${UNTAGGED_WARNING}; to scale anyway, run "gokeydb scale ${partitionCount} --yes", or add confirm=true to the request`
+      `${buildUntaggedWarning(map)}; to scale anyway, run "gokeydb scale ${partitionCount} --yes", or add confirm=true to the request`
     )
   const replicaCount = shape.replicaCount
   const holders = members.filter(({ leaving }) => !leaving).length

@@ -1,6 +1,9 @@
 import type { KvErrorDetail } from '../../base/index.js'
 
-/** Whether an untagged transaction may run (`open`), needs a tag (`partitioned`), or fails without any effect. */
+/**
+ * Whether an untagged transaction runs in one log (`open`), needs two-phase commit (`partitioned`), or fails
+ * without any effect.
+ */
 export type GateOutcome = 'open' | 'partitioned' | KvErrorDetail
 
 /**

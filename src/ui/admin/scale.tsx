@@ -177,7 +177,7 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
       )}
       {isConfirming && (
         <Confirm
-          title="Stop transactions without a hash tag?"
+          title="Slow down transactions without a hash tag?"
           action={`Scale to ${pluralize(partitions, 'partition')}`}
           onConfirm={start}
           onClose={() => {

@@ -169,7 +169,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
       await button(tab, 'Keep 1 partition').click()
       await button(tab, 'Split automatically').waitFor()
       await button(tab, 'Dry run').click()
-      await expectText(tab, 'CROSSSLOT')
+      await expectText(tab, 'are slower')
       await button(tab, 'Scale to 2 partitions').click()
       await tab.checkAccessibility('the confirmation')
       await dialogButton(tab, 'Scale to 2 partitions').click()

@@ -16,7 +16,7 @@ const planSchema = s.namedObject('Plan', {
   state: planState,
   partitions: s.object({ from: s.integer(), to: s.integer(), now: s.integer() }),
   auto: s.boolean('Whether the cluster splits by itself as members join.'),
-  warning: s.string('In a preview: what would stop working. Such a plan needs `confirm=true`.'),
+  warning: s.string('In a preview: what clients would lose. Such a plan needs `confirm=true`.'),
   stages: s.array(
     s.object({
       kind: stepKind,
@@ -70,7 +70,7 @@ export const planRoutes = [
     fields: {
       partitions: partitionSetting,
       confirm: s.optional(
-        s.boolean('Even if transactions on keys without a common hash tag stop working.', false),
+        s.boolean('Even if transactions on keys without a common hash tag become slower and less available.', false),
         false
       ),
       timeout
