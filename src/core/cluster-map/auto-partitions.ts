@@ -28,7 +28,7 @@ export function autoPartitionCount(memberCount: number, replicaCount: number): n
  * Whether changing to `partitionCount` would split the cluster's only partition while clients use untagged transactions
  * (on keys without a common hash tag). Those would then need two-phase commit.
  */
-export const breaksUntaggedTransactions = (map: ClusterMap, partitionCount: number): boolean =>
+export const slowsUntaggedTransactions = (map: ClusterMap, partitionCount: number): boolean =>
   map.hasUntaggedTransactions === true && map.partitions.length === 1 && partitionCount > 1
 
 /**
@@ -37,7 +37,7 @@ export const breaksUntaggedTransactions = (map: ClusterMap, partitionCount: numb
 export function autoSplitTarget(map: ClusterMap, memberCount: number): number | undefined {
   if (map.hasAutoPartitions !== true) return undefined
   const count = autoPartitionCount(memberCount, map.replicaCount)
-  return count > map.partitions.length && !breaksUntaggedTransactions(map, count) ? count : undefined
+  return count > map.partitions.length && !slowsUntaggedTransactions(map, count) ? count : undefined
 }
 
 /** What untagged transactions do with several partitions, as the predicate of a sentence for operators. */

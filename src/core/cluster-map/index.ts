@@ -19,7 +19,7 @@ export {
 export {
   autoPartitionCount,
   autoSplitTarget,
-  breaksUntaggedTransactions,
+  slowsUntaggedTransactions,
   buildUntaggedWarning,
   describeUntaggedCost
 } from './auto-partitions.js'

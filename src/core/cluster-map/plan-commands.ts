@@ -10,7 +10,7 @@ import type {
   ScalePlan
 } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
-import { breaksUntaggedTransactions, buildUntaggedWarning } from './auto-partitions.js'
+import { slowsUntaggedTransactions, buildUntaggedWarning } from './auto-partitions.js'
 import { isSameList } from './group-roles.js'
 import { clusterVersionOf, memberByName } from './lookup.js'
 import { changed, reject, unchanged } from './map-step.js'
@@ -105,7 +105,7 @@ function beginPlan(map: ClusterMap, command: Scale): MapStep {
     return members.length === map.members.length ? unchanged(map) : changed(map, { members, memberIdMax })
   // A split that slows transactions without a common hash tag needs an operator's confirmation. Check this at apply
   // time, because their first use may have been recorded after this command was proposed.
-  if (breaksUntaggedTransactions(map, partitionCount) && command.isConfirmed !== true)
+  if (slowsUntaggedTransactions(map, partitionCount) && command.isConfirmed !== true)
     return reject(
       map,
       'outdated',
@@ -183,7 +183,7 @@ export function applyCancel(
   if (plan.state === 'cancelling') return unchanged(map)
   // If the cancelled plan has already merged down to one partition, and clients use transactions without a common hash
   // tag, keep that one partition. Splitting it again would break those transactions.
-  const from = breaksUntaggedTransactions(map, plan.from.partitionCount)
+  const from = slowsUntaggedTransactions(map, plan.from.partitionCount)
     ? { ...plan.from, partitionCount: 1 }
     : plan.from
   // Cancelling an automatic split turns `partitions: auto` off. Otherwise the split would restart at once.

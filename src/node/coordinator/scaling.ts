@@ -1,7 +1,7 @@
 import { Backoff, BUCKET_COUNT, exponentialDelays, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
 import {
-  breaksUntaggedTransactions,
+  slowsUntaggedTransactions,
   bucketCountOf,
   desiredShapeOf,
   goalOf,
@@ -708,7 +708,7 @@ export class ScalePlanExecutor {
       bytesTotal: bytesOf(steps),
       left: steps.slice(0, PLAN_STEP_COUNT_MAX),
       stages: stagesOf(now, partitionCount, steps, undefined),
-      ...(breaksUntaggedTransactions(map, partitionCount) ? { needsConfirmation: true } : {})
+      ...(slowsUntaggedTransactions(map, partitionCount) ? { needsConfirmation: true } : {})
     }
   }
 

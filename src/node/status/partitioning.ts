@@ -1,4 +1,4 @@
-import { autoPartitionCount, breaksUntaggedTransactions, describeUntaggedCost } from '../../core/cluster-map/index.js'
+import { autoPartitionCount, slowsUntaggedTransactions, describeUntaggedCost } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapMember } from '../../../protocols/cluster/index.js'
 import type { PartitioningReport } from '../../ports/index.js'
 import { countedMembers, pendingSplitCount } from '../coordinator/pending-split-poller.js'
@@ -34,7 +34,7 @@ export function partitioningReport({
     return { ...report, pendingSplit: { partitions, inMs }, advice }
   }
   const wanted = autoPartitionCount(members.length, map.replicaCount)
-  if (!breaksUntaggedTransactions(map, wanted)) return report
+  if (!slowsUntaggedTransactions(map, wanted)) return report
   return {
     ...report,
     advice: `${describeIdle(map, members)} will get no data: the cluster keeps one partition, because clients have used transactions on keys without a common hash tag; "gokeydb scale ${wanted}" spreads the data, but then these transactions ${describeUntaggedCost(map)}`
