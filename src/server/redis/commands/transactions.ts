@@ -1,8 +1,11 @@
-import type { Revision } from '../../../base/index.js'
+import type { Bucket, Revision } from '../../../base/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
 import { OK } from '../../../core/redis/index.js'
+import type { ErrorReply } from '../../../core/redis/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { OperationResult, StepCheck } from '../../../../protocols/kv/index.js'
 import { validateKey } from '../../../ports/index.js'
+import type { TransactionResponse } from '../../../ports/index.js'
 import { CommandError, failureReply, notAtomic, tryAgain } from '../errors.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { control, exclusive, local } from './command.js'
@@ -15,6 +18,8 @@ const WATCHED_COUNT_MAX = 20_000
 const WATCHED_BYTES_MAX = 8 * 1024 * 1024
 /** What a watched key takes in memory besides two copies of its bytes. */
 const WATCHED_KEY_BYTES = 100
+/** The most reads that one `WATCH` has in flight. Each may fetch 4 MiB of values. */
+const READ_COUNT_MAX = 8
 
 const watchedBytes = (key: Uint8Array): number => 2 * key.length + WATCHED_KEY_BYTES
 
@@ -29,7 +34,7 @@ const unchanged = (key: Uint8Array, read: OperationResult | undefined, since: Re
  * when it sees the error.
  */
 function watch(args: Args, command: ExclusiveContext): void {
-  const { session, store } = command
+  const { session } = command
   const watched = session.beginWatching()
   const { hasFailed } = watched
   watched.hasFailed = true
@@ -46,30 +51,70 @@ function watch(args: Args, command: ExclusiveContext): void {
   }
   if (keys.reduce((bytes, key) => bytes + watchedBytes(key), watched.sizeBytes) > WATCHED_BYTES_MAX)
     throw new CommandError('LIMIT the watched keys take too much memory; watch fewer or shorter keys')
-  const readNext = (count: number): void => {
-    if (keys.length === 0) {
-      watched.hasFailed = hasFailed
-      return command.done(OK)
+  readKeys(
+    command,
+    keys,
+    (check) => {
+      watched.checks.set(latin1(check.key), check)
+      watched.sizeBytes += watchedBytes(check.key)
+    },
+    (error) => {
+      if (error === undefined) watched.hasFailed = hasFailed
+      command.done(error ?? OK)
     }
-    const operations = keys.slice(-count).map((key) => ({ op: 'get', key }) as const)
-    // `onFailure: 'continue'` keeps this read off the node's fast path, which returns no revision for a missing key.
-    store.transact({ database: watched.database, checks: [], operations, onFailure: 'continue' }, (reply) => {
-      if (reply.kind === 'failed')
-        return reply.detail.code === 'keys_apart' ? readNext(1) : command.done(failureReply(reply.detail))
-      if (reply.kind !== 'committed') return command.done(tryAgain('the keys could not be read'))
+  )
+}
+
+/** Reads keys without locks, bucket by bucket if they lie in several partitions, and makes a check for each. */
+function readKeys(
+  { store, database }: ExclusiveContext,
+  all: Buffer[],
+  onCheck: (check: StepCheck) => void,
+  done: (error: ErrorReply | undefined) => void
+): void {
+  const groups = all.length > 0 ? [all] : []
+  let inFlightCount = 0
+  let error: ErrorReply | undefined
+  const onResponse = (keys: Buffer[], rest: Buffer[], reply: TransactionResponse): void => {
+    if (reply.kind === 'committed') {
       // Only revisions are needed, but values are fetched too. Keys whose values did not fit are read again.
-      for (const [at, key] of keys.splice(-count).entries()) {
+      for (const [at, key] of keys.entries()) {
         const result = reply.results?.[at]
-        if (result?.kind === 'invalid') keys.push(key)
-        else {
-          watched.checks.set(latin1(key), unchanged(Uint8Array.from(key), result, reply.revision))
-          watched.sizeBytes += watchedBytes(key)
-        }
+        if (result?.kind === 'invalid') rest.push(key)
+        else onCheck(unchanged(Uint8Array.from(key), result, reply.revision))
       }
-      readNext(count)
-    })
+      if (rest.length > 0) groups.push(rest)
+    } else if (reply.kind !== 'failed') error = tryAgain('the keys could not be read')
+    else if (reply.detail.code === 'keys_apart') groups.push(...groupByBucket([...keys, ...rest]))
+    else error = failureReply(reply.detail)
   }
-  readNext(TRANSACTION_OPERATION_COUNT_MAX)
+  const readNext = (): void => {
+    if (error !== undefined) groups.length = 0
+    if (inFlightCount + groups.length === 0) return done(error)
+    while (inFlightCount < READ_COUNT_MAX && groups.length > 0) {
+      const rest = groups.pop()!
+      const keys = rest.splice(-TRANSACTION_OPERATION_COUNT_MAX)
+      const operations = keys.map((key) => ({ op: 'get', key }) as const)
+      inFlightCount++
+      // `onFailure: 'continue'` keeps this read off the node's fast path, which returns no revision for a missing key.
+      store.transact({ database, checks: [], operations, onFailure: 'continue' }, (reply) => {
+        inFlightCount--
+        onResponse(keys, rest, reply)
+        readNext()
+      })
+    }
+  }
+  readNext()
+}
+
+function groupByBucket(keys: readonly Buffer[]): Iterable<Buffer[]> {
+  const groups = new Map<Bucket, Buffer[]>()
+  for (const key of keys) {
+    const bucket = bucketOf(key)
+    if (groups.has(bucket)) groups.get(bucket)!.push(key)
+    else groups.set(bucket, [key])
+  }
+  return groups.values()
 }
 
 export const TRANSACTION_COMMANDS: readonly Command[] = [
