@@ -69,9 +69,10 @@ export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi
       return found === undefined ? rejectApiCall(call, STARTING) : invokeCall(found, call)
     }),
     ...reportMethods(() => driver() ?? STARTING),
-    // These three methods call the driver directly, for speed: they are used while serving requests.
+    // These methods call the driver directly, for speed: they are used while serving requests.
     accessList: () => driver()?.accessList(),
     loadedScripts: () => driver()?.loadedScripts(),
-    isSinglePartition: () => driver()?.isSinglePartition() ?? true
+    isSinglePartition: () => driver()?.isSinglePartition() ?? true,
+    allowsUntaggedKeys: () => driver()?.allowsUntaggedKeys() ?? true
   }
 }

@@ -125,10 +125,20 @@ export interface ProgramRequest extends Pick<
    */
   readonly hasMessages?: boolean
   /**
-   * Set if a step in database 0 names keys with different tags, and lacks `allowsAnyKey`. With several partitions, the
-   * program stops at that step's second tag.
+   * Set if a step in database 0 has keys with different tags. With several partitions, the program then goes to the
+   * transaction coordinator. Below cluster version 5, it stops at that step's second tag.
    */
   readonly hasUntaggedKeys?: boolean
+  /**
+   * Set if all steps with different tags are commands such as `MSET` outside `MULTI`, and have `allowsAnyKey`. Those do
+   * not count as untagged transactions, which would keep the cluster from splitting.
+   */
+  readonly isDivisible?: boolean
+  /**
+   * If set, a script that needs the transaction coordinator stops at its undeclared key instead, so that the caller can
+   * first complete its earlier commands.
+   */
+  readonly staysInPartition?: boolean
 }
 
 /**

@@ -231,7 +231,7 @@ export const untaggedMutants: readonly Mutant[] = [
     ...LANES,
     id: 'lane-for-each-bucket',
     about: 'A connection has a lane for each bucket, even with one partition.',
-    find: 'database > 0 || this.#node.isSinglePartition() ? databaseLaneId',
+    find: 'database > 0 || this.node.isSinglePartition() ? databaseLaneId',
     replace: 'database > 0 ? databaseLaneId'
   },
   {
@@ -245,15 +245,15 @@ export const untaggedMutants: readonly Mutant[] = [
     ...LANES,
     id: 'lanes-not-drained-at-merge',
     about: "After a merge, the connection's only lane begins before the lanes of the buckets are empty.",
-    find: 'lanes.size > Number(lanes.has(databaseLaneId(database)))',
-    replace: '[...lanes.keys()].some((id) => id >= BUCKET_COUNT && id !== databaseLaneId(database))'
+    find: 'if (lane.id !== databaseLaneId(database) &&',
+    replace: 'if (lane.id >= BUCKET_COUNT && lane.id !== databaseLaneId(database) &&'
   },
   {
     ...LANES,
     id: 'sets-overtake-each-other',
     about: 'Pipelined SETs are sent as separate writes, even with one partition.',
-    find: 'keys.length > 1 && this.#node.isSinglePartition()',
-    replace: 'keys.length < 1 && this.#node.isSinglePartition()'
+    find: 'keys.length > 1 && this.node.isSinglePartition()',
+    replace: 'keys.length < 1 && this.node.isSinglePartition()'
   },
   {
     // Only a push in the short time between an offer and its claim exposes this, and only if the client has just left.

@@ -88,7 +88,8 @@ export class ProgramDispatcher {
     const error = validateDatabase(request.database) ?? checkMapKnown(node.cluster)
     if (error !== undefined) return callback(failure(error))
     if (request.database !== 0) return this.#dispatch(request, request.steps, options, callback, ticket)
-    if (!hasTwoPhaseCommit(node)) return this.#runInPartition(request, options, callback, ticket)
+    if (request.staysInPartition === true || !hasTwoPhaseCommit(node))
+      return this.#runInPartition(request, options, callback, ticket)
     if (request.hasUntaggedKeys === true && !node.untagged.isSinglePartition)
       return this.#coordinate(request, options, callback, ticket)
     const beganMs = node.turn.nowMs
@@ -128,7 +129,7 @@ export class ProgramDispatcher {
       openUntaggedGate(node, options, callback, (isOpen, remaining) =>
         this.#dispatch(request, isOpen ? request.steps.map(allowAnyKey) : request.steps, remaining, callback, ticket)
       )
-    if (request.hasUntaggedKeys === true) return openAndRun()
+    if (request.hasUntaggedKeys === true && request.isDivisible !== true) return openAndRun()
     // A script may stop at an undeclared key outside its hash tag. If the cluster has one partition, the script is then
     // retried as an untagged transaction.
     const onResponse = (response: ProgramResponse): void => {

@@ -169,7 +169,7 @@ export class CommandDispatcher implements Context, JobHost {
         this.#lanes.start()
       })
     }
-    this.#lanes.start()
+    this.#lanes.proceed()
   }
 
   /** Whether a run of pipelined `GET`s or `SET`s may take the fast path (`takeGets`, `takeSets`) now. */
@@ -262,7 +262,9 @@ export class CommandDispatcher implements Context, JobHost {
       scanCountMin,
       listed: (listed) =>
         (scope =
-          mark === undefined || (database === 0 && !server.node.isSinglePartition()) ? undefined : { ...listed, mark }),
+          mark === undefined || (database === 0 && !server.node.allowsUntaggedKeys())
+            ? undefined
+            : { ...listed, mark }),
       done: (reply) => setImmediate(done, { command: words, reply: encodedText(reply), scope })
     })
   }
@@ -431,7 +433,7 @@ export class CommandDispatcher implements Context, JobHost {
     const { database } = session
     const named = pending.actions[0]!.keys
     const stray = database === 0 ? findCrossTagKey(named) : undefined
-    if (stray !== undefined && !this.server.node.isSinglePartition())
+    if (stray !== undefined && !this.server.node.allowsUntaggedKeys())
       return pending.done(this.crossSlot(named[0]!, stray))
     let instead: Reply | undefined
     const end = (reply: Reply | undefined): void => {
@@ -551,7 +553,7 @@ export class CommandDispatcher implements Context, JobHost {
    */
   #addToStep(queued: QueuedTransaction, action: Action): string | undefined {
     const { database, watched } = this.session
-    if (database === 0 && !this.server.node.isSinglePartition()) {
+    if (database === 0 && !this.server.node.allowsUntaggedKeys()) {
       const earlier =
         queued.firstKey === undefined ? Array.from(watched?.checks.values() ?? [], ({ key }) => key) : [queued.firstKey]
       const keys = [...earlier, ...action.keys]

@@ -43,13 +43,13 @@ export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|MI
 export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
 
 /**
- * The `CROSSSLOT` error for two keys with different hash tags.
+ * The `CROSSSLOT` error for two keys with different hash tags, in a cluster that has no two-phase commit yet.
  * @param url the URL of database 1 at this node. The message suggests it, because databases above 0 need no hash tags
  */
 export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): string =>
   notAtomic(
     utf8(
-      `the cluster has several partitions, and nothing is atomic across them; run "gokeydb scale 1", or give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0: connect to ${url} (or SELECT 1, or set network.redis_database)`
+      `transactions across partitions need cluster version 5; finish the upgrade ("gokeydb members" shows which members hold it back), or give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0: connect to ${url} (or SELECT 1, or set network.redis_database)`
     )
   )
 

@@ -10,6 +10,7 @@ export interface RedisNode extends Pick<
   | 'store'
   | 'getNearby'
   | 'isSinglePartition'
+  | 'allowsUntaggedKeys'
   | 'write'
   | 'status'
   | 'measurements'

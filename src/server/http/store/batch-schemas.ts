@@ -73,7 +73,7 @@ export const batchSchema = s.namedObject(
     ...transactionFields,
     atomic: s.optional(
       s.boolean(
-        'Default true: all or nothing. If the cluster has several partitions, keys of database 0 then need a common `{tag}`. False: each operation for itself, no checks.'
+        'Default true: all or nothing, on any keys of the database. False: each operation for itself, no checks.'
       )
     )
   },

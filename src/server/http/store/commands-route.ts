@@ -62,8 +62,7 @@ export const commandsRoutes: Route[] = [
       endpoint: 'POST /v1/commands',
       need: 'read',
       summary: 'Run Redis commands, such as those on collections',
-      description:
-        'They run like a `MULTI`, on any keys of one database. If the cluster has several partitions, keys of database 0 need a common `{tag}`. No command blocks, and scripts are rejected.',
+      description: 'They run like a `MULTI`, on any keys of one database. No command blocks, and scripts are rejected.',
       fields: { timeout },
       responses: {
         200: jsonResponse('All have run.', repliesSchema),
@@ -95,7 +94,7 @@ export const commandsRoutes: Route[] = [
  */
 function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, attempt = 0): void {
   const { untaggedKeys } = commands
-  if (untaggedKeys !== undefined && !exchange.api.isSinglePartition())
+  if (untaggedKeys !== undefined && !exchange.api.allowsUntaggedKeys())
     return exchange.fail({ code: 'keys_apart', keys: untaggedKeys })
   const steps = [commands.step]
   const { responses } = exchange.shared

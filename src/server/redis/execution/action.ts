@@ -37,7 +37,7 @@ export interface FanOut {
    * @param replies one for each key; none of them is an error
    */
   merge(replies: readonly Reply[]): Reply
-  /** Whether the command stays atomic however many keys it has, if one partition has the whole database. */
+  /** Whether the command stays atomic however many keys it has, within the limits of a transaction. */
   readonly prefersAtomic?: boolean
 }
 
@@ -66,15 +66,15 @@ export const actionBytes = ({ command }: Action): number =>
 
 /**
  * Returns the hash tag of `key`: its `{tag}`, or else the whole key. Undefined without a key, and outside database 0.
- * In a cluster of several partitions, all keys of the command must share this tag.
+ * With several partitions, a command that leaves this tag needs the transaction coordinator.
  */
 export const stepTag = (database: number, key: Uint8Array | undefined): ProgramStep['tag'] =>
   database === 0 && key !== undefined ? latin1(tagOf(key) ?? key) : undefined
 
 /**
  * Returns a key of database 0 whose hash tag differs from the first key's, or undefined if all have the same tag. Tags
- * are compared instead of buckets: otherwise a transaction could pass a test because its keys share a bucket by chance,
- * and then fail with other keys.
+ * are compared instead of buckets: otherwise a transaction would behave differently in a test in which its keys share a
+ * bucket by chance.
  */
 export function findCrossTagKey(keys: readonly Uint8Array[]): Uint8Array | undefined {
   const [first] = keys

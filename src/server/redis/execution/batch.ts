@@ -1,8 +1,8 @@
-/** Executes jobs on keys of one partition with one call of the store (`../DESIGN.md`, "From commands to programs"). */
+/** Executes jobs with one call of the store (`../DESIGN.md`, "From commands to programs"). */
 import { keyText } from '../../../base/index.js'
 import { OK } from '../../../core/redis/index.js'
 import type { ErrorReply, Protocol } from '../../../core/redis/index.js'
-import type { Failed, ProgramResponse, TransactionResponse } from '../../../ports/index.js'
+import type { Failed, ProgramRequest, ProgramResponse, TransactionResponse } from '../../../ports/index.js'
 import type {
   OperationResult,
   ProgramMessage,
@@ -37,11 +37,10 @@ export interface Job {
   readonly sinceMs: number
   /** If the job's script declares no keys: the first key that it accessed, which then determines the bucket. */
   foundKey?: Uint8Array | undefined
-  /**
-   * Whether the job has database 0 keys with different hash tags. It can then run atomically only in a cluster with a
-   * single partition.
-   */
+  /** Whether the job is known to access keys of database 0 with different hash tags. */
   hasUntaggedKeys?: boolean
+  /** Whether the job (see `isDivisible`) could not run atomically, and has to run key by key. */
+  needsFanOut?: boolean
   /** The replies to the commands that this node has run for the job's scripts. */
   replies?: ProgramStep['originReplies'] | undefined
   /** How many cross-bucket commands the job's scripts have called. A loop over `SCAN` counts once. */
@@ -90,6 +89,13 @@ export const firstKey = ({ watched, actions, foundKey }: Job): Uint8Array | unde
 export const isDivisible = ({ watched, actions }: Job): boolean =>
   watched === undefined && actions[0]?.fanOut !== undefined
 
+/** Whether the job is an `MGET` or `EXISTS` of several tags outside `MULTI`. The store serves those without locks. */
+export function isLockFreeRead(job: Job): boolean {
+  if (job.hasUntaggedKeys !== true || job.watched !== undefined) return false
+  const [name] = wordsOf(job.actions[0]!)
+  return name === 'mget' || name === 'exists'
+}
+
 export const stepOf = (database: number, job: Job): ProgramStep => ({
   commands: job.actions.map(wordsOf),
   isTransaction: job.watched !== undefined,
@@ -99,15 +105,11 @@ export const stepOf = (database: number, job: Job): ProgramStep => ({
   allowsAnyKey: job.hasUntaggedKeys === true && isDivisible(job) ? true : undefined
 })
 
-/**
- * Makes one attempt to execute a batch. `done` is called once.
- * @param isOrdered whether the batch must run after blocking commands that were just unblocked
- * (`ProgramRequest.isOrdered`)
- */
+/** Makes one attempt to execute a batch. `done` is called once. */
 export function runBatch(
   database: number,
   jobs: readonly Job[],
-  isOrdered: boolean,
+  { isOrdered, staysInPartition }: Required<Pick<ProgramRequest, 'isOrdered' | 'staysInPartition'>>,
   done: (attempt: Attempt) => void
 ): void {
   const { store, protocol } = jobs[0]!
@@ -122,7 +124,7 @@ export function runBatch(
   const scripts = collectScripts(jobs)
   const steps = jobs.map((job) => stepOf(database, job))
   const hasMessages = jobs.some((job) => job.hasMessages === true)
-  const hasUntaggedKeys = jobs.some((job) => job.hasUntaggedKeys === true && !isDivisible(job))
+  const hasUntaggedKeys = jobs.some((job) => job.hasUntaggedKeys === true)
   store.run(
     {
       database,
@@ -132,7 +134,9 @@ export function runBatch(
       permissions: scripts[0]?.permissions,
       isOrdered,
       hasMessages,
-      hasUntaggedKeys
+      hasUntaggedKeys,
+      isDivisible: hasUntaggedKeys && jobs.every((job) => job.hasUntaggedKeys !== true || isDivisible(job)),
+      staysInPartition
     },
     (reply) => {
       if (reply.kind === 'ran')

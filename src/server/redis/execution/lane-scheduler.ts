@@ -1,9 +1,8 @@
 import { BUCKET_COUNT } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import type { ErrorReply } from '../../../core/redis/index.js'
-import type { RedisNode } from '../options.js'
 import { fetches, findCrossTagKey } from './action.js'
-import { isWrite } from './batch.js'
+import { firstKey, isDivisible, isWrite } from './batch.js'
 import type { Attempt } from './batch.js'
 import { CommandLane, failIfOverdue } from './lane.js'
 import type { JobHost, LaneHost } from './lane.js'
@@ -16,6 +15,8 @@ import { WriteWindow } from './write-window.js'
 import type { WriteBudget } from './write-window.js'
 
 const NO_KEY = new Uint8Array()
+/** How many scripts a connection remembers to have accessed undeclared keys of other tags. */
+const UNDECLARED_SCRIPT_COUNT_MAX = 64
 
 /**
  * The id of the command queue (lane) for a whole database. Ids below `BUCKET_COUNT` belong to the per-bucket lanes of
@@ -26,10 +27,12 @@ const databaseLaneId = (database: number): number => BUCKET_COUNT + database
 /**
  * Routes one connection's commands into ordered queues (lanes). If the cluster has one partition, the connection has
  * one lane at a time, so all its commands keep their order. Otherwise it has one for each bucket of database 0, and one
- * for each other database, and these do not wait for each other.
+ * for each other database, and these do not wait for each other. Commands across partitions share the lane of the whole
+ * database 0, which waits for all earlier commands, and holds up all later ones.
  */
 export class LaneScheduler implements LaneHost {
   readonly jobHost: JobHost
+  readonly node: LaneHost['node']
   readonly #budget: ReplyBudget
   readonly #lanes = new Map<CommandLane['id'], CommandLane>()
   readonly #window = new ReadWindow()
@@ -42,12 +45,13 @@ export class LaneScheduler implements LaneHost {
   #hasJustOffered = false
   #unstarted: CommandLane[] = []
   #burst: SetBurst | undefined
-  /** The jobs that wait until all lanes are empty, after a change of the database or of the number of partitions. */
+  /** The jobs that wait for earlier commands in other lanes (`#mustDrain`), and those behind them, in order. */
   readonly #backlog: Array<{ readonly database: number; readonly job: CompositeJob }> = []
-  readonly #node: Pick<RedisNode, 'isSinglePartition'>
+  /** The SHA-1s of the scripts that have accessed undeclared keys of other tags on this connection. */
+  #undeclaredScripts: Set<string> | undefined
 
-  constructor(jobHost: JobHost, budget: ReplyBudget, writes: WriteBudget, node: Pick<RedisNode, 'isSinglePartition'>) {
-    this.#node = node
+  constructor(jobHost: JobHost, budget: ReplyBudget, writes: WriteBudget, node: LaneHost['node']) {
+    this.node = node
     this.#writes = new WriteWindow(writes)
     this.jobHost = jobHost
     this.#budget = budget
@@ -58,18 +62,51 @@ export class LaneScheduler implements LaneHost {
    * does not run before `start`, so that commands that arrive together form one batch.
    */
   add(database: number, job: CompositeJob): void {
-    if (this.#backlog.length > 0 || this.#mustDrain(database)) this.#backlog.push({ database, job })
+    if (database === 0 && findCrossTagKey(keysOf(job)) !== undefined) job.hasUntaggedKeys = true
+    if (this.#backlog.length > 0 || this.#mustDrain(database, job)) this.#backlog.push({ database, job })
     else this.#route(database, job)
   }
 
-  /**
-   * Whether a new job for `database` must wait until the command queues (lanes) are empty, because it could overtake an
-   * earlier command that is in a different lane.
-   */
-  #mustDrain(database: number): boolean {
+  reroute({ id, database }: CommandLane, jobs: readonly CompositeJob[]): void {
+    for (const { script } of jobs[0]!.actions) {
+      if (script === undefined) continue
+      const sums = (this.#undeclaredScripts ??= new Set())
+      if (sums.size >= UNDECLARED_SCRIPT_COUNT_MAX) sums.clear()
+      sums.add(script.sum)
+    }
+    this.#lanes.delete(id)
+    for (const job of jobs) this.#backlog.push({ database, job })
+    this.#backlog.sort((left, right) => left.job.order - right.job.order)
+    this.#routeBacklog(undefined)
+  }
+
+  /** Whether a job must wait outside the lanes, because it could overtake an earlier command in a different lane. */
+  #mustDrain(database: number, job: CompositeJob): boolean {
     const lanes = this.#lanes
-    if (!this.#node.isSinglePartition()) return lanes.has(databaseLaneId(0))
-    return this.#burst !== undefined || lanes.size > Number(lanes.has(databaseLaneId(database)))
+    if (!this.node.isSinglePartition() && !this.#spansTags(database, job)) return lanes.has(databaseLaneId(0))
+    if (this.#burst !== undefined) return true
+    // A rerouted job must not wait for later commands: those may need reply memory that only its own reply frees.
+    for (const lane of lanes.values())
+      if (lane.id !== databaseLaneId(database) && lane.firstOrder <= job.order) return true
+    return false
+  }
+
+  /** Whether a job is expected to run atomically on keys of database 0 with different tags. */
+  #spansTags(database: number, job: CompositeJob): boolean {
+    if (job.hasUntaggedKeys === true) return this.node.allowsUntaggedKeys() && !this.#fansOut(database, job)
+    const sums = this.#undeclaredScripts
+    if (sums === undefined || database > 0) return false
+    return job.actions.some(({ script }) => script !== undefined && sums.has(script.sum))
+  }
+
+  /** Whether a job has to run key by key. */
+  #fansOut(database: number, job: CompositeJob): boolean {
+    if (!isDivisible(job)) return false
+    if (job.needsFanOut === true) return true
+    const { keys, fanOut } = job.actions[0]!
+    const hasManyKeys = keys.length > WINDOW_KEY_COUNT
+    if (database > 0 || this.node.allowsUntaggedKeys()) return hasManyKeys && fanOut!.prefersAtomic !== true
+    return hasManyKeys || job.hasUntaggedKeys === true
   }
 
   /**
@@ -79,7 +116,7 @@ export class LaneScheduler implements LaneHost {
   #routeBacklog(failure: ErrorReply | undefined): void {
     const backlog = this.#backlog
     if (failure !== undefined) while (backlog.length > 0 && failIfOverdue(backlog[0]!.job, failure)) backlog.shift()
-    while (backlog.length > 0 && !this.#mustDrain(backlog[0]!.database)) {
+    while (backlog.length > 0 && !this.#mustDrain(backlog[0]!.database, backlog[0]!.job)) {
       const { database, job } = backlog.shift()!
       this.#route(database, job)
     }
@@ -87,30 +124,24 @@ export class LaneScheduler implements LaneHost {
   }
 
   #route(database: number, job: CompositeJob): void {
-    const action = job.watched === undefined ? job.actions[0]! : undefined
-    const keys = action?.keys ?? keysOf(job)
-    const first = keys[0]!
-    const stray = database === 0 ? findCrossTagKey(keys) : undefined
-    const isComplete = database > 0 || this.#node.isSinglePartition()
-    const isApart = stray !== undefined && !isComplete
-    const fanOut = action?.fanOut
-    const isTooMany = keys.length > WINDOW_KEY_COUNT && !(isComplete && fanOut?.prefersAtomic === true)
-    if (action !== undefined && fanOut !== undefined && (isApart || isTooMany)) {
-      fanOutJobs(job, action, fanOut, (parts, isFirst) => {
+    if (this.#fansOut(database, job)) {
+      const action = job.actions[0]!
+      fanOutJobs(job, action, action.fanOut!, (parts, isFirst) => {
         for (const part of parts)
           if (isFirst) this.#route(database, part)
           else this.add(database, part)
         if (!isFirst) this.start()
       })
-    } else if (isApart) job.done(this.jobHost.crossSlot(first, stray))
+    } else if (this.#spansTags(database, job)) this.#enter(database, databaseLaneId(0), job)
+    else if (job.hasUntaggedKeys !== true) this.#enter(database, this.#laneId(database, firstKey(job)), job)
     else {
-      if (stray !== undefined) job.hasUntaggedKeys = true
-      this.#enter(database, this.#laneId(database, first), job)
+      const first = firstKey(job)!
+      job.done(this.jobHost.crossSlot(first, findCrossTagKey(keysOf(job)) ?? first))
     }
   }
 
   #laneId(database: number, key: Uint8Array = NO_KEY): number {
-    return database > 0 || this.#node.isSinglePartition() ? databaseLaneId(database) : bucketOf(key)
+    return database > 0 || this.node.isSinglePartition() ? databaseLaneId(database) : bucketOf(key)
   }
 
   #enter(database: number, id: number, job: CompositeJob): void {
@@ -154,7 +185,7 @@ export class LaneScheduler implements LaneHost {
    */
   beginSets(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly CompositeJob[]): boolean {
     // With a single partition, all of a connection's commands must keep their order, which a burst does not ensure.
-    if (keys.length > 1 && this.#node.isSinglePartition()) return false
+    if (keys.length > 1 && this.node.isSinglePartition()) return false
     const buckets = this.#writes.admitsAll(keys.length) ? independentBuckets(keys) : undefined
     if (buckets === undefined) return false
     const write = this.#writes.open(keys.length)
@@ -165,6 +196,11 @@ export class LaneScheduler implements LaneHost {
     })
     this.#burst.begin(keys, values, jobs)
     return true
+  }
+
+  /** Like `start`, and also starts the jobs whose earlier commands have got their replies. */
+  proceed(): void {
+    this.#routeBacklog(undefined)
   }
 
   start(): void {
@@ -203,7 +239,5 @@ export class LaneScheduler implements LaneHost {
   }
 }
 
-const keysOf = ({ actions, watched = [] }: CompositeJob): Uint8Array[] => [
-  ...watched.map(({ key }) => key),
-  ...actions.flatMap(({ keys }) => keys)
-]
+const keysOf = ({ actions, watched }: CompositeJob): readonly Uint8Array[] =>
+  watched === undefined ? actions[0]!.keys : [...watched.map(({ key }) => key), ...actions.flatMap(({ keys }) => keys)]

@@ -1,14 +1,16 @@
+import { BUCKET_COUNT } from '../../../base/index.js'
 import { bytesOf, errorReply, isError, isListing, isSameCommand } from '../../../core/redis/index.js'
 import type { ErrorReply } from '../../../core/redis/index.js'
 import { stepBytes, TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { OriginReply, ProgramStop } from '../../../../protocols/kv/index.js'
 import { isTransient, tryAgain } from '../errors.js'
+import type { RedisNode } from '../options.js'
 import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { actionBytes, isPlain } from './action.js'
-import { firstKey, isDivisible, isWrite, runBatch, stepOf } from './batch.js'
+import { firstKey, isDivisible, isLockFreeRead, isWrite, runBatch, stepOf } from './batch.js'
 import type { Attempt, Job, Outcome } from './batch.js'
-import { fanOutJobs } from './fan-out.js'
+import { WINDOW_KEY_COUNT } from './fan-out.js'
 import type { CompositeJob } from './fan-out.js'
 import { countEarlierPages, runWithPrefetch } from './scan-prefetch.js'
 
@@ -44,10 +46,7 @@ export type CommandStop = ProgramStop & { readonly kind: 'command'; readonly sca
 
 /** What a job (a queued command or transaction) needs from its client connection. */
 export interface JobHost {
-  /**
-   * Builds the `CROSSSLOT` error for two keys whose hash tags (`{…}`) differ. This restriction applies only to database
-   * 0.
-   */
+  /** Builds the `CROSSSLOT` error for two keys of database 0 whose hash tags differ, below cluster version 5. */
   crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply
   /**
    * Runs a cross-bucket command, such as `SCAN`, that the job's script has stopped at. `done` gets the reply in RESP2,
@@ -59,6 +58,7 @@ export interface JobHost {
 /** What a `CommandLane` needs from its client connection. */
 export interface LaneHost {
   readonly jobHost: JobHost
+  readonly node: Pick<RedisNode, 'isSinglePartition' | 'allowsUntaggedKeys'>
   /**
    * Whether `lane` (a queue of one connection's commands) must wait before it runs these commands (`jobs`) as its next
    * batch. If so, the implementer calls `lane.resume` later.
@@ -85,6 +85,8 @@ export interface LaneHost {
    * @param failure the error with which its last batch has failed, if any
    */
   onLaneEmpty(lane: CommandLane, failure?: ErrorReply): void
+  /** Takes back all jobs of a lane, because the first has to run elsewhere. The lane is not used again. */
+  reroute(lane: CommandLane, jobs: readonly CompositeJob[]): void
 }
 
 /**
@@ -99,8 +101,8 @@ export function failIfOverdue(job: Job, failure: ErrorReply): boolean {
 }
 
 /**
- * An ordered queue of one connection's commands (jobs) on one bucket, or on a database that lies in one partition. One
- * batch is in flight at a time, and the jobs queued meanwhile form the next.
+ * An ordered queue of one connection's commands (jobs) on one bucket, or on a whole database. One batch is in flight
+ * at a time, and the jobs queued meanwhile form the next.
  */
 export class CommandLane {
   readonly database: number
@@ -125,6 +127,11 @@ export class CommandLane {
     this.#jobs = [first]
   }
 
+  /** The sequence number of the oldest command in this lane. */
+  get firstOrder(): number {
+    return this.#jobs[0]!.order
+  }
+
   add(job: CompositeJob): void {
     this.#jobs.push(job)
   }
@@ -141,7 +148,7 @@ export class CommandLane {
     // A batch with `WATCH`ed keys must also wait for blocking commands, such as `BLPOP`, that a write has just
     // unblocked. That includes those of other connections, because they may change a watched key.
     const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
-    runBatch(this.database, jobs, isOrdered, (attempt) => {
+    runBatch(this.database, jobs, { isOrdered, staysInPartition: this.id < BUCKET_COUNT }, (attempt) => {
       this.#onBatchEnded(jobs, attempt)
     })
   }
@@ -166,12 +173,14 @@ export class CommandLane {
     // Mixes reads and writes only if the batch starts with a write. Execution of a mixed batch stops before a large
     // read. That read then starts the next batch, which must be read-only to keep its reply out of the Raft log.
     const mixes = isFirstWrite && Math.min(jobs.length, this.#countMax) >= MIXED_COUNT_MIN
+    const isFirstLockFree = isLockFreeRead(first)
     let [count, bytes] = [0, 0]
     for (const job of jobs) {
       for (const action of job.actions) bytes += actionBytes(action)
       const fits = bytes <= BATCH_BYTES_MAX && count < this.#countMax
       const isAlike = job.store === first.store && job.protocol === first.protocol
       if (count > 0 && (!fits || !isAlike || (!mixes && isWrite(job) !== isFirstWrite))) break
+      if (isLockFreeRead(job) !== isFirstLockFree && !this.#host.node.isSinglePartition()) break
       count++
     }
     return count
@@ -180,7 +189,7 @@ export class CommandLane {
   #onBatchEnded(jobs: readonly CompositeJob[], attempt: Attempt): void {
     const { outcome } = attempt
     this.#host.onAttemptEnded(this, attempt)
-    if (exceedsLimit(jobs, outcome) && this.#tryFanOut(0)) return this.resume()
+    if (exceedsLimit(jobs, outcome) && this.#mayFanOut(jobs[0]!) && this.#tryFanOut(0)) return
     switch (outcome.kind) {
       case 'replies':
         return this.#deliverReplies(jobs, outcome)
@@ -200,7 +209,7 @@ export class CommandLane {
     const canBePutOff = !jobs.some(isWrite)
     for (let at = 0; at < replies.length; at++) {
       const [job, reply] = [jobs[at]!, replies[at] as Reply]
-      if (canBePutOff && isError(reply) && this.#tryFanOut(at)) return this.resume(at)
+      if (canBePutOff && isError(reply) && this.#tryFanOut(at)) return
       if (canBePutOff && !this.#host.keeps(this, job.order, replyBytes(reply))) {
         this.#jobs.splice(0, at)
         this.#countMax = Math.max(1, at)
@@ -223,10 +232,15 @@ export class CommandLane {
    * accessed an undeclared key, or called a command that spans several buckets.
    */
   #onProgramStopped(job: CompositeJob, stop: ProgramStop): void {
-    const { jobHost } = this.#host
+    const { jobHost, node } = this.#host
     if (stop.kind === 'key') {
-      if (this.#tryFanOut(0)) return this.resume()
+      if (this.#tryFanOut(0)) return
       const [known, found] = [firstKey(job), bytesOf(stop.words[0] ?? '')]
+      if (known !== undefined && node.allowsUntaggedKeys()) {
+        job.hasUntaggedKeys = true
+        job.replies = job.scriptCommandCount = undefined // a listing may lack the writes of earlier commands
+        return this.#host.reroute(this, this.#jobs)
+      }
       if (known !== undefined) return this.resumeAfter(jobHost.crossSlot(known, found), 1)
       job.foundKey = found // a job without keys runs alone, so its bucket need not be the lane's
     }
@@ -258,28 +272,28 @@ export class CommandLane {
     )
   }
 
+  /** Whether a command that exceeds a limit may give up its atomicity (`docs/reference/redis.md`, "Limits"). */
+  #mayFanOut({ hasUntaggedKeys, actions }: Job): boolean {
+    return hasUntaggedKeys === true || (this.id < BUCKET_COUNT && (actions[0]?.keys.length ?? 0) > WINDOW_KEY_COUNT)
+  }
+
   /**
    * Replaces a command such as `MGET` by one job for each key. That is needed if it is too large to be atomic, or if a
-   * split has separated its keys.
+   * split has separated its keys below cluster version 5. The jobs before `at` must have their replies.
    * @returns false if the command cannot be divided
    */
   #tryFanOut(at: number): boolean {
     const job = this.#jobs[at]!
     if (!isDivisible(job)) return false
-    const action = job.actions[0]!
-    fanOutJobs(job, action, action.fanOut!, (parts, isFirst) => {
-      // The first group of per-key jobs replaces the command. Later groups can be appended, because a command with
-      // several groups runs alone on its connection.
-      if (isFirst) this.#jobs.splice(at, 1, ...parts)
-      else this.#jobs.push(...parts)
-    })
+    job.needsFanOut = true
+    this.#host.reroute(this, this.#jobs.slice(at))
     return true
   }
 }
 
-/** Whether the batch is a single job on keys with different hash tags, and has failed with a `LIMIT` error. */
+/** Whether the batch is a single job, and has failed with a `LIMIT` error. */
 function exceedsLimit(jobs: readonly Job[], outcome: Outcome): boolean {
-  if (jobs.length > 1 || jobs[0]!.hasUntaggedKeys !== true || outcome.kind === 'fewer') return false
+  if (jobs.length > 1 || outcome.kind === 'fewer') return false
   const reply = outcome.kind === 'failed' ? outcome.reply : outcome.replies[0]
   return reply !== undefined && isError(reply) && reply.text.startsWith('LIMIT')
 }
