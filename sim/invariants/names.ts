@@ -235,7 +235,7 @@ export const STORE_GUARANTEES = {
     "an export for a backup has exactly the keys of one point of its partition's log, which is after all earlier responses",
   block:
     'a block is applied at most once, before any response that says so, and the scrub finds no difference after it',
-  untagged: 'requests span buckets exactly while there is one partition, and no applied write is rejected for that',
+  untagged: 'requests may span buckets and partitions, and no applied write is rejected for that',
   counter: 'a counter incremented N times shows N, whatever was retried',
   balance: 'transfers between accounts keep their sum, in every read and every backup of all accounts',
   fencing: 'no write with an old fencing token is applied',

@@ -23,7 +23,9 @@ const MIXES: ReadonlyArray<readonly Workload[]> = [
   ['collections', 'backups'],
   ['transactions', 'expiry', 'watches'],
   ['transactions', 'expiry', 'scans', 'backups'],
-  ['transactions', 'counters', 'slots']
+  ['transactions', 'counters', 'slots'],
+  ['transactions', 'expiry', 'blocks', 'clears'],
+  ['groups']
 ]
 
 /**
@@ -58,13 +60,21 @@ export function untaggedScenario(seed: string, options: DrawOptions): Scenario {
   )
 }
 
-/** Starts the cluster with one partition, scales it to four and back, and adds clients with untagged keys. */
-export function addUntagged(seed: string, base: Scenario, options: DrawOptions): Scenario {
+/** Scales the cluster to four partitions and back to one, and adds clients with untagged keys. */
+export const addUntagged = (seed: string, base: Scenario, options: DrawOptions): Scenario =>
+  addUntaggedClients(seed, addPlans(new Prng(`${seed}/untagged/plans`), base), options)
+
+/**
+ * Adds transfers, and one of `MIXES` unless the scenario has store clients already. In a third of the seeds, a locked
+ * partition soon reaches its revision limit.
+ */
+export function addUntaggedClients(seed: string, base: Scenario, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/untagged/added`)
+  const tuning = random.chance(1, 3) ? { ...base.tuning, lockedRevisionCount: 3 } : base.tuning
   const others = base.store === undefined ? random.pick(MIXES) : []
   const rate =
     options.operationsPerSecond ?? Math.min(base.store?.operationsPerSecond ?? Infinity, OPERATIONS_PER_SECOND)
-  return addWorkloads(withWideLinks(addPlans(random, base)), ['untagged', ...others], rate)
+  return addWorkloads(withWideLinks({ ...base, tuning }), ['untagged', ...others], rate)
 }
 
 const scale = (partitions: number): Action => ({ do: 'scale', partitions, through: 'any running' })
@@ -76,12 +86,19 @@ const on = (event: TriggerEvent, fromUs: number, delayUs: number, action: Action
 
 /**
  * Adds rounds of scaling from one partition to four and back. A third of the rounds cancel their plan after its first
- * split, which is much quicker. One seed in four ends with several partitions.
+ * split, which is much quicker. One seed in four ends with several partitions, and one in three begins so.
  */
 function addPlans(random: Prng, base: Scenario): Scenario {
   const steps: DrawnStep[] = []
   const endsSplit = random.chance(1, 4)
-  for (let atUs = random.between(200_000, 700_000); atUs < base.durationUs;) {
+  const partitions = random.pick([1, 1, 1, 1, 2, 4])
+  let atUs = random.between(200_000, 700_000)
+  if (partitions === 4) {
+    if (!endsSplit && atUs < base.durationUs)
+      steps.push(at(atUs, scale(1)), on('absorb-appended', atUs, 0, drawRace(random)))
+    atUs += PLAN_US
+  }
+  while (atUs < base.durationUs) {
     const isCancelled = random.chance(1, 3)
     const nextUs = atUs + (isCancelled ? 0 : PLAN_US) + random.between(500_000, 1_000_000)
     const isLast = nextUs >= base.durationUs
@@ -96,13 +113,13 @@ function addPlans(random: Prng, base: Scenario): Scenario {
     if (random.chance(1, 2)) steps.push(on('absorb-appended', atUs, 0, drawRace(random)))
     atUs = nextUs
   }
-  return addFaults({ ...base, partitions: 1 }, steps)
+  return addFaults({ ...base, partitions }, steps)
 }
 
 /**
  * Draws a fault that delays requests or responses until after a split or merge. This tests that a partition that has
- * split rejects requests on keys without a common hash tag. Without the delay, the client's node would reject most of
- * them first.
+ * split rejects requests on keys without a common hash tag. Without the delay, the client's node would send most of
+ * them to the transaction coordinator.
  */
 function drawRace(random: Prng): Action {
   const forUs = random.between(50_000, 300_000)

@@ -16,6 +16,7 @@ import type {
   StoreOptions,
   TransactionResponse
 } from '../../src/ports/index.js'
+import { CLUSTER_VERSION_TWO_PHASE } from '../../protocols/kv/index.js'
 import type { Block, Transaction } from '../../protocols/kv/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { DEADLINE_MS_MAX } from './model/blocks.js'
@@ -79,7 +80,6 @@ export const describeCall = ({ number, request, isLocal, through, calledUs, retu
 export const UNEXPECTED_ERRORS: ReadonlySet<KvErrorCode> = new Set([
   'internal',
   'bad_request',
-  'keys_apart',
   'batch_too_large',
   'key_too_large',
   'value_too_large',
@@ -94,15 +94,19 @@ export const isApart = ({ response }: Call): boolean =>
 
 /**
  * Whether an error in `UNEXPECTED_ERRORS` is correct. That is so for a bulk write whose deadline the workload has
- * deliberately set too far ahead, and for a request on keys without a common hash tag.
+ * deliberately set too far ahead.
  */
 function isRightlyRejected(call: Call): boolean {
   const { response, calledUs } = call
-  const request = Object(call.request) as Partial<Block & Pick<BlockingRequest, 'hasUntaggedKeys'>> | Transaction
-  if ('operations' in request) return isApart(call) && spansBuckets(request)
-  if (isApart(call)) return request.hasUntaggedKeys === true
+  const request = Object(call.request) as Partial<Block>
   const isTooFarAhead = (request.deadlineMs ?? 0) > trueWallMs(calledUs) + DEADLINE_MS_MAX
   return isTooFarAhead && response?.kind === 'failed' && response.detail.code === 'bad_request'
+}
+
+/** Whether a call's keys may lack a common hash tag. A program that stops is checked by the model. */
+function mayBeUntagged({ request, response }: Call): boolean {
+  const sent = request as SentProgram | Transaction
+  return 'operations' in sent ? spansBuckets(sent) : response?.kind === 'ran' || sent.hasUntaggedKeys === true
 }
 
 /** Sends the workloads' requests to nodes, and records them with their responses and times. */
@@ -114,6 +118,7 @@ export class RecordingStoreClient {
   readonly clears: ClearCall[] = []
   readonly counts: CountCall[] = []
   readonly #world: World
+  readonly #isUpgrading: boolean
   readonly #broken: (text: string) => void
   /** The calls in flight, each with its node and the function that ends it. */
   readonly #waiting = new Map<Call, { readonly node: VirtualNode; readonly over: () => void }>()
@@ -121,8 +126,12 @@ export class RecordingStoreClient {
   #count = 0
   #lastFailed: Call | undefined
 
-  /** @param broken called when a client sees something that the API does not allow */
-  constructor(world: World, broken: (text: string) => void) {
+  /**
+   * @param broken called when a client sees something that the API does not allow
+   * @param isUpgrading whether the cluster begins at a version without transactions across partitions
+   */
+  constructor(world: World, broken: (text: string) => void, isUpgrading = false) {
+    this.#isUpgrading = isUpgrading
     this.#world = world
     this.#broken = broken
   }
@@ -245,6 +254,9 @@ export class RecordingStoreClient {
     }
     const store = node.clientStore
     if (store === undefined) throw new Error(`${node.name} takes no requests`)
+    const needsTags =
+      options.isDivisible === true ||
+      (this.#isUpgrading && (node.driver?.status().clusterVersion.current ?? 1) < CLUSTER_VERSION_TWO_PHASE)
     this.#waiting.set(call, { node, over: end })
     sendRequest(store, (response) => {
       if (!this.#waiting.has(call))
@@ -256,6 +268,7 @@ export class RecordingStoreClient {
         this.#world.onValueLost(response.detail.key)
       if (response.kind === 'failed' && UNEXPECTED_ERRORS.has(response.detail.code) && !isRightlyRejected(call))
         this.#broken(describeCall(call))
+      if (isApart(call) && !(needsTags && mayBeUntagged(call))) this.#broken(describeCall(call))
       end()
     })
     return call

@@ -15,9 +15,11 @@ export interface LoggedEntry extends LogEntry {
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
 
 /** Whether a Raft log entry has a write that nodes of cluster version 1 cannot apply. */
-export const needsUpgrade = ({ kind, payload }: LogEntry): boolean =>
-  kind === 'commands' &&
-  decodeCommandEntry(payload).origins.some(({ commands }) => commands.some(({ write }) => isAboveVersion1(write)))
+export function needsUpgrade({ kind, payload }: LogEntry): boolean {
+  if (kind !== 'commands') return false
+  const { origins, twoPhase } = decodeCommandEntry(payload)
+  return twoPhase !== undefined || origins.some(({ commands }) => commands.some(({ write }) => isAboveVersion1(write)))
+}
 
 function isAboveVersion1(write: LoggedWrite): boolean {
   if (write.op === 'transaction') return spansBuckets(write.transaction)

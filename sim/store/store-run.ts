@@ -1,4 +1,4 @@
-import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../protocols/kv/index.js'
+import { CLUSTER_VERSION_TWO_PHASE } from '../../protocols/kv/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { ClusterObserver } from '../observe/index.js'
 import type { Scenario, StoreLoad, TriggerEvent, Workload } from '../scenario/index.js'
@@ -99,7 +99,7 @@ export class StoreRun {
       seed,
       load,
       paddedOneIn: scenario.segments?.paddedOneIn ?? 0,
-      clients: new RecordingStoreClient(world, this.#broken),
+      clients: new RecordingStoreClient(world, this.#broken, this.#has('upgrade')),
       totals: this.totals,
       racers: [],
       isClosing: false,
@@ -365,23 +365,16 @@ export class StoreRun {
       )
   }
 
-  /**
-   * Checks, after the faults have ended, that an atomic read of keys without a common hash tag succeeds if the cluster
-   * has one partition, and is rejected otherwise.
-   */
+  /** Checks, after the faults have ended, that an atomic read of keys without a common hash tag succeeds. */
   async #endTransfers(clients: TransferWorkload): Promise<void> {
     const { world } = this.#context
-    const isSingle = (): boolean => this.#model.singlePeriods.includes(Infinity)
     for (const endUs = this.#nowUs + 1000 * SETTLE_MS; this.#nowUs < endUs; await world.run(500)) {
       // Skip the check if the cluster version is too old for such reads. A lost member can block the upgrade.
       const versions = world.running().map(({ driver }) => driver?.status().clusterVersion.current ?? Infinity)
-      if (this.#has('upgrade') && Math.min(...versions) < CLUSTER_VERSION_ATOMIC_PARTITIONS) return
-      const isRejected = await clients.probe(SETTLE_MS)
-      this.#model.advance()
-      if (isRejected === !isSingle()) return
+      if (this.#has('upgrade') && Math.min(...versions) < CLUSTER_VERSION_TWO_PHASE) return
+      if (await clients.probe(SETTLE_MS)) return
     }
-    const text = isSingle() ? 'one partition does not execute' : 'several partitions does not reject'
-    this.#reportAny('untagged', `a calm cluster of ${text} untagged reads: ${this.#stage.clients.lastFailure}`)
+    this.#reportAny('untagged', `a calm cluster does not execute untagged reads: ${this.#stage.clients.lastFailure}`)
   }
 
   /** Checks that the balances sum to zero in each read of all accounts. Ignores reads after a clear of database 0. */

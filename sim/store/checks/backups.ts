@@ -62,7 +62,7 @@ export function checkExport(
   const wrong = (found.length > expected.length ? found : expected).findIndex((_, at) => found[at] !== expected[at])
   if (wrong !== -1) fail(`has ${show(found[wrong])} instead of ${show(expected[wrong])}`)
   const stale = timelines.find((timeline) =>
-    timeline.versions.some(({ step }) => step > position.step && step <= floors.before(timeline.bucket, calledUs))
+    timeline.versions.some(({ step }) => step > position.step && step <= floors.before(timeline, calledUs))
   )
   if (stale !== undefined) fail(`lacks a change of ${show(stale.key)} that a client had seen before`)
   const unlisted = keys.find(({ database }) => !held.databases.includes(database))

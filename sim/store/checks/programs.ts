@@ -3,8 +3,10 @@
  * of calls that leave no log entry, such as reads.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { hasWrites } from '../../../src/core/redis/index.js'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { ProgramCall } from '../clients.js'
+import type { BatchState } from '../model/decided-batch.js'
 import type { StoreModel } from '../model/model.js'
 import { compare, isMarked, runSteps } from '../model/programs.js'
 import type { AppliedProgram } from '../model/programs.js'
@@ -30,7 +32,9 @@ export function isUnlogged(call: ProgramCall, model: StoreModel): boolean {
   if (response?.kind !== 'ran') return false
   if (!isMarked(request.steps)) return isFruitless(response.replies)
   const isPoll = request.steps[1]!.commands.every(([name]) => name === 'xreadgroup' || name === 'xautoclaim')
-  return isPoll && !model.programs.some(({ calls }) => calls.includes(call))
+  // The transaction coordinator logs no read, even if it is ordered.
+  const isRead = request.hasUntaggedKeys === true && !hasWrites(request.steps)
+  return (isPoll || isRead) && !model.programs.some(({ calls }) => calls.includes(call))
 }
 
 /**
@@ -102,16 +106,17 @@ export function checkWatched({ model, report, totals }: CheckContext): void {
     calls: [call],
     output,
     step,
+    stepIn,
     loggedUs
   } of model.programs)
     for (const [at, reply] of output.replies.entries()) {
       const checks = call?.request.steps[at]?.checks.filter(({ since }) => since !== undefined) ?? []
       if (call === undefined || checks.length === 0) continue
-      const isWritten = checks.some(({ key, since = 0 }) =>
-        model.timelines
-          .find(call.request.database, textOf(key))
-          ?.versions.some((version) => version.step < step && (version.item?.revision ?? 0) > since)
-      )
+      const isWritten = checks.some(({ key, since = 0 }) => {
+        const timeline = model.timelines.find(call.request.database, textOf(key))
+        const ownStep = (timeline && stepIn?.(timeline.bucket)) ?? step
+        return timeline?.versions.some((version) => version.step < ownStep && (version.item?.revision ?? 0) > since)
+      })
       const isAborted = reply === '*-1\r\n'
       if (isWritten && !isAborted) report('watched', loggedUs, `its key was written since: ${describeCall(call)}`)
       totals.add(`WATCH of ${isWritten ? 'a written' : 'an unwritten'} key: ${isAborted ? 'aborted' : 'committed'}`)
@@ -126,7 +131,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
   const { request, response, calledUs, returnedUs } = call
   if (response?.kind !== 'ran') return
   const { bucket, database } = request
-  const floor = floors.before(bucket, calledUs)
+  const floor = floors.before({ database, bucket }, calledUs)
   const { singlePeriods } = model
   const ofDatabase = model.timelines.all.filter((each) => each.database === database)
   const ofBucket = ofDatabase.filter((each) => each.bucket === bucket)
@@ -163,6 +168,15 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
   }
   const isLate = (): boolean =>
     isMarked(request.steps) && seen.some((item) => !item?.isExpired && isOverdue('read', item?.expiresAtMs, calledUs))
+  const explainsInBatch = (state: BatchState): boolean => {
+    if (state.revision !== response.revision) return false
+    seen = []
+    const find = (key: string): Item | undefined => seen[seen.push(state.find(key)) - 1]
+    const compared = compare(request, { ...state, find }, response)
+    violation = compared.violation ?? violation
+    return compared.violation === undefined && !isLate()
+  }
+  if (database === 0 && model.batchStatesFor(call).some(explainsInBatch)) return totals.add('across partitions: reads')
   // Several model states may explain the reply, some before and some after a key's expiry. Prefer one in which the read
   // sees no key that should already have expired.
   const inTime = steps.find((step) => explains(step) && !isLate())
@@ -181,13 +195,12 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
 }
 
 /**
- * Finds a missed wake-up: a blocking command that still waits although an element is available, or although a split has
- * separated its keys.
+ * Finds a missed wake-up: a blocking command that still waits although an element is available.
  */
 export function findMissedWakeUp(model: StoreModel, waiting: readonly ProgramCall[]): string | undefined {
   const sleeper = waiting.find(({ request }) => {
     const find = (key: string): Item | undefined => model.timelines.find(request.database, key)?.now
-    const [reply] = runSteps(request, { find, timeMs: 0, isSingle: model.singlePeriods.includes(Infinity) }).replies
+    const [reply] = runSteps(request, { find, timeMs: 0, isSingle: true }).replies
     if (reply === '-NOGROUP') return true
     return reply !== null && !(typeof reply === 'string' && reply.startsWith('-'))
   })

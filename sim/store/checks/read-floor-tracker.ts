@@ -1,4 +1,4 @@
-import type { SinglePartitionPeriods } from '../model/single-periods.js'
+import type { StoreModel } from '../model/model.js'
 
 /** A pseudo bucket number, for the floor (the oldest state that a read may see) that applies to all buckets. */
 const ALL_BUCKETS = -1
@@ -11,10 +11,10 @@ const ALL_BUCKETS = -1
  */
 export class ReadFloorTracker {
   readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()
-  readonly #singlePeriods: SinglePartitionPeriods
+  readonly #model: StoreModel
 
-  constructor(singlePeriods: SinglePartitionPeriods) {
-    this.#singlePeriods = singlePeriods
+  constructor(model: StoreModel) {
+    this.#model = model
   }
 
   /**
@@ -24,7 +24,7 @@ export class ReadFloorTracker {
    */
   raise(bucket: number, step: number, atUs: number): void {
     this.#add(bucket, step, atUs)
-    this.#add(ALL_BUCKETS, this.#singlePeriods.commonStep(step), atUs)
+    this.#add(ALL_BUCKETS, this.#model.singlePeriods.commonStep(step), atUs)
   }
 
   #add(bucket: number, step: number, atUs: number): void {
@@ -35,10 +35,13 @@ export class ReadFloorTracker {
 
   /**
    * The newest state of the bucket that any response showed before `atUs`. A state is identified by its position (step)
-   * in the reference model's replay of the log.
+   * in the reference model's replay of the log. A batch across partitions counts from its commit record on, because
+   * its buckets stay locked until they have its effects.
    */
-  before(bucket: number, atUs: number): number {
+  before({ database, bucket }: { readonly database: number; readonly bucket: number }, atUs: number): number {
     const newest = (name: number): number => this.#byBucket.get(name)?.findLast((seen) => seen.atUs < atUs)?.step ?? 0
-    return Math.max(newest(bucket), newest(ALL_BUCKETS))
+    const batches = database === 0 ? this.#model.batches : []
+    const lock = batches.findLast((batch) => batch.loggedUs < atUs && batch.lockOf(bucket))?.lockOf(bucket)
+    return Math.max(newest(bucket), newest(ALL_BUCKETS), lock?.commitSteps.at(-1) ?? lock?.step ?? 0)
   }
 }

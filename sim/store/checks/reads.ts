@@ -1,6 +1,7 @@
 /**
  * Checks read-only transactions: all keys that one reads must match a single state of the simulator's reference model,
- * at some point between the call and its response. If they span buckets, one partition must have had all buckets then.
+ * at some point between the call and its response. If they span buckets, one partition must have had all buckets then,
+ * or a batch of the transaction coordinator must have locked them.
  */
 import { describeCall } from '../clients.js'
 import type { TransactionCall } from '../clients.js'
@@ -9,6 +10,7 @@ import { evaluate } from '../model/evaluate.js'
 import type { Item } from '../model/timelines.js'
 import { canonical, show, textOf } from '../text.js'
 import type { CheckContext } from './check-context.js'
+import { isExplainedByBatch } from './writes.js'
 
 export function checkRead({ model, floors, report, totals, isOverdue }: CheckContext, call: TransactionCall): void {
   const { request, response, isLocal, calledUs, returnedUs } = call
@@ -16,7 +18,8 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
   const keys = [...request.checks, ...request.operations].map(({ key }) => textOf(key))
   const [bucket = 0, ...otherBuckets] = bucketsOf(request)
   const { singlePeriods } = model
-  const floor = isLocal ? 0 : floors.before(bucket, calledUs)
+  const { database } = request
+  const floor = isLocal ? 0 : floors.before({ database, bucket }, calledUs)
   const timelines = keys.flatMap((key) => model.timelines.find(request.database, key) ?? [])
   const steps = [
     ...new Set([
@@ -56,7 +59,8 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
   // A local read (one that may be stale) may also omit keys that have expired by its node's clock, although the time
   // recorded in the Raft log has not reached their expiry yet.
   const hiddenLocally = (item: Item, key: string): Item => (item.isExpired ? item : expiredIfMissing(item, key))
-  const step = steps.find((each) => (isLocal ? explains(each, hiddenLocally) : explains(each)))
+  const isCoordinated = isExplainedByBatch(model, call)
+  const step = isCoordinated ? 0 : steps.find((each) => (isLocal ? explains(each, hiddenLocally) : explains(each)))
   if (step === undefined) {
     const isOfExpiry = steps.some((each) => explains(each, expiredIfMissing))
     const past = timelines.map((timeline) => ({
@@ -83,6 +87,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
     'expiry: reads of a key that has ended but is stored',
     timelines.some((timeline) => timeline.at(step)?.isExpired === true) ? 1 : 0
   )
-  if (otherBuckets.length > 0) totals.add(`untagged transactions: ${isLocal ? 'local' : 'linearizable'} reads`)
+  if (isCoordinated) totals.add('across partitions: reads')
+  else if (otherBuckets.length > 0) totals.add(`untagged transactions: ${isLocal ? 'local' : 'linearizable'} reads`)
   totals.add(isLocal ? 'reads: local' : 'reads: linearizable')
 }

@@ -9,7 +9,7 @@ import { ReadFloorTracker } from './read-floor-tracker.js'
 import { checkPrograms, checkUnlogged, checkWatched, isUnlogged } from './programs.js'
 import { checkRead } from './reads.js'
 import { checkCount, checkPage, checkScan } from './scans.js'
-import { checkPrefixCleared, checkWrites } from './writes.js'
+import { checkBatches, checkPrefixCleared, checkWrites } from './writes.js'
 import type { Placed } from './writes.js'
 
 /**
@@ -22,7 +22,7 @@ export function checkResponses(
   scans: readonly Scan[],
   readExports: readonly ReadExport[] = []
 ): Placed {
-  const checkContext: CheckContext = { ...given, floors: new ReadFloorTracker(given.model.singlePeriods) }
+  const checkContext: CheckContext = { ...given, floors: new ReadFloorTracker(given.model) }
   const checks: Array<{ readonly call: Call; readonly check: () => void }> = []
   const add = <Some extends Call>(
     calls: readonly Some[],
@@ -37,6 +37,7 @@ export function checkResponses(
           }
         })
   }
+  checkBatches(checkContext)
   const placed = checkWrites(checkContext, clients)
   checkBlocks(checkContext, clients.blocks, placed)
   checkPrograms(checkContext, clients.programs, placed)

@@ -39,7 +39,7 @@ export function checkPage({ model, floors, report, isOverdue }: CheckContext, ca
   for (const scanned of keysOf(call)) {
     const key = textOf(scanned.key)
     const timeline = model.timelines.find(request.database, key)
-    const versions = timeline?.from(floors.before(timeline.bucket, calledUs), returnedUs) ?? []
+    const versions = timeline?.from(floors.before(timeline, calledUs), returnedUs) ?? []
     const seen = versions.find(({ item }) => isSame(scanned, visible(item), request.withValues))
     if (!isInRange(request, key)) report('scan', returnedUs, `${show(key)} is outside the range: ${describeCall(call)}`)
     else if (timeline === undefined || seen === undefined) {
@@ -81,7 +81,7 @@ export function checkScan({ model, floors, report, totals }: CheckContext, { req
     if (timeline.database !== request.database || !isInRange(request, timeline.key)) continue
     if (
       !timeline
-        .from(floors.before(timeline.bucket, first.calledUs), last.returnedUs)
+        .from(floors.before(timeline, first.calledUs), last.returnedUs)
         .every(({ item }) => visible(item) !== undefined)
     )
       continue
@@ -109,7 +109,7 @@ export function checkCount({ model, floors, report, totals }: CheckContext, call
     ({ bucket }) => bucket
   )
   const states = [...buckets].map(([bucket, timelines]) => {
-    const floor = floors.before(bucket, calledUs)
+    const floor = floors.before({ database, bucket }, calledUs)
     const steps = new Set(
       timelines.flatMap((timeline) => timeline.from(floor, returnedUs).map(({ step }) => Math.max(step, floor)))
     )

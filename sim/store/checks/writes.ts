@@ -9,9 +9,10 @@ import { describeCall, outcomeOf } from '../clients.js'
 import type { Call, ClearCall, RecordingStoreClient, TransactionCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
 import type { AppliedDeletions } from '../model/blocks.js'
-import { bucketFor, bucketsOf } from '../model/buckets.js'
+import { bucketFor, bucketsOf, spansBuckets } from '../model/buckets.js'
+import { changedItems, evaluate } from '../model/evaluate.js'
 import { isKeysApart } from '../model/model.js'
-import type { AppliedClear, AppliedTransaction } from '../model/model.js'
+import type { AppliedClear, AppliedTransaction, StoreModel } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
 import type { CheckContext } from './check-context.js'
 
@@ -45,6 +46,27 @@ const hasResult = (call: TransactionCall): boolean =>
   call.response?.kind === 'failed'
     ? call.response.detail.code === 'idempotency_key_reused'
     : call.response !== undefined
+
+/** Checks that the model explains each commit record, and that no participant has dropped its share. */
+export function checkBatches({ model, report }: CheckContext): void {
+  for (const { loggedUs, violation, locks } of model.batches) {
+    if (violation !== undefined)
+      report('store-results', loggedUs, `no serial order explains a commit record: ${violation}`)
+    for (const { name, isAborted } of locks)
+      if (isAborted) report('store-results', loggedUs, `${name} has a commit record, but is aborted`)
+  }
+}
+
+/** Whether the transaction coordinator may have given a call its result without changing anything. */
+export function isExplainedByBatch(model: StoreModel, call: TransactionCall): boolean {
+  const { request, response } = call
+  if (!spansBuckets(request) || request.idempotencyKey !== undefined) return false
+  const told = canonical({ ...response, ageMsMax: undefined })
+  return model.batchStatesFor(call).some((state) => {
+    const { result, written } = evaluate(request, state)
+    return canonical(result) === told && changedItems(written, state.find).size === 0
+  })
+}
 
 export function checkWrites(checkContext: CheckContext, clients: RecordingStoreClient): Placed {
   const { model, report } = checkContext
@@ -101,6 +123,7 @@ function pair(
       continue
     }
     if (command === undefined) {
+      if (isExplainedByBatch(model, call)) continue
       const [other] = meanwhile
       report(
         'store-results',
@@ -278,7 +301,7 @@ export function checkPrefixCleared({ model, floors, report, totals }: CheckConte
   if (response?.kind !== 'cleared' || !('prefix' in request) || request.prefix === undefined) return
   for (const timeline of model.timelines.all) {
     if (timeline.database !== request.database || !timeline.key.startsWith(textOf(request.prefix))) continue
-    const versions = timeline.from(floors.before(timeline.bucket, calledUs), returnedUs)
+    const versions = timeline.from(floors.before(timeline, calledUs), returnedUs)
     if (versions.every(({ item }) => item?.isExpired === false))
       report('store-results', returnedUs, `${show(timeline.key)} stood throughout: ${describeCall(call)}`)
   }

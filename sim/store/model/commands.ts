@@ -3,7 +3,7 @@
  * written from the documentation of Redis, and shares no code with `src/core/redis`.
  */
 import type { ValueType, Words } from '../../../protocols/kv/index.js'
-import type { Content, Keys, Pair, Reply } from './content.js'
+import type { Clock, Content, Keys, Pair, Reply } from './content.js'
 import { GROUP_COMMANDS, rankOfId, runGroupCommand } from './groups.js'
 import { RAISE, unpackScript } from './scripts.js'
 
@@ -149,6 +149,12 @@ function expire({ keys, name }: TypedKeyAccessor, expiresAtMs: number | undefine
   return 1
 }
 
+/** A value that moves to another partition expires at the same true time, but is still live when it arrives. */
+function convertExpiry(content: Content, from: Clock, to: Clock): Content {
+  if (content.expiresAtMs === undefined) return content
+  return { ...content, expiresAtMs: Math.max(content.expiresAtMs - from.aheadMs + to.aheadMs, to.timeMs + 1) }
+}
+
 const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
   string: {
     get: (key) => values(key.pairs)[0] ?? null,
@@ -159,7 +165,7 @@ const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
       for (const [each, value] of inPairs([name, ...args])) keys.set(each, { type: 'string', pairs: unnamed([value]) })
       return '+OK'
     },
-    keys: ({ keys }) => keys.list(),
+    keys: ({ keys }, _args, told) => keys.list(listOf(told)),
     type: ({ keys, name }) => `+${keys.get(name)?.type ?? 'none'}`,
     del({ keys, name }) {
       const count = Number(keys.get(name) !== undefined)
@@ -170,16 +176,16 @@ const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
       const content = keys.get(name)
       if (content === undefined) return '-ERR'
       keys.set(name, undefined)
-      keys.set(target, content)
+      keys.set(target, convertExpiry(content, keys.clockOf(name), keys.clockOf(target)))
       return '+OK'
     },
     copy({ keys, name }, [target]) {
       if (name === target) return '-ERR'
       const content = keys.get(name)
-      if (content !== undefined) keys.set(target, content)
+      if (content !== undefined) keys.set(target, convertExpiry(content, keys.clockOf(name), keys.clockOf(target)))
       return Number(content !== undefined)
     },
-    pexpire: (key, [ms]) => expire(key, key.keys.timeMs + Number(ms)),
+    pexpire: (key, [ms]) => expire(key, key.keys.clockOf(key.name).timeMs + Number(ms)),
     persist: (key) => expire(key, undefined)
   },
   list: {

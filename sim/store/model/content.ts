@@ -30,10 +30,17 @@ export interface Content {
   readonly groups?: Readonly<Record<string, Group>>
 }
 
-export interface Keys {
+/** A partition's time according to its log, in ms. `aheadMs` is how far that is ahead of the true time. */
+export interface Clock {
   readonly timeMs: number
+  readonly aheadMs: number
+}
+
+export interface Keys {
+  /** The clock of the key's partition. */
+  clockOf(key: string): Clock
   get(key: string): Content | undefined
   set(key: string, content: Content | undefined): void
-  /** The reply to `LIST_KEYS`. */
-  list(): Reply
+  /** The reply to `LIST_KEYS`. `told` is the store's. */
+  list(told: readonly string[]): Reply
 }

@@ -15,16 +15,16 @@ import type {
   TransactionResult
 } from '../../../protocols/kv/index.js'
 import { bytesOf, textOf } from '../text.js'
+import type { Clock } from './content.js'
 import { visible } from './timelines.js'
 import type { Item } from './timelines.js'
 
 /** The partition's state before the transaction. */
-export interface Before {
+export interface Before extends Clock {
   readonly find: (key: string) => Item | undefined
   readonly revision: number
-  /** The partition's time according to its log. `aheadMs` is how far that is ahead of the true time. */
-  readonly timeMs: number
-  readonly aheadMs: number
+  /** Across partitions, each key has the clock of its own partition instead. */
+  readonly clockOf?: (key: string) => Clock
 }
 
 export interface Evaluation {
@@ -34,6 +34,14 @@ export interface Evaluation {
 }
 
 const NOTHING: Evaluation['written'] = new Map()
+
+/** Those of the written keys that differ from their state before. */
+export const changedItems = (written: Evaluation['written'], find: Before['find']): Evaluation['written'] =>
+  new Map(
+    [...written].filter(
+      ([key, item]) => item?.revision !== find(key)?.revision || item?.expiresAtMs !== find(key)?.expiresAtMs
+    )
+  )
 
 function holds(check: Check, item: Item | undefined): boolean {
   switch (check.kind) {
@@ -61,8 +69,8 @@ function run(
   before: Before,
   written: Map<string, Item | undefined>
 ): OperationResult | InvalidReason {
-  const { timeMs, aheadMs } = before
   const key = textOf(operation.key)
+  const { timeMs, aheadMs } = before.clockOf?.(key) ?? before
   const item = visible(written.has(key) ? written.get(key) : before.find(key))
   const endOf = (expiry: Expiry | undefined): number | undefined =>
     expiry === undefined

@@ -5,6 +5,7 @@ import {
   blockBucket,
   databaseOfParts,
   decodeCommandEntry,
+  decodeCommit,
   decodeProgramOutput,
   decodeSavedKeys,
   decodeSliceCommand
@@ -13,21 +14,29 @@ import type {
   Block,
   BlockResult,
   CommandEntry,
+  CommitRecord,
   Effects,
   LoggedWrite,
   Removal,
   SliceCommand,
   Transaction,
-  TransactionResult
+  TransactionResult,
+  TwoPhaseEntry
 } from '../../../protocols/kv/index.js'
-import type { BlockCall, ProgramCall, RecordingStoreClient } from '../clients.js'
+import type { BlockCall, Call, ProgramCall, RecordingStoreClient, TransactionCall } from '../clients.js'
 import type { LoggedEntry, LogEntryArchive } from '../log-entry-archive.js'
-import { canonical, nameOf, textOf } from '../text.js'
+import { nameOf, textOf } from '../text.js'
 import type { EventCounters } from '../event-counters.js'
 import { blockName, evaluateBlock } from './blocks.js'
 import type { AppliedDeletions, LoggedBlock } from './blocks.js'
 import { bucketFor, bucketsOf, spansBuckets } from './buckets.js'
+import { DecidedBatch } from './decided-batch.js'
+import type { BatchState } from './decided-batch.js'
 import { evaluate } from './evaluate.js'
+import { IDEMPOTENCY_MS, recordNameOf, repeatResult } from './idempotency.js'
+import type { FirstResult } from './idempotency.js'
+import { covers, isLockedOut, lockName } from './locks.js'
+import type { Lock } from './locks.js'
 import { PartitionModel } from './partition.js'
 import type { Position } from './partition.js'
 import { CollectionRestoreModel } from './parts.js'
@@ -81,7 +90,6 @@ export interface Change extends Moment {
   readonly previous?: string | undefined
 }
 
-const IDEMPOTENCY_MS = 600_000
 const KEYS_APART: TransactionResult = { kind: 'rejected', reason: 'keys_apart' }
 
 export const isKeysApart = ({ result }: Pick<AppliedTransaction, 'result'>): boolean => result === KEYS_APART
@@ -97,6 +105,8 @@ export class StoreModel {
   readonly deletions: AppliedDeletions[] = []
   readonly clears: AppliedClear[] = []
   readonly programs: AppliedProgram[] = []
+  /** The committed batches of transactions across partitions, in order. */
+  readonly batches: DecidedBatch[] = []
   /**
    * The cases in which the changes logged for a program (a sequence of Redis commands) differ from those that the model
    * computes.
@@ -113,6 +123,11 @@ export class StoreModel {
   readonly #totals: EventCounters
   readonly #programCalls: readonly ProgramCall[]
   readonly #blockCalls: readonly BlockCall[]
+  readonly #transactionCalls: readonly TransactionCall[]
+  /** The calls without an idempotency key that have changed something in one of `batches`. */
+  readonly #decidedCalls = new Set<TransactionCall>()
+  /** Every lock that was ever taken, by its name. */
+  readonly #locks = new Map<string, Lock>()
   readonly #parts = new CollectionRestoreModel()
   readonly #partitions = new Map<number, PartitionModel>()
   /**
@@ -120,15 +135,7 @@ export class StoreModel {
    * the model never forgets one.
    */
   readonly #applied = new Set<string>()
-  readonly #firstResults = new Map<
-    string,
-    {
-      readonly request: string
-      readonly sequence: number
-      readonly result: TransactionResult
-      readonly untilMs: number
-    }
-  >()
+  readonly #firstResults = new Map<string, FirstResult>()
   /** The newest block (bulk write) and its result, per bucket and idempotency slot, to deduplicate retries. */
   readonly #blockSlots = new Map<
     string,
@@ -148,10 +155,11 @@ export class StoreModel {
     logs: LogEntryArchive,
     partitionCount: number,
     totals: EventCounters,
-    calls?: Pick<RecordingStoreClient, 'programs' | 'blocks'>
+    calls?: Pick<RecordingStoreClient, 'programs' | 'blocks' | 'transactions'>
   ) {
     this.#programCalls = calls?.programs ?? []
     this.#blockCalls = calls?.blocks ?? []
+    this.#transactionCalls = calls?.transactions ?? []
     this.#logs = logs
     this.#totals = totals
     this.singlePeriods = new SinglePartitionPeriods(partitionCount === 1)
@@ -164,9 +172,15 @@ export class StoreModel {
     return this.#partitions.get(partition)?.positions.get(index)
   }
 
+  /** The states in which the transaction coordinator may have run a call that changed nothing. */
+  batchStatesFor(call: Call): BatchState[] {
+    return this.batches.filter((batch) => batch.mayInclude(call)).flatMap(({ states }) => states)
+  }
+
   /**
    * Replays what has been committed since the last call. A merge waits until the right-hand partition's log has been
-   * replayed up to its seal (the entry that closed it).
+   * replayed up to its seal (the entry that closed it). A commit record waits for its prepares, and a commit for its
+   * commit record.
    */
   advance(): void {
     for (let hasMoved = true; hasMoved;) {
@@ -190,17 +204,117 @@ export class StoreModel {
   #replay(partition: PartitionModel, entry: LoggedEntry): boolean {
     partition.loggedUs = Math.max(partition.loggedUs, entry.loggedUs)
     if (entry.kind === 'slice') return this.#reslice(partition, decodeSliceCommand(entry.payload))
-    if (entry.kind === 'commands' && partition.sealed === undefined)
-      this.#commands(partition, decodeCommandEntry(entry.payload))
+    if (entry.kind !== 'commands' || partition.sealed !== undefined) return true
+    const commands = decodeCommandEntry(entry.payload)
+    if (this.#awaitsOtherLog(partition, commands.twoPhase)) return false
+    this.#commands(partition, commands)
     return true
+  }
+
+  #awaitsOtherLog({ lock }: PartitionModel, entry: TwoPhaseEntry | undefined): boolean {
+    if (entry?.kind === 'decide') return entry.commits.some(({ lockId }) => !this.#locks.has(lockName(lockId)))
+    return entry?.kind === 'commit' && lock?.name === lockName(entry.commit.lockId) && this.#batchOf(lock) === undefined
+  }
+
+  #batchOf(lock: Lock): DecidedBatch | undefined {
+    return this.batches.findLast(({ locks }) => locks.includes(lock))
+  }
+
+  /** Replays a participant's step of two-phase commit. */
+  #participate(partition: PartitionModel, entry: Exclude<TwoPhaseEntry, { kind: 'decide' }>, aheadMs: number): void {
+    const { lock, first, last, timeMs, revision } = partition
+    const name = lockName((entry.kind === 'commit' ? entry.commit : entry).lockId)
+    if (entry.kind === 'prepare') {
+      if (lock !== undefined) return
+      const scope = { first, last, buckets: entry.buckets, revisionLimit: revision + entry.revisionCount }
+      partition.lock = { ...this.#step(partition), ...scope, name, timeMs, aheadMs, commitSteps: [], isAborted: false }
+      this.#locks.set(name, partition.lock)
+    } else if (lock?.name === name) {
+      partition.lock = undefined
+      lock.isAborted = entry.kind === 'abort'
+      if (lock.isAborted) this.#totals.add('across partitions: locks aborted')
+      else this.#commit(partition, lock, this.#batchOf(lock)!)
+    }
+  }
+
+  /** Runs a batch at its commit point. Its keys change later, when each participant logs its commit. */
+  #decide({ loggedUs }: PartitionModel, { commits }: CommitRecord, logged: CommandEntry['origins']): void {
+    if (commits.length === 0) return
+    const participants = commits.map(({ lockId, payload }) => ({
+      lock: this.#locks.get(lockName(lockId))!,
+      commit: decodeCommit(payload)
+    }))
+    const origins = logged.map(({ peer, commands }) => ({
+      peer,
+      results: commands.flatMap(({ write }) => (write.op === 'result' ? [write.result] : []))
+    }))
+    const batch = new DecidedBatch(
+      { loggedUs, participants, origins },
+      {
+        timelines: this.timelines,
+        firstResults: this.#firstResults,
+        programs: this.#programCalls,
+        transactions: this.#transactionCalls.filter((call) => !this.#decidedCalls.has(call))
+      }
+    )
+    this.batches.push(batch)
+    this.#totals.add('across partitions: batches')
+    for (const [at, { revision, program, evaluated }] of batch.writes.entries()) {
+      this.#totals.add(`across partitions: ${program === undefined ? 'transactions' : 'programs'}`)
+      // The step is 0 because `ReadFloorTracker` takes the floors of a batch from its locks.
+      const place = { step: 0, loggedUs, bucket: 0 }
+      const stepIn = (bucket: number): number | undefined => batch.lockOf(bucket)?.commitSteps[at]
+      if (program !== undefined && program.output.replies.length > 0)
+        this.programs.push({ ...place, ...program, revision, stepIn })
+      if (evaluated === undefined) continue
+      const { call, transaction, result } = evaluated
+      const [name, bucket] = [recordNameOf(transaction), bucketsOf(transaction)[0]!]
+      if (name === undefined) this.#decidedCalls.add(call)
+      else this.#firstResults.set(name, evaluated)
+      this.transactions.push({
+        ...place,
+        bucket,
+        peer: call.peer,
+        transaction,
+        result,
+        isRepetition: false,
+        isShort: false
+      })
+    }
+  }
+
+  /** Applies a participant's share of a batch. Its clock may have advanced since the prepare. */
+  #commit(partition: PartitionModel, lock: Lock, batch: DecidedBatch): void {
+    const { timeMs } = partition
+    for (const { revision, items } of batch.writes) {
+      const moment = this.#step(partition)
+      lock.commitSteps.push(moment.step)
+      partition.revision = revision
+      for (const [key, item] of items) {
+        const timeline = this.#timeline(0, key)
+        if (!covers(lock, timeline.bucket)) continue
+        const { now } = timeline
+        // The batch has replaced the key as it was at the prepare, even if it has expired since.
+        if (now?.isExpired === true) timeline.put(moment, { ...now, isExpired: now.expiresAtMs! <= lock.timeMs })
+        const isExpired = (item?.expiresAtMs ?? Infinity) <= timeMs
+        const isRaised = isExpired && item?.expiresAtMs !== now?.expiresAtMs
+        this.#change(
+          partition,
+          moment,
+          timeline,
+          item && { ...item, isExpired, ...(isRaised && { expiresAtMs: timeMs }) }
+        )
+      }
+    }
+    partition.revision = batch.states.at(-1)!.revision
   }
 
   /**
    * Replays a command that changes a partition's buckets: a split, or a step of a merge. Ignores a command that has an
-   * older cluster map epoch than the previous one, or does not match the partition's buckets.
+   * older cluster map epoch than the previous one, does not match the partition's buckets, or finds a lock.
    */
   #reslice(partition: PartitionModel, command: SliceCommand): boolean {
-    if (command.mapEpoch < partition.mapEpoch) return true
+    if (partition.lock !== undefined || command.mapEpoch < partition.mapEpoch) return true
     partition.mapEpoch = command.mapEpoch
     if (command.kind === 'unseal' && partition.sealed === command.seal) partition.sealed = undefined
     else if (partition.sealed !== undefined) return true
@@ -250,7 +364,7 @@ export class StoreModel {
 
   #commands(
     partition: PartitionModel,
-    { origins, timeMs = 0, aheadMs = 0, removals = [], forgetMs }: CommandEntry
+    { origins, timeMs = 0, aheadMs = 0, removals = [], forgetMs, twoPhase }: CommandEntry
   ): void {
     if (forgetMs !== undefined) partition.forget(forgetMs)
     if (forgetMs !== undefined) this.#totals.add('logs: sessions were forgotten')
@@ -259,6 +373,8 @@ export class StoreModel {
       this.times.push({ loggedUs: partition.loggedUs, partition: partition.id, timeMs })
       this.#expireKeys(partition)
     }
+    if (twoPhase?.kind === 'decide') this.#decide(partition, twoPhase, origins)
+    else if (twoPhase !== undefined) this.#participate(partition, twoPhase, aheadMs)
     for (const removal of removals) if (partition.holds(removal.bucket)) this.#remove(partition, removal)
     for (const origin of origins) {
       const floor = partition.admit(origin.peer, {
@@ -266,6 +382,11 @@ export class StoreModel {
         newestMs: Math.max(...origin.commands.map(({ beganMs = 0 }) => beganMs))
       })
       for (const { sequence, write, beganMs = Infinity } of origin.commands) {
+        if (write.op === 'result') continue
+        if (partition.lock !== undefined && isLockedOut(partition.lock, write, partition.revision)) {
+          this.#totals.add('across partitions: logged writes rejected by a lock')
+          continue
+        }
         const name = `${origin.peer} ${origin.generation} ${sequence}`
         // An `effects` command holds the writes that resulted from running Redis commands on the master. It is never
         // deduplicated, because later effects build on it.
@@ -297,32 +418,19 @@ export class StoreModel {
       write.op === 'transaction'
         ? write.transaction
         : { database: 0, checks: [], operations: [write], onFailure: 'abort' }
-    const { database, idempotencyKey, idempotencySequence: sequence = 0 } = transaction
     const bucket = bucketsOf(transaction)[0]!
     if (!partition.holds(bucket)) return false
     const moment = this.#step(partition)
-    const name =
-      idempotencyKey === undefined
-        ? undefined
-        : `${bucket} ${sequence > 0 ? 'slot' : 'key'} ${nameOf(database, textOf(idempotencyKey))}`
-    const first = name === undefined ? undefined : this.#firstResults.get(name)
-    const isRepetition = first !== undefined && first.untilMs > partition.timeMs && sequence <= first.sequence
-    const result: TransactionResult = !isRepetition
-      ? this.#transact(partition, moment, transaction, aheadMs)
-      : first.request === canonical(transaction)
-        ? first.result
-        : { kind: 'rejected', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
+    const { timeMs } = partition
+    const name = recordNameOf(transaction)
+    const repeat = name === undefined ? undefined : repeatResult(transaction, this.#firstResults.get(name), timeMs)
+    const isRepetition = repeat !== undefined
+    const result = repeat ?? this.#transact(partition, moment, transaction, aheadMs)
     if (result.kind === 'rejected' && result.reason === 'superseded')
       this.#totals.add('slots: late duplicates rejected')
-    // Remember the result for retries. The real store may remember it for up to a minute longer than this model does,
-    // but no simulation runs long enough for that to matter. After `keys_apart`, a retry may succeed.
+    // After `keys_apart`, a retry may succeed.
     if (name !== undefined && !isRepetition && !isKeysApart({ result }))
-      this.#firstResults.set(name, {
-        request: canonical(transaction),
-        sequence,
-        result,
-        untilMs: partition.timeMs + IDEMPOTENCY_MS
-      })
+      this.#firstResults.set(name, { transaction, result, timeMs })
     if (spansBuckets(transaction)) {
       const [fresh, repeated] = partition.hasAllBuckets
         ? ['evaluated', 'deduplicated in one partition']
@@ -507,7 +615,10 @@ export class StoreModel {
       return
     const timeline = this.timelines.find(named.database, textOf(named.key))
     if (timeline?.now?.isExpired !== true) return
-    partition.revision = toRevision(partition.revision + 1)
+    const { lock, revision } = partition
+    if (lock !== undefined && (revision >= lock.revisionLimit || (named.database === 0 && covers(lock, bucket))))
+      return this.#totals.add('across partitions: removals skipped under a lock')
+    partition.revision = toRevision(revision + 1)
     this.#change(partition, this.#step(partition), timeline, undefined)
     this.#totals.add('expiry: keys removed by masters')
   }

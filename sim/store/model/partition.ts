@@ -1,6 +1,7 @@
 /** The model's state of one partition, apart from its keys. */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import type { OriginCommands } from '../../../protocols/kv/index.js'
+import type { Lock } from './locks.js'
 
 /** A partition's state after one entry of its Raft log. */
 export interface Position {
@@ -41,6 +42,7 @@ export class PartitionModel implements Position {
   sealed: number | undefined
   /** The highest cluster map version (epoch) named by a split or merge log entry that this partition has applied. */
   mapEpoch = 0
+  lock: Lock | undefined
   readonly positions = new Map<number, Position>()
   readonly #sessions = new Map<string, Session>()
 

@@ -11,6 +11,7 @@ import { show, textOf } from '../text.js'
 import { bucketFor, tagIn } from './buckets.js'
 import { parseReply, runCommand } from './commands.js'
 import type { Content, Keys, Reply } from './commands.js'
+import type { Clock } from './content.js'
 import { LIST_KEYS, LISTED_KEYS } from './scripts.js'
 import { visible } from './timelines.js'
 import type { Item, Moment } from './timelines.js'
@@ -28,6 +29,8 @@ export interface AppliedProgram extends Moment {
    * can match more than one request.
    */
   readonly calls: readonly ProgramCall[]
+  /** Only across partitions: the step at which a bucket's partition applied the program. `step` is then a lower bound. */
+  readonly stepIn?: (bucket: number) => number | undefined
 }
 
 type Find = (key: string) => Item | undefined
@@ -66,8 +69,10 @@ class HashTagMismatchError extends Error {}
 export interface ProgramState {
   readonly find: Find
   readonly timeMs: number
-  /** Whether the partition has all buckets. Only then may the steps use any keys of database 0. */
+  /** Whether the steps may use any keys of database 0: in the only partition, or at the transaction coordinator. */
   readonly isSingle: boolean
+  /** Only at the transaction coordinator: the clock of a key's partition, which replaces `timeMs`. */
+  readonly clockOf?: (key: string) => Clock
 }
 
 function holds(check: StepCheck, keys: Keys, find: Find): boolean {
@@ -87,7 +92,7 @@ function holds(check: StepCheck, keys: Keys, find: Find): boolean {
  */
 export function runSteps(
   { database, steps, bucket }: ProgramCall['request'],
-  { find, timeMs, isSingle }: ProgramState,
+  { find, timeMs, isSingle, clockOf }: ProgramState,
   told: readonly Reply[] = [],
   stop?: 'early' | 'key'
 ): { replies: Reply[]; written: Written } {
@@ -106,15 +111,26 @@ export function runSteps(
     const peek = (key: string): Content | undefined => (draft.has(key) ? draft.get(key) : contentOf(find(key)))
     const [listing] = step.originReplies
     const keys: Keys = {
-      timeMs,
+      clockOf: clockOf ?? (() => ({ timeMs, aheadMs: 0 })),
       get: (key) => peek(own(key)),
       set: (key, content) => draft.set(own(key), content),
       // The expected reply to `KEYS`: the current keys, if one partition had the whole database both when the keys were
       // scanned and now. Otherwise the result of that scan, which may be stale.
-      list: () =>
-        listing !== undefined && (!isComplete || listing.scope === undefined)
-          ? parseReply(listing.reply)
-          : LISTED_KEYS.filter((key) => peek(key) !== undefined)
+      list: (toldKeys) => {
+        const exists = (key: string): boolean => peek(key) !== undefined
+        if (listing !== undefined && (!isComplete || listing.scope === undefined)) return parseReply(listing.reply)
+        if (listing?.scope === undefined || clockOf === undefined) return LISTED_KEYS.filter(exists)
+        // The coordinator corrects the scan only for expiry and for the program's own writes. A write that has changed
+        // nothing may count or not.
+        const { expiries } = listing.scope
+        const scanned = (parseReply(listing.reply) as string[]).filter(
+          (key, at) => expiries[at] === 0 || expiries[at]! > clockOf(key).timeMs
+        )
+        const isCorrected = (key: string): boolean =>
+          draft.has(key) &&
+          (toldKeys.includes(key) === exists(key) || !isDeepStrictEqual(peek(key), contentOf(find(key))))
+        return LISTED_KEYS.filter((key) => (isCorrected(key) ? exists(key) : scanned.includes(key)))
+      }
     }
     const given = told[replies.length]
     const each: readonly (Reply | undefined)[] = isTransaction && Array.isArray(given) ? given : [given]
@@ -249,7 +265,7 @@ export function matchEffects(
   return { items, violation }
 }
 
-function applyPatch(old: string, { keptStart, keptEnd, bytes, overwrites }: Patch): string {
+export function applyPatch(old: string, { keptStart, keptEnd, bytes, overwrites }: Patch): string {
   const after = Buffer.from(old.slice(0, keptStart) + textOf(bytes) + old.slice(old.length - keptEnd), 'latin1')
   const list = Buffer.from(overwrites ?? [])
   for (let at = 0; at < list.length; at += 3) after.writeUInt8(list.readUInt8(at + 2), list.readUInt16BE(at))

@@ -38,7 +38,7 @@ export const SPACES: readonly Space[] = [
   { database: 0, tag: 'c3' },
   { database: 1, tag: undefined }
 ]
-/** The keys of database 0 without a hash tag. They work together only while the cluster has one partition. */
+/** The keys of database 0 without a hash tag. */
 export const UNTAGGED_SPACE: Space = { database: 0, tag: undefined }
 /**
  * The key names for each collection type. A key mostly keeps its type. Blocking commands wait on `jobs`, `mail`, `due`
@@ -127,7 +127,10 @@ export class CollectionWorkload extends SimulatedClient {
     this.#report = report
     const tagged = this.random.shuffle([...SPACES]).slice(0, this.random.between(1, 3))
     this.#spaces = this.usesUntaggedKeys ? [UNTAGGED_SPACE, ...tagged.slice(2)] : tagged
-    if (this.usesUntaggedKeys) this.#sendFirstScript()
+    if (this.usesUntaggedKeys) {
+      this.#sendUndeclaredScript()
+      this.keepSending(0.1, () => this.#sendUndeclaredScript())
+    }
     for (const space of this.#spaces) this.#fill(space)
     this.keepSending(1, () => this.#sendProgram())
     this.keepSending(0.3, () => this.#produce(this.pick(this.#spaces), this.pick([1, 1, 2, 3])))
@@ -200,11 +203,11 @@ export class CollectionWorkload extends SimulatedClient {
   }
 
   /**
-   * Sends a script with undeclared keys that have no common hash tag. The cluster map does not record the use of such
-   * transactions yet, so the node must record it and rerun the script. A node reruns only a request's first step, so no
-   * marker (`withMark`) is prepended: the model recognizes the script by its reply.
+   * Sends a script with undeclared keys that have no common hash tag. The node must rerun it: at the transaction
+   * coordinator, or once the cluster map records the use of such transactions. A node reruns only a request's first
+   * step, so no marker (`withMark`) is prepended: the model recognizes the script by its reply.
    */
-  #sendFirstScript(): void {
+  #sendUndeclaredScript(): void {
     const commands = [
       ['set', 'first', this.unique()],
       ['rename', 'first', 'second'],
@@ -219,6 +222,8 @@ export class CollectionWorkload extends SimulatedClient {
     const marked = withMark(this.unique(), steps)
     this.withNode((node) => {
       const request = { ...requestOf(space, marked, !hasWrites(steps) && !isOrdered), isOrdered }
+      // Scripts and pipelines would otherwise stop after their mark, and never reach the transaction coordinator.
+      if (space === UNTAGGED_SPACE && this.random.chance(1, 2)) request.hasUntaggedKeys = true
       this.stage.clients.run(node, request, this.options(), (call) => {
         const replies = call.response?.kind === 'ran' && !isRead ? call.response.replies : []
         for (const reply of replies) this.#ids.push(...(/\d{13}-\d+/.exec(reply) ?? []))

@@ -12,7 +12,7 @@ import type { Reply } from '../model/commands.js'
 import type { StoreModel } from '../model/model.js'
 import { packScript } from '../model/scripts.js'
 import { show } from '../text.js'
-import { keyOf, requestOf, SPACES, stepOf, withMark } from './collections.js'
+import { keyOf, requestOf, SPACES, stepOf, UNTAGGED_SPACE, withMark } from './collections.js'
 import { SimulatedClient } from './simulated-client.js'
 import type { WorkloadContext } from './simulated-client.js'
 
@@ -30,7 +30,7 @@ function entriesIn(reply: Reply | undefined): readonly Entry[] {
 }
 
 export class GroupWorkload extends SimulatedClient {
-  readonly #space = this.pick(SPACES)
+  readonly #space = this.usesUntaggedKeys ? UNTAGGED_SPACE : this.pick(SPACES)
   readonly #key = keyOf(this.#space, 'work')
   readonly #report: Report
   /** The blocked commands, with the functions that cancel them. */
@@ -65,7 +65,9 @@ export class GroupWorkload extends SimulatedClient {
   ): void {
     const isTransaction = !isScript && commands.length > 1
     const step = stepOf(this.#space, isScript ? [packScript(commands, false)] : commands, isTransaction)
-    const request = requestOf(this.#space, withMark(this.unique(), [step]), false)
+    // With several partitions, the transaction coordinator runs half of the steps, as if they had further keys.
+    const hasUntaggedKeys = this.usesUntaggedKeys && this.random.chance(1, 2)
+    const request = { ...requestOf(this.#space, withMark(this.unique(), [step]), false), hasUntaggedKeys }
     this.withNode((node) =>
       this.stage.clients.run(node, request, this.options(), ({ response }) => {
         const text = response?.kind === 'ran' ? response.replies[1] : undefined

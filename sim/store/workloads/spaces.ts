@@ -48,7 +48,7 @@ export const LOOSE_KEYS: readonly Buffer[] = [
   '\xc3\x28'
 ].map(bytesOf)
 
-/** Keys of several buckets, which a transaction may use together only while the cluster has one partition. */
+/** Keys of several buckets, and so perhaps of several partitions. */
 export const UNTAGGED_SPACE: Space = {
   database: 0,
   prefix: '',

@@ -5,7 +5,6 @@
  */
 import type { Operation, OperationResult, StepCheck, Transaction, Words } from '../../../protocols/kv/index.js'
 import type { Revision } from '../../../src/base/index.js'
-import { isApart } from '../clients.js'
 import type { Call } from '../clients.js'
 import { parseReply } from '../model/commands.js'
 import { packScript } from '../model/scripts.js'
@@ -39,22 +38,20 @@ export class TransferWorkload extends SimulatedClient {
     super(stage, 'transfers')
     this.keepSending(0.4, () => this.#transfer())
     this.keepSending(0.4, () => this.#audit())
-    // Also send transfers that do not read the balances first. After a split, that read is rejected, so the other
-    // transfers never get as far as their write.
+    // Transfers that do not read the balances first never conflict, and are quick enough to race a split.
     this.keepSending(0.1, () => this.#commit(this.#blindTransfer()), 2)
   }
 
   /**
    * For the end of a run: reads all accounts with a transaction and with a `MULTI`.
-   * @returns true if both were rejected for lack of a common hash tag, false if both succeeded, otherwise undefined
+   * @returns whether both succeeded
    */
-  async probe(limitMs: number): Promise<boolean | undefined> {
+  async probe(limitMs: number): Promise<boolean> {
     const calls: Call[] = []
     this.#auditByTransaction(false, (call) => calls.push(call))
     this.#auditByProgram('multi', (call) => calls.push(call))
     await this.stage.world.until(() => calls.length === 2, limitMs)
-    if (calls.filter(isApart).length === 2) return true
-    return this.audits.filter(({ call }) => calls.includes(call)).length === 2 ? false : undefined
+    return this.audits.filter(({ call }) => calls.includes(call)).length === 2
   }
 
   #pickTwo(): Words {
@@ -144,10 +141,11 @@ export class TransferWorkload extends SimulatedClient {
       kind === 'mget'
         ? { ...stepOf(UNTAGGED_SPACE, [['mget', ...keys]]), allowsAnyKey: true }
         : stepOf(UNTAGGED_SPACE, kind === 'multi' ? gets : [packScript(gets, true)], kind === 'multi')
-    const request = requestOf(UNTAGGED_SPACE, withMark(this.unique(), [step]), true)
+    // Reads need no mark. As a first step, a script moves to the coordinator when it reaches an undeclared key.
+    const request = requestOf(UNTAGGED_SPACE, [step], true)
     this.withNode((node) =>
       this.stage.clients.run(node, request, this.options(), (call) => {
-        const reply = call.response?.kind === 'ran' ? call.response.replies[1] : undefined
+        const reply = call.response?.kind === 'ran' ? call.response.replies[0] : undefined
         if (reply !== undefined) this.audits.push({ call, balances: [parseReply(reply)].flat().map(Number) })
         over?.(call)
       })
