@@ -42,6 +42,9 @@ import type {
   KeepHistory,
   KeyEffect,
   KeySpan,
+  KeyState,
+  KeysQuery,
+  KeysResult,
   KvFailureCode,
   ListingScope,
   LockStatus,
@@ -141,6 +144,7 @@ import {
   HELD_CURSOR_BYTES_MAX,
   IDEMPOTENCY_KEY_SIZE_BYTES_MAX,
   INQUIRY_ID_COUNT_MAX,
+  KEYS_QUERY_COUNT_MAX,
   KEY_SIZE_BYTES_MAX,
   KV_FRAME_SIZE_BYTES_MAX,
   PROGRAM_SIZE_BYTES_MAX,
@@ -197,6 +201,7 @@ import {
   commitBytes,
   coordinatedRequestBytes,
   decidedCommitBytes,
+  keyStateBytes,
   lockedRecordBytes,
   twoPhaseEntryBytes,
   twoPhaseRequestBytes,
@@ -3588,7 +3593,67 @@ export function readWaitQuery(reader: Reader): WaitQuery {
 
 export const waitQueryCodec = messageCodec('wait query', writeWaitQuery, readWaitQuery)
 
-const fieldByQueryKind = { transaction: 1, scan: 2, count: 3, place: 4, head: 5, hold: 6, held: 7, wait: 8, program: 9 }
+export function writeKeysQuery(writer: Writer, message: KeysQuery): void {
+  assert(message.names.length <= KEYS_QUERY_COUNT_MAX, 'too many names in keys query')
+  for (const item of message.names) {
+    const begun1 = writer.begin(1)
+    writeRecordName(writer, item)
+    writer.end(begun1)
+  }
+  assert(message.bytesMax <= PROGRAM_SIZE_BYTES_MAX, 'bytes max out of range')
+  writer.uint(2, message.bytesMax)
+}
+
+export function readKeysQuery(reader: Reader): KeysQuery | undefined {
+  let seen = 0
+  let isKnown = true
+  const names: RecordName[] = []
+  let namesRead = 0
+  let bytesMax = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        if (namesRead++ === KEYS_QUERY_COUNT_MAX)
+          throw new DecodeError(`too many names in keys query: more than ${KEYS_QUERY_COUNT_MAX}`)
+        const item = readRecordName(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          names.push(item)
+        }
+        continue
+      }
+      case 2: {
+        const item = reader.uint()
+        if (!(item <= PROGRAM_SIZE_BYTES_MAX)) throw new DecodeError(`bytes max out of range: ${item}`)
+        bytesMax = item
+        break
+      }
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('keys query', seen, 0b100)
+  if (!isKnown) return undefined
+  const message: KeysQuery = { kind: 'keys', names, bytesMax }
+  return message
+}
+
+export const keysQueryCodec = messageCodec('keys query', writeKeysQuery, readKeysQuery)
+
+const fieldByQueryKind = {
+  transaction: 1,
+  scan: 2,
+  count: 3,
+  place: 4,
+  head: 5,
+  hold: 6,
+  held: 7,
+  wait: 8,
+  program: 9,
+  keys: 10
+}
 const queryDecoders: FrameCodec<Query>['decoders'] = [
   undefined,
   (reader) => {
@@ -3605,7 +3670,8 @@ const queryDecoders: FrameCodec<Query>['decoders'] = [
   (reader) => {
     const body = readProgram(reader)
     return { kind: 'program', program: body }
-  }
+  },
+  readKeysQuery
 ]
 
 export function writeQuery(writer: Writer, message: Query): void {
@@ -3664,6 +3730,12 @@ export function writeQuery(writer: Writer, message: Query): void {
       writer.end(begun9)
       break
     }
+    case 'keys': {
+      const begun10 = writer.begin(10)
+      writeKeysQuery(writer, message)
+      writer.end(begun10)
+      break
+    }
   }
 }
 
@@ -3709,6 +3781,10 @@ export const queryCodec = {
         }
         case 'program': {
           writeProgram(writer, message.program)
+          break
+        }
+        case 'keys': {
+          writeKeysQuery(writer, message)
           break
         }
       }
@@ -4717,6 +4793,88 @@ export const twoPhaseResponseCodec = {
   }
 }
 
+export function writeKeyState(writer: Writer, message: KeyState): void {
+  if (message.exists) writer.bool(1, message.exists)
+  writer.uint(2, message.revision)
+  if (message.sizeBytes !== undefined) writer.uint(3, message.sizeBytes)
+  if (message.text !== undefined) writeByteString(writer, 4, message.text)
+}
+
+export function readKeyState(reader: Reader): KeyState {
+  let seen = 0
+  let exists = false
+  let revision = 0
+  let sizeBytes: number | undefined
+  let text: string | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        exists = reader.bool()
+        break
+      case 2:
+        revision = reader.uint()
+        break
+      case 3:
+        sizeBytes = reader.uint()
+        break
+      case 4:
+        text = reader.latin1()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('key state', seen, 0b100)
+  const message: KeyState = { exists, revision, sizeBytes, text }
+  return message
+}
+
+export const keyStateCodec = messageCodec('key state', writeKeyState, readKeyState)
+
+export function writeKeysResult(writer: Writer, message: KeysResult): void {
+  assert(message.states.length <= KEYS_QUERY_COUNT_MAX, 'too many states in keys result')
+  for (const item of message.states) {
+    const begun1 = writer.begin(1, keyStateBytes(item))
+    writeKeyState(writer, item)
+    writer.end(begun1)
+  }
+  writer.uint(2, message.revision)
+  if (message.recoveryCount !== 0) writer.uint(3, message.recoveryCount)
+}
+
+export function readKeysResult(reader: Reader): KeysResult {
+  let seen = 0
+  const states: KeyState[] = []
+  let revision = 0
+  let recoveryCount = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        if (states.length === KEYS_QUERY_COUNT_MAX)
+          throw new DecodeError(`too many states in keys result: more than ${KEYS_QUERY_COUNT_MAX}`)
+        states.push(readKeyState(reader.message()))
+        continue
+      case 2:
+        revision = reader.uint()
+        break
+      case 3:
+        recoveryCount = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('keys result', seen, 0b100)
+  const message: KeysResult = { kind: 'keys', states, revision, recoveryCount }
+  return message
+}
+
+export const keysResultCodec = messageCodec('keys result', writeKeysResult, readKeysResult)
+
 const fieldByQueryResultKind = {
   transaction: 1,
   scan: 2,
@@ -4727,7 +4885,8 @@ const fieldByQueryResultKind = {
   held: 7,
   wait: 8,
   program: 9,
-  'two-phase': 10
+  'two-phase': 10,
+  keys: 11
 }
 const queryResultDecoders: FrameCodec<QueryResult>['decoders'] = [
   undefined,
@@ -4749,7 +4908,8 @@ const queryResultDecoders: FrameCodec<QueryResult>['decoders'] = [
   (reader) => {
     const body = readTwoPhaseResponse(reader)
     return body && { kind: 'two-phase', response: body }
-  }
+  },
+  readKeysResult
 ]
 
 export function writeQueryResult(writer: Writer, message: QueryResult): void {
@@ -4814,6 +4974,12 @@ export function writeQueryResult(writer: Writer, message: QueryResult): void {
       writer.end(begun10)
       break
     }
+    case 'keys': {
+      const begun11 = writer.begin(11)
+      writeKeysResult(writer, message)
+      writer.end(begun11)
+      break
+    }
   }
 }
 
@@ -4863,6 +5029,10 @@ export const queryResultCodec = {
         }
         case 'two-phase': {
           writeTwoPhaseResponse(writer, message.response)
+          break
+        }
+        case 'keys': {
+          writeKeysResult(writer, message)
           break
         }
       }

@@ -82,6 +82,8 @@ export const FETCH_RECORD_COUNT_MAX = 4096
 
 /** The bytes of values that the transaction coordinator fetches at a time, plus one value for each participant. */
 export const FETCH_BYTES_MAX = 4 * MIB
+/** The most keys in one query of an optimistic read. The replica reads them in one turn. */
+export const KEYS_QUERY_COUNT_MAX = 1024
 
 /** The most keys for which one blocking command waits. */
 export const WAIT_KEY_COUNT_MAX = 1024

@@ -7,7 +7,7 @@ import { resultSizeGuess } from './result-codec.js'
 import { SCAN_OVERHEAD_BYTES_MAX, scanQuerySizeGuess, scanResultSizeGuess } from './scans.js'
 import { transactionSizeGuess } from './transaction-codec.js'
 import type { Query, QueryResult } from './types.generated.js'
-import { twoPhaseResponseBytes } from './two-phase.js'
+import { keyStateBytes, twoPhaseResponseBytes } from './two-phase.js'
 
 /**
  * An upper bound on the encoded size of a request or response of an export (a backup's read of a partition), excluding
@@ -23,6 +23,8 @@ export function querySizeGuess(query: Query): number {
       return 8 + transactionSizeGuess(query.transaction)
     case 'program':
       return 8 + programBytes(query.program)
+    case 'keys':
+      return query.names.reduce((sum, { name }) => sum + 16 + name.length, 24)
     case 'wait':
       return query.keys.reduce(
         (sum, { key }) => sum + 8 + key.length,
@@ -46,6 +48,8 @@ export function queryResultSizeGuess(result: QueryResult): number {
     case 'transaction':
     case 'program':
       return 8 + resultSizeGuess(result.result)
+    case 'keys':
+      return result.states.reduce((sum, state) => sum + keyStateBytes(state), 32)
     case 'two-phase':
       return 8 + twoPhaseResponseBytes(result.response)
     case 'scan':

@@ -6,6 +6,7 @@ import type {
   Commit,
   CoordinatedRequest,
   DecidedCommit,
+  KeyState,
   LockedRecord,
   TwoPhaseEntry,
   TwoPhaseRequest,
@@ -26,6 +27,8 @@ export const coordinatedRequestBytes = (request: CoordinatedRequest): number =>
 
 export const lockedRecordBytes = ({ text, failure }: LockedRecord): number =>
   OVERHEAD_BYTES.item + (text?.length ?? 0) + 3 * (failure?.reason.length ?? 0)
+
+export const keyStateBytes = ({ text }: KeyState): number => 32 + (text?.length ?? 0)
 
 export const commitBytes = ({ effects, idempotency }: Commit): number =>
   OVERHEAD_BYTES.item +

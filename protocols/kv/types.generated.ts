@@ -625,6 +625,15 @@ export interface WaitQuery {
   readonly group?: AwaitedGroup | undefined
 }
 
+/** One pass of an optimistic read at one partition. Any replica serves it. */
+export interface KeysQuery {
+  readonly kind: 'keys'
+  /** Clients' keys, in the order of their buckets. No value is returned without `needsValue`. */
+  readonly names: readonly RecordName[]
+  /** Values that would exceed this total are left out. */
+  readonly bytesMax: number
+}
+
 export type Query =
   /** only checks and gets */
   | { readonly kind: 'transaction'; readonly transaction: Transaction }
@@ -637,6 +646,7 @@ export type Query =
   | WaitQuery
   /** only commands that read */
   | { readonly kind: 'program'; readonly program: Program }
+  | KeysQuery
 
 /** A read other than a plain get. The first four fields are those of GetRequest. */
 export interface QueryRequest {
@@ -873,6 +883,25 @@ export interface LockStatusResponse {
 
 export type TwoPhaseResponse = Prepared | PrepareRejected | Fetched | Acknowledged | LockStatusResponse
 
+export interface KeyState {
+  readonly exists: boolean
+  /** For an absent key, an upper bound on the revision of its last change. */
+  readonly revision: number
+  /** Only for a string. */
+  readonly sizeBytes: number | undefined
+  readonly text: string | undefined
+}
+
+export interface KeysResult {
+  readonly kind: 'keys'
+  /** For the leading names that the partition has. */
+  readonly states: readonly KeyState[]
+  /** The partition's newest. */
+  readonly revision: number
+  /** According to the replica's map. */
+  readonly recoveryCount: number
+}
+
 /** Has the same kind as its query. */
 export type QueryResult =
   | { readonly kind: 'transaction'; readonly result: StoreResult }
@@ -886,6 +915,7 @@ export type QueryResult =
   | { readonly kind: 'program'; readonly result: StoreResult }
   /** responds to a command `two_phase` */
   | { readonly kind: 'two-phase'; readonly response: TwoPhaseResponse }
+  | KeysResult
 
 export interface QueryResponse {
   readonly kind: 'query'

@@ -67,6 +67,7 @@ import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { ReplicaVerifier } from './snapshots/replica-verifier.js'
 import { WatchService } from './watches/watch-service.js'
+import { readOptimistically } from './transactions/optimistic-read.js'
 import { TransactionService } from './transactions/transaction-service.js'
 
 /**
@@ -253,7 +254,7 @@ export class NodeParts implements StoreContext {
     this.queries = new QueryExecutor(this, listingCache, held, this.programHost)
     this.listings = new ListingScheduler(this.cluster)
     this.receivedRequests = new PeerRequestHandler(this, this.calls, this.gateway, this.scanCursors, held)
-    this.store = new StoreCallDispatcher(this, () => this.pubsub.reportLoss())
+    this.store = new StoreCallDispatcher(this, readOptimistically, () => this.pubsub.reportLoss())
     this.transactions = new TransactionService(this)
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this, verified, this.scrubber)

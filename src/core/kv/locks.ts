@@ -70,6 +70,8 @@ export function isReadLocked(
       return touchesLock(lock, query.transaction, bucketOf)
     case 'program':
       return query.program.database === 0 && (hasAllBuckets || hasBucket(lock.buckets, bucket))
+    case 'keys':
+      return query.names.some((name) => hasBucket(lock.buckets, name.bucket))
     case 'wait':
       return query.database === 0 && query.keys.some(({ key }) => hasBucket(lock.buckets, bucketOf(key)))
     case 'scan':

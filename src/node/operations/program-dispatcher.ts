@@ -38,6 +38,14 @@ export const OWN_TIMEOUT_MS = 5000
 /** How a program runs: at any replica, through its partition's log, or at the transaction coordinator. */
 type Route = 'read' | 'write' | 'coordinate'
 
+/** Reads keys of several partitions without locks. `callback` gets undefined if the request needs the coordinator. */
+export type OptimisticReader = (
+  node: StoreContext,
+  request: ProgramRequest,
+  options: StoreOptions,
+  callback: (response: ProgramResponse | undefined) => void
+) => void
+
 interface KeptOutput {
   readonly sequence: number
   readonly bytes: number
@@ -63,13 +71,15 @@ export const ownProgram = (bucket: Bucket, database: number): Program => ({
 export class ProgramDispatcher {
   readonly batcher: CommandBatcher
   readonly #node: StoreContext
+  readonly #readOptimistically: OptimisticReader
   /**
    * For each partition, the replies to Redis commands that this node has received but not acknowledged yet. The
    * partition keeps them until then, in case the commands are retried.
    */
   readonly #unconfirmed = new Map<PartitionId, { readonly outputs: KeptOutput[]; bytes: number }>()
 
-  constructor(node: StoreContext) {
+  constructor(node: StoreContext, readOptimistically: OptimisticReader) {
+    this.#readOptimistically = readOptimistically
     this.#node = node
     this.batcher = new CommandBatcher(node, (bucket) => this.#createDecoder(bucket))
   }
@@ -111,8 +121,13 @@ export class ProgramDispatcher {
   ): void {
     const program = buildProgram(request, request.steps.map(allowAnyKey), ticket)
     const excess = validateSize(program, sizeLimitsOf(this.#node.cluster.clusterVersion))
-    if (excess === undefined) this.#sendWithoutScripts(program, 'coordinate', options, callback)
-    else callback(failure(excess))
+    if (excess !== undefined) return callback(failure(excess))
+    const { turn } = this.#node
+    const beganMs = turn.nowMs
+    this.#readOptimistically(this.#node, request, options, (response) => {
+      if (response !== undefined) return callback(response)
+      this.#sendWithoutScripts(program, 'coordinate', shortenTimeout(options, turn.nowMs - beganMs), callback)
+    })
   }
 
   /** Runs a program of database 0 in the partition of its first step. */

@@ -7,7 +7,7 @@ import { bucketOf } from '../../core/placement/index.js'
 import { countUnread, Keyspace, ReadClock, runProgram, WorkLimitError, WorkMeter } from '../../core/redis/index.js'
 import type { Conditions, Host } from '../../core/redis/index.js'
 import { encodeProgramOutput } from '../../../protocols/kv/index.js'
-import type { Program, ProgramOutput, SizeLimits, WaitQuery } from '../../../protocols/kv/index.js'
+import type { KeysQuery, KeyState, Program, ProgramOutput, SizeLimits, WaitQuery } from '../../../protocols/kv/index.js'
 import { isApart } from '../replicas/proposals/blocked-command-table.js'
 import type { PreparedProgram } from '../replicas/proposals/long-program-runner.js'
 import { failed } from '../replicas/proposals/pending-request.js'
@@ -90,6 +90,40 @@ function respond(
   if (!isLocal && queue.waitsForTime(work, firstExpiryMs)) return
   const result = { kind: 'program', revision: toRevision(queue.machine.revision), output, hasOffers: false } as const
   work.settle({ kind: 'query', result: { kind: 'program', result }, ageMsMax })
+}
+
+/**
+ * Serves one pass of an optimistic `MGET` or `EXISTS`.
+ * @throws {DiskError | DecodeError}
+ */
+export function readKeyStates(
+  queue: RequestQueue,
+  work: PendingRead,
+  { names, bytesMax }: KeysQuery,
+  { isLocal, ageMsMax }: ReadMoment,
+  recoveryCount: number
+): void {
+  const { machine } = queue
+  const reader = new ProgramStateReader(machine, 0)
+  const passedMs = isLocal ? queue.timeMs : machine.counts.timeMs
+  const states: KeyState[] = []
+  let bytes = 0
+  for (const { name, needsValue } of names) {
+    if (!machine.owns(reader.bucketOf(name))) break
+    const record = reader.key(name)
+    if (record === undefined || (record.expiresAtMs ?? Infinity) <= passedMs) {
+      const revision = Math.max(record?.revision ?? 0, reader.tombstone('deletions', name))
+      states.push({ exists: false, revision, sizeBytes: undefined, text: undefined })
+      continue
+    }
+    if (!isLocal && queue.waitsForTime(work, record.expiresAtMs)) return
+    const sizeBytes = record.typeTag === undefined ? record.sizeBytes : undefined
+    const text = needsValue && bytes + (sizeBytes ?? Infinity) <= bytesMax ? record.read() : undefined
+    bytes += text?.length ?? 0
+    states.push({ exists: true, revision: record.revision, sizeBytes, text })
+  }
+  queue.countRead(bytes + BYTES_PER_WORK * states.length)
+  work.settle({ kind: 'query', result: { kind: 'keys', states, revision: machine.revision, recoveryCount }, ageMsMax })
 }
 
 /**

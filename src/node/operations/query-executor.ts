@@ -1,4 +1,5 @@
 import { toBucket } from '../../base/index.js'
+import { recoveryCountOf } from '../../core/cluster-map/index.js'
 import { valueBytesOf } from '../../core/kv/index.js'
 import type { Host } from '../../core/redis/index.js'
 import { sizeLimitsOf } from '../../../protocols/kv/index.js'
@@ -9,7 +10,7 @@ import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-requ
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import type { ExportRegistry } from './exports/export-registry.js'
 import type { ListingCache } from './scans/listing-cache.js'
-import { endWait, readProgram } from './program-reads.js'
+import { endWait, readKeyStates, readProgram } from './program-reads.js'
 import { ReplicaScanServer } from './scans/replica-scan-server.js'
 
 /**
@@ -46,6 +47,9 @@ export class QueryExecutor {
         return
       case 'program':
         readProgram(queue, work, query.program, this.#host, moment, sizeLimitsOf(this.#node.cluster.clusterVersion))
+        return
+      case 'keys':
+        readKeyStates(queue, work, query, moment, recoveryCountOf(this.#node.cluster.map!))
         return
       case 'wait':
         endWait(queue, work, query)

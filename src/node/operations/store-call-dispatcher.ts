@@ -7,7 +7,7 @@ import { ClearOperation } from './clear.js'
 import { count } from './count.js'
 import { LostMessageReporter } from './lost-message-reporter.js'
 import type { CommandBatcher } from './command-batcher.js'
-import { ProgramDispatcher, stepBucket } from './program-dispatcher.js'
+import { ProgramDispatcher, stepBucket, type OptimisticReader } from './program-dispatcher.js'
 import { ScanExecutor } from './scan-executor.js'
 import { transact, tryFastPath } from './transact.js'
 import { writeBlock } from './write-block.js'
@@ -22,9 +22,9 @@ export class StoreCallDispatcher {
   readonly #scans: ScanExecutor
 
   /** @param reportLoss tells all Pub/Sub subscribers that they may have missed messages */
-  constructor(node: StoreContext, reportLoss: () => void) {
+  constructor(node: StoreContext, readOptimistically: OptimisticReader, reportLoss: () => void) {
     this.#node = node
-    this.#programs = new ProgramDispatcher(node)
+    this.#programs = new ProgramDispatcher(node, readOptimistically)
     this.batcher = this.#programs.batcher
     this.blocked = new BlockingCommandRunner(node, this.#programs)
     this.lostMessages = new LostMessageReporter(node, reportLoss)

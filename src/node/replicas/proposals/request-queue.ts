@@ -540,7 +540,8 @@ export class RequestQueue implements ReplicaListener {
 
   /** Serves a read. While it waited for its read index, its key may have moved to another partition. */
   #serve(work: PendingRead, moment: ReadMoment): void {
-    if (work.query === undefined || work.query.kind === 'transaction' || work.query.kind === 'program')
+    const kind = work.query?.kind
+    if (kind === undefined || kind === 'transaction' || kind === 'program' || kind === 'keys')
       this.#owner.backgroundThrottle.requestCount++
     if (!this.replica.serves) {
       // While this read was waiting, an earlier one has found the replica's data to be damaged.
