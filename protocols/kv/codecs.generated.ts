@@ -9,6 +9,8 @@ import type {
   ChangeKind,
   ChangeSpan,
   CheckKind,
+  ClaimsQuery,
+  ClaimsResult,
   CommandEntry,
   CommandOp,
   Commit,
@@ -3517,6 +3519,7 @@ export function writeWaitQuery(writer: Writer, message: WaitQuery): void {
     writeAwaitedGroup(writer, message.group)
     writer.end(begun10)
   }
+  if (message.isCoordinated !== undefined) writer.bool(11, message.isCoordinated)
 }
 
 export function readWaitQuery(reader: Reader): WaitQuery {
@@ -3531,6 +3534,7 @@ export function readWaitQuery(reader: Reader): WaitQuery {
   let endsBeforeMs = 0
   let isRenewed = false
   let group: AwaitedGroup | undefined
+  let isCoordinated: boolean | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -3568,6 +3572,9 @@ export function readWaitQuery(reader: Reader): WaitQuery {
       case 10:
         group = readAwaitedGroup(reader.message())
         break
+      case 11:
+        isCoordinated = reader.bool()
+        break
       default:
         reader.skip()
         continue
@@ -3586,7 +3593,8 @@ export function readWaitQuery(reader: Reader): WaitQuery {
     arrivedBeforeMs,
     endsBeforeMs,
     isRenewed,
-    group
+    group,
+    isCoordinated
   }
   return message
 }
@@ -3642,6 +3650,31 @@ export function readKeysQuery(reader: Reader): KeysQuery | undefined {
 
 export const keysQueryCodec = messageCodec('keys query', writeKeysQuery, readKeysQuery)
 
+export function writeClaimsQuery(writer: Writer, message: ClaimsQuery): void {
+  assert(message.tickets.length <= ENTRY_COMMAND_COUNT_MAX, 'too many tickets in claims query')
+  for (const item of message.tickets) writer.uint(1, item)
+}
+
+export function readClaimsQuery(reader: Reader): ClaimsQuery {
+  const tickets: number[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        if (tickets.length === ENTRY_COMMAND_COUNT_MAX)
+          throw new DecodeError(`too many tickets in claims query: more than ${ENTRY_COMMAND_COUNT_MAX}`)
+        tickets.push(reader.uint())
+        continue
+      default:
+        reader.skip()
+        continue
+    }
+  }
+  const message: ClaimsQuery = { kind: 'claims', tickets }
+  return message
+}
+
+export const claimsQueryCodec = messageCodec('claims query', writeClaimsQuery, readClaimsQuery)
+
 const fieldByQueryKind = {
   transaction: 1,
   scan: 2,
@@ -3652,7 +3685,8 @@ const fieldByQueryKind = {
   held: 7,
   wait: 8,
   program: 9,
-  keys: 10
+  keys: 10,
+  claims: 11
 }
 const queryDecoders: FrameCodec<Query>['decoders'] = [
   undefined,
@@ -3671,7 +3705,8 @@ const queryDecoders: FrameCodec<Query>['decoders'] = [
     const body = readProgram(reader)
     return { kind: 'program', program: body }
   },
-  readKeysQuery
+  readKeysQuery,
+  readClaimsQuery
 ]
 
 export function writeQuery(writer: Writer, message: Query): void {
@@ -3736,6 +3771,12 @@ export function writeQuery(writer: Writer, message: Query): void {
       writer.end(begun10)
       break
     }
+    case 'claims': {
+      const begun11 = writer.begin(11)
+      writeClaimsQuery(writer, message)
+      writer.end(begun11)
+      break
+    }
   }
 }
 
@@ -3785,6 +3826,10 @@ export const queryCodec = {
         }
         case 'keys': {
           writeKeysQuery(writer, message)
+          break
+        }
+        case 'claims': {
+          writeClaimsQuery(writer, message)
           break
         }
       }
@@ -4875,6 +4920,31 @@ export function readKeysResult(reader: Reader): KeysResult {
 
 export const keysResultCodec = messageCodec('keys result', writeKeysResult, readKeysResult)
 
+export function writeClaimsResult(writer: Writer, message: ClaimsResult): void {
+  assert(message.tickets.length <= ENTRY_COMMAND_COUNT_MAX, 'too many tickets in claims result')
+  for (const item of message.tickets) writer.uint(1, item)
+}
+
+export function readClaimsResult(reader: Reader): ClaimsResult {
+  const tickets: number[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        if (tickets.length === ENTRY_COMMAND_COUNT_MAX)
+          throw new DecodeError(`too many tickets in claims result: more than ${ENTRY_COMMAND_COUNT_MAX}`)
+        tickets.push(reader.uint())
+        continue
+      default:
+        reader.skip()
+        continue
+    }
+  }
+  const message: ClaimsResult = { kind: 'claims', tickets }
+  return message
+}
+
+export const claimsResultCodec = messageCodec('claims result', writeClaimsResult, readClaimsResult)
+
 const fieldByQueryResultKind = {
   transaction: 1,
   scan: 2,
@@ -4886,7 +4956,8 @@ const fieldByQueryResultKind = {
   wait: 8,
   program: 9,
   'two-phase': 10,
-  keys: 11
+  keys: 11,
+  claims: 12
 }
 const queryResultDecoders: FrameCodec<QueryResult>['decoders'] = [
   undefined,
@@ -4909,7 +4980,8 @@ const queryResultDecoders: FrameCodec<QueryResult>['decoders'] = [
     const body = readTwoPhaseResponse(reader)
     return body && { kind: 'two-phase', response: body }
   },
-  readKeysResult
+  readKeysResult,
+  readClaimsResult
 ]
 
 export function writeQueryResult(writer: Writer, message: QueryResult): void {
@@ -4980,6 +5052,12 @@ export function writeQueryResult(writer: Writer, message: QueryResult): void {
       writer.end(begun11)
       break
     }
+    case 'claims': {
+      const begun12 = writer.begin(12)
+      writeClaimsResult(writer, message)
+      writer.end(begun12)
+      break
+    }
   }
 }
 
@@ -5033,6 +5111,10 @@ export const queryResultCodec = {
         }
         case 'keys': {
           writeKeysResult(writer, message)
+          break
+        }
+        case 'claims': {
+          writeClaimsResult(writer, message)
           break
         }
       }

@@ -25,10 +25,12 @@ export function querySizeGuess(query: Query): number {
       return 8 + programBytes(query.program)
     case 'keys':
       return query.names.reduce((sum, { name }) => sum + 16 + name.length, 24)
+    case 'claims':
+      return 8 + 10 * query.tickets.length
     case 'wait':
       return query.keys.reduce(
         (sum, { key }) => sum + 8 + key.length,
-        80 + query.peer.length + (query.group?.name.length ?? 0)
+        82 + query.peer.length + (query.group?.name.length ?? 0)
       )
     case 'scan':
       return scanQuerySizeGuess(query)
@@ -50,6 +52,8 @@ export function queryResultSizeGuess(result: QueryResult): number {
       return 8 + resultSizeGuess(result.result)
     case 'keys':
       return result.states.reduce((sum, state) => sum + keyStateBytes(state), 32)
+    case 'claims':
+      return 8 + 10 * result.tickets.length
     case 'two-phase':
       return 8 + twoPhaseResponseBytes(result.response)
     case 'scan':

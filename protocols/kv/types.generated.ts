@@ -623,6 +623,8 @@ export interface WaitQuery {
   /** Whether the command waits again when this wait has ended. */
   readonly isRenewed: boolean
   readonly group?: AwaitedGroup | undefined
+  /** Whether the command will pop at the transaction coordinator, so that it is woken without an offer. */
+  readonly isCoordinated?: boolean | undefined
 }
 
 /** One pass of an optimistic read at one partition. Any replica serves it. */
@@ -632,6 +634,12 @@ export interface KeysQuery {
   readonly names: readonly RecordName[]
   /** Values that would exceed this total are left out. */
   readonly bytesMax: number
+}
+
+/** From the coordinator to the origin of blocking commands: which of them still have a client? */
+export interface ClaimsQuery {
+  readonly kind: 'claims'
+  readonly tickets: readonly number[]
 }
 
 export type Query =
@@ -647,6 +655,7 @@ export type Query =
   /** only commands that read */
   | { readonly kind: 'program'; readonly program: Program }
   | KeysQuery
+  | ClaimsQuery
 
 /** A read other than a plain get. The first four fields are those of GetRequest. */
 export interface QueryRequest {
@@ -902,6 +911,11 @@ export interface KeysResult {
   readonly recoveryCount: number
 }
 
+export interface ClaimsResult {
+  readonly kind: 'claims'
+  readonly tickets: readonly number[]
+}
+
 /** Has the same kind as its query. */
 export type QueryResult =
   | { readonly kind: 'transaction'; readonly result: StoreResult }
@@ -916,6 +930,7 @@ export type QueryResult =
   /** responds to a command `two_phase` */
   | { readonly kind: 'two-phase'; readonly response: TwoPhaseResponse }
   | KeysResult
+  | ClaimsResult
 
 export interface QueryResponse {
   readonly kind: 'query'

@@ -35,6 +35,7 @@ import { ExportRegistry } from './operations/exports/export-registry.js'
 import { ListingCache } from './operations/scans/listing-cache.js'
 import { ListingScheduler } from './operations/scans/listing-scheduler.js'
 import { ScanCursorTable } from './operations/scans/scan-cursor-table.js'
+import { ClaimConfirmer } from './operations/claim-confirmer.js'
 import { QueryExecutor } from './operations/query-executor.js'
 import { ExpiryReaper } from './operations/expiry/expiry-reaper.js'
 import { ExportCallHandler } from './operations/export-call-handler.js'
@@ -140,6 +141,7 @@ export class NodeParts implements StoreContext {
   readonly queries: QueryExecutor
   readonly listings: ListingScheduler
   readonly receivedRequests: PeerRequestHandler
+  readonly claims: ClaimConfirmer
   readonly store: StoreCallDispatcher
   readonly transactions: TransactionService
   readonly snapshots: SnapshotReceiver
@@ -253,8 +255,10 @@ export class NodeParts implements StoreContext {
     this.exportCalls = new ExportCallHandler(this, this.calls, this.gateway, held)
     this.queries = new QueryExecutor(this, listingCache, held, this.programHost)
     this.listings = new ListingScheduler(this.cluster)
-    this.receivedRequests = new PeerRequestHandler(this, this.calls, this.gateway, this.scanCursors, held)
     this.store = new StoreCallDispatcher(this, readOptimistically, () => this.pubsub.reportLoss())
+    const { blocked } = this.store
+    this.receivedRequests = new PeerRequestHandler(this, this.calls, this.gateway, this.scanCursors, held, blocked)
+    this.claims = new ClaimConfirmer(this, this.calls, this.gateway, blocked)
     this.transactions = new TransactionService(this)
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this, verified, this.scrubber)
@@ -282,6 +286,7 @@ export class NodeParts implements StoreContext {
       this.exportCalls.fetching,
       this.scrubber,
       this.store.lostMessages,
+      this.claims.requests,
       new ExpiryIndexReader(this),
       new GarbageCollector(this),
       new ExpiryReaper(this, new WatchedKeysRpc(this, this.calls, this.watches))

@@ -89,6 +89,8 @@ export interface ExecutorOptions extends Pick<Conditions, 'hasWorker' | 'stepWor
   readonly host: Host
   /** That of the coordinator's partition, which stores the commit record. */
   readonly freeSpace: FreeSpace
+  /** The blocking commands whose clients may have left. They change nothing (`Conditions.needsOffer`). */
+  readonly unconfirmed?: ReadonlySet<CoordinatedRequest>
 }
 
 /**
@@ -166,7 +168,7 @@ export class BatchExecutor {
     state.buckets = footprint.buckets
     const keys = new Keyspace(state, participants.at(bucket).clock, this.work, true)
     keys.beginProgram(state.revision, bucket)
-    const conditions = this.#conditionsOf(footprint)
+    const conditions = this.#conditionsOf(request, footprint)
     const ran =
       request.kind === 'transaction'
         ? runTransaction(request.transaction, { state, participants, keys, bucket, freeSpace: conditions.freeSpace })
@@ -187,9 +189,15 @@ export class BatchExecutor {
     return { kind: 'result', result }
   }
 
-  #conditionsOf(footprint: Footprint): Conditions {
-    const { hasWorker, stepWorkMax, freeSpace } = this.#options
-    return { isLogged: true, freeSpace: this.#participants.freeSpaceFor(footprint, freeSpace), hasWorker, stepWorkMax }
+  #conditionsOf(request: CoordinatedRequest, footprint: Footprint): Conditions {
+    const { hasWorker, stepWorkMax, freeSpace, unconfirmed } = this.#options
+    return {
+      isLogged: true,
+      freeSpace: this.#participants.freeSpaceFor(footprint, freeSpace),
+      hasWorker,
+      stepWorkMax,
+      needsOffer: unconfirmed?.has(request) === true
+    }
   }
 
   #createHost(seed: number, counts: ProgramCounters): Host {
@@ -253,7 +261,7 @@ export class BatchExecutor {
     }
   }
 
-  #buildJob(program: Program, { footprint, seed }: BatchRequest): ProgramJob {
+  #buildJob(program: Program, { request, footprint, seed }: BatchRequest): ProgramJob {
     const { isComplete, generation, keyCount, revision } = this.#state
     const scripts = program.scripts.map(({ sum, text }) => ({
       sum,
@@ -262,7 +270,7 @@ export class BatchExecutor {
     return {
       program: { ...program, scripts },
       source: { isComplete, generation, keyCount },
-      conditions: this.#conditionsOf(footprint),
+      conditions: this.#conditionsOf(request, footprint),
       revision,
       time: this.#participants.at(footprint.bucket).time,
       timeByBucket: this.#participants.timeByBucket,

@@ -1,11 +1,12 @@
 import type { Bucket, KvErrorDetail, Revision } from '../../base/index.js'
+import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf, encodeReply, keysOfCommand, NO_ARRAY } from '../../core/redis/index.js'
 import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString, ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
 import { readableKey, validateKey } from '../../ports/index.js'
 import type { BlockingRequest, Failed, ProgramResponse, StoreOptions } from '../../ports/index.js'
 import type { ClientRequest } from '../requests/client-request.js'
-import { failure, openUntaggedGate } from './bucket-requests.js'
+import { failure, hasTwoPhaseCommit, openUntaggedGate } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { stepBucket } from './program-dispatcher.js'
 import type { ProgramDispatcher } from './program-dispatcher.js'
@@ -33,19 +34,34 @@ const keysApart = (first: ByteString, second: ByteString): KvErrorDetail => ({
 /** Whether a blocking command consumes nothing (`XREAD`), so that the master need not reserve an element for it. */
 const isRead = ({ type, group }: BlockingRequest): boolean => type === 'stream' && group === undefined
 
+/** A blocking command's wait at one master. */
+interface Wait {
+  readonly bucket: Bucket
+  readonly keys: readonly ByteString[]
+  readonly ticket: number
+  /** The query, while it is in flight. */
+  request: ClientRequest | undefined
+  /** Whether the master may have the command in its queues. */
+  isQueued: boolean
+}
+
 /** One blocking command, from its arrival to its response. */
 interface BlockedCommand {
   readonly request: BlockingRequest
   readonly options: StoreOptions
   readonly callback: (response: ProgramResponse) => void
-  readonly bucket: Bucket
-  readonly ticket: number
+  /** The wait for all keys, while one partition can run the command. Its ticket is that of the command. */
+  readonly whole: Wait
+  /** Otherwise, there is a wait for each bucket. Empty if the keys have a common tag. */
+  readonly byBucket: readonly Wait[]
   readonly arrivedMs: number
   step: ProgramStep
   /** For a blocking stream read: the revision at which it last found nothing. It waits for a later write. */
   after: Revision | undefined
-  /** The query with which the command waits at the master. Undefined while the command is being executed. */
-  waiting: ClientRequest | undefined
+  /** False while the command is being executed, and once it has ended. */
+  isWaiting: boolean
+  /** Whether the transaction coordinator has found nothing for the command. A timeout is linearized at that instant. */
+  hasFoundNothing: boolean
   isCancelled: boolean
   /**
    * When this command began to miss the master's time-limited offers of an element, by trying to pop too late.
@@ -53,6 +69,9 @@ interface BlockedCommand {
    */
   lateSinceMs: number | undefined
 }
+
+const NO_WAITS: readonly Wait[] = []
+const waitCountOf = ({ byBucket }: BlockedCommand): number => Math.max(1, byBucket.length)
 
 /**
  * Executes blocking Redis commands such as `BLPOP` (`StoreApi.runBlocking`). A command waits at the partition's master
@@ -64,11 +83,12 @@ export class BlockingCommandRunner {
   readonly #node: StoreContext
   readonly #programs: ProgramDispatcher
   readonly #all = new Map<BlockingRequest, BlockedCommand>()
-  /**
-   * The blocking commands (such as `BLPOP`) for which the master has reserved an element, oldest first. `dueTurn` is
-   * the iteration of the main loop in which the command will be retried to take that element.
-   */
-  readonly #offered: Array<{ readonly blocked: BlockedCommand; readonly dueTurn: number }> = []
+  /** The claims and confirmations that wait for `CLAIM_DELAY_TURNS`, oldest first. */
+  readonly #delayed: Array<{ readonly run: () => void; readonly dueTurn: number }> = []
+  /** The tickets of the commands that are being executed, and are not cancelled. */
+  readonly #claiming = new Set<number>()
+  /** How many queries the blocked commands may have in flight. */
+  #waitCount = 0
   #turnCount = 0
 
   constructor(node: StoreContext, programs: ProgramDispatcher) {
@@ -88,23 +108,43 @@ export class BlockingCommandRunner {
       request,
       options,
       callback,
-      bucket: stepBucket(database, step),
-      ticket: this.#node.gateway.nextId(),
+      whole: this.#createWait(stepBucket(database, step), request.keys),
+      byBucket: request.hasUntaggedKeys === true ? this.#divideWait(request) : NO_WAITS,
       arrivedMs: this.#node.turn.nowMs,
       step,
       after: undefined,
-      waiting: undefined,
+      isWaiting: false,
+      hasFoundNothing: false,
       isCancelled: false,
       lateSinceMs: undefined
     }
     this.#all.set(request, blocked)
+    this.#waitCount += waitCountOf(blocked)
     if (request.hasUntaggedKeys !== true) return this.#start(blocked)
     const fail = (response: Failed): void => this.#end(blocked, response)
     openUntaggedGate(this.#node, options, fail, (isOpen) => {
       if (blocked.isCancelled) fail(failure(STOPPED))
-      else if (isOpen) this.#start(blocked)
+      else if (isOpen || hasTwoPhaseCommit(this.#node)) this.#start(blocked)
       else fail(failure(keysApart(request.keys[0]!, keysOfCommand(step.commands[0]!).at(-1)!)))
     })
+  }
+
+  #createWait(bucket: Bucket, keys: readonly ByteString[]): Wait {
+    return { bucket, keys, ticket: this.#node.gateway.nextId(), request: undefined, isQueued: false }
+  }
+
+  #divideWait({ database, keys }: BlockingRequest): Wait[] {
+    const byBucket = new Map<Bucket, ByteString[]>()
+    for (const key of keys) {
+      const bucket = bucketOf(bytesOf(key), database)
+      if (byBucket.get(bucket)?.push(key) === undefined) byBucket.set(bucket, [key])
+    }
+    return Array.from(byBucket, ([bucket, own]) => this.#createWait(bucket, own))
+  }
+
+  /** Whether the command needs the transaction coordinator at the moment. */
+  #isCoordinated({ byBucket }: BlockedCommand): boolean {
+    return byBucket.length > 0 && !this.#node.untagged.isSinglePartition && hasTwoPhaseCommit(this.#node)
   }
 
   #start(blocked: BlockedCommand): void {
@@ -115,7 +155,7 @@ export class BlockingCommandRunner {
 
   #validate({ keys }: BlockingRequest): KvErrorDetail | undefined {
     // Blocked commands get half of the request limit. The rest is for the commands that will wake them.
-    if (2 * this.#all.size >= this.#node.options.tuning.requestsMax)
+    if (2 * this.#waitCount >= this.#node.options.tuning.requestsMax)
       return { code: 'overloaded', reason: `${this.#all.size} commands are blocked`, retryAfterSeconds: 1 }
     if (keys.length > WAIT_KEY_COUNT_MAX)
       return { code: 'bad_request', field: 'keys', reason: `a command can wait for at most ${WAIT_KEY_COUNT_MAX}` }
@@ -132,7 +172,8 @@ export class BlockingCommandRunner {
     const blocked = this.#all.get(request)
     if (blocked === undefined || blocked.isCancelled) return
     blocked.isCancelled = true
-    if (blocked.waiting !== undefined) this.#node.gateway.withdraw(blocked.waiting, STOPPED)
+    this.#claiming.delete(blocked.whole.ticket)
+    if (blocked.isWaiting) this.#end(blocked, failure(STOPPED))
   }
 
   /** Cancels all blocked commands, before the node stops. */
@@ -145,11 +186,19 @@ export class BlockingCommandRunner {
    * retry is due. To be called after the main loop has handled its pending inputs, because those may cancel commands.
    */
   sendClaims(): void {
-    for (let next = this.#offered[0]; next !== undefined && next.dueTurn <= this.#turnCount; next = this.#offered[0]) {
-      this.#offered.shift()
-      if (next.blocked.isCancelled) this.#fail(next.blocked, failure(STOPPED))
-      else this.#try(next.blocked)
+    for (let next = this.#delayed[0]; next !== undefined && next.dueTurn <= this.#turnCount; next = this.#delayed[0]) {
+      this.#delayed.shift()
+      next.run()
     }
+  }
+
+  /** Calls `done` with those of the tickets whose commands are being executed for a client that has not left. */
+  confirmClaims(tickets: readonly number[], done: (confirmed: readonly number[]) => void): void {
+    this.#delay(() => done(tickets.filter((ticket) => this.#claiming.has(ticket))))
+  }
+
+  #delay(run: () => void): void {
+    this.#delayed.push({ run, dueTurn: this.#turnCount + CLAIM_DELAY_TURNS })
   }
 
   /**
@@ -158,97 +207,139 @@ export class BlockingCommandRunner {
    */
   endTurn(): void {
     this.#turnCount++
-    if (this.#offered.length > 0) this.#node.scheduler.requestTurn()
+    if (this.#delayed.length > 0) this.#node.scheduler.requestTurn()
   }
 
   #acceptOffer(blocked: BlockedCommand): void {
     // A command that pops an element is delayed briefly, to notice first if its client has disconnected. A stream read
     // removes nothing, so it runs at once.
     if (isRead(blocked.request)) this.#try(blocked)
-    else this.#offered.push({ blocked, dueTurn: this.#turnCount + CLAIM_DELAY_TURNS })
+    else this.#delay(() => this.#try(blocked))
   }
 
   #acceptRenewedOffer(blocked: BlockedCommand): void {
     const { nowMs } = this.#node.turn
     blocked.lateSinceMs ??= nowMs
     if (nowMs - blocked.lateSinceMs < blocked.options.timeoutMs) this.#acceptOffer(blocked)
-    else this.#fail(blocked, failure(TOO_SLOW))
+    else this.#end(blocked, failure(TOO_SLOW))
   }
 
   #leftMs({ request, arrivedMs }: BlockedCommand): number {
     return Math.max(0, Math.ceil(arrivedMs + request.waitMs - this.#node.turn.nowMs))
   }
 
-  #query(blocked: BlockedCommand, waitMs: number, timeoutMs: number): WaitQuery {
-    const { request, after, ticket, arrivedMs } = blocked
+  #query(blocked: BlockedCommand, wait: Wait, waitMs: number, timeoutMs: number): WaitQuery {
+    const { request, after, arrivedMs } = blocked
     return {
       kind: 'wait',
       database: request.database,
-      keys: request.keys.map((key) => ({ key: bytesOf(key) })),
+      keys: wait.keys.map((key) => ({ key: bytesOf(key) })),
       typeTag: VALUE_TYPES.indexOf(request.type),
       after,
       group: request.group,
       peer: this.#node.gateway.self,
-      ticket,
+      ticket: wait.ticket,
       arrivedBeforeMs: Math.round(this.#node.turn.nowMs - arrivedMs) + timeoutMs,
       endsBeforeMs: timeoutMs - waitMs,
-      isRenewed: waitMs < this.#leftMs(blocked)
+      isRenewed: waitMs < this.#leftMs(blocked),
+      isCoordinated: wait === blocked.whole || isRead(request) ? undefined : true
     }
   }
 
+  /** Sends the waits that are not in flight. After a split or merge, it first ends those of the other form. */
   #wait(blocked: BlockedCommand): void {
+    const { whole, byBucket } = blocked
+    const isCoordinated = this.#isCoordinated(blocked)
+    for (const wait of isCoordinated ? [whole] : byBucket) this.#leaveQueue(blocked, wait)
+    blocked.isWaiting = true
+    for (const wait of isCoordinated ? byBucket : [whole])
+      if (blocked.isWaiting && wait.request === undefined) this.#sendWait(blocked, wait)
+  }
+
+  #sendWait(blocked: BlockedCommand, wait: Wait): void {
     const { gateway, turn } = this.#node
-    const { bucket, options } = blocked
+    const { options } = blocked
     const waitMs = Math.min(WAIT_MS_MAX, this.#leftMs(blocked))
     // Rounded up to seconds, because the gateway keeps a separate list of pending requests for each distinct timeout.
     const timeoutMs = 1000 * Math.ceil((waitMs + options.timeoutMs) / 1000)
-    const query = this.#query(blocked, waitMs, timeoutMs)
-    blocked.waiting = gateway.query(
-      bucket,
+    const query = this.#query(blocked, wait, waitMs, timeoutMs)
+    wait.isQueued = true
+    wait.request = gateway.query(
+      wait.bucket,
       query,
       { timeoutMs, requester: options.requester },
       (found) => {
-        blocked.waiting = undefined
-        if (found.kind === 'failed') this.#fail(blocked, found)
-        else if (found.result.isReady) this.#acceptOffer(blocked)
-        else this.#resume(blocked, query.isRenewed)
+        wait.request = undefined
+        // Ignoring a wake-up is safe: if the command sends this wait again, the master looks at the keys again.
+        if (!blocked.isWaiting) return
+        blocked.isWaiting = false
+        if (found.kind === 'failed') return this.#end(blocked, found)
+        if (found.result.isReady) return this.#acceptOffer(blocked)
+        wait.isQueued = query.isRenewed
+        if (wait === blocked.whole || this.#leftMs(blocked) > 0) this.#resume(blocked)
+        else this.#onBucketTimeout(blocked)
       },
       turn.nowMs
     )
   }
 
+  /**
+   * Times a command out once all its waits have. They have found nothing at different instants, between which an element
+   * may have moved from key to key. So an `EXISTS`, which takes no locks, has to confirm it.
+   */
+  #onBucketTimeout(blocked: BlockedCommand): void {
+    const { request, options, step, byBucket } = blocked
+    blocked.isWaiting = byBucket.some((wait) => wait.request !== undefined)
+    if (blocked.isWaiting) return
+    if (byBucket.length === 1 || blocked.hasFoundNothing) return this.#resume(blocked)
+    const { database, protocol, keys } = request
+    const exists = { database, protocol, steps: [{ ...step, commands: [['exists', ...keys]] }], hasUntaggedKeys: true }
+    this.#programs.run(exists, { ...options, consistency: 'linearizable' }, (response) => {
+      if (response.kind === 'failed') this.#end(blocked, response)
+      else if (response.replies[0] === encodeReply(0, protocol)) this.#resume(blocked)
+      else this.#acceptOffer(blocked)
+    })
+  }
+
   #try(blocked: BlockedCommand, isFirst = false): void {
-    const { request, options, step, ticket } = blocked
+    if (blocked.isCancelled) return this.#end(blocked, failure(STOPPED))
+    const { request, options, step, whole } = blocked
     const { database, protocol } = request
+    const isCoordinated = this.#isCoordinated(blocked)
+    // An offer from before a split would delay other programs, because its claim goes elsewhere.
+    if (isCoordinated) this.#leaveQueue(blocked, whole)
+    const isOrdered = request.group !== undefined && !isFirst // the master waits for its offer to be claimed
+    const program = { database, protocol, steps: [step], isOrdered, hasUntaggedKeys: isCoordinated }
     const onResult = (response: ProgramResponse): void => {
-      if (response.kind === 'failed') return this.#fail(blocked, response)
+      this.#claiming.delete(whole.ticket)
+      whole.isQueued = !isCoordinated && (response.kind === 'failed' || response.stop !== undefined)
+      if (response.kind === 'failed') return this.#end(blocked, response)
       if (response.stop?.kind === 'key')
-        return this.#fail(blocked, failure(keysApart(request.keys[0]!, response.stop.words[0]!)))
+        return this.#end(blocked, failure(keysApart(request.keys[0]!, response.stop.words[0]!)))
       if (response.stop?.kind === 'offer') return this.#acceptRenewedOffer(blocked)
+      // The coordinator cannot tell that `XREADGROUP` has not blocked yet. Without a ticket, it gives the proper error.
+      if (isFirst && isCoordinated && response.replies[0]?.startsWith('-UNBLOCKED') === true)
+        return this.#programs.run(program, options, onResult)
+      blocked.hasFoundNothing ||= isCoordinated // or else the command ends now
       // A null reply to `XREADGROUP` means that it has only created its consumer, so the command still has to wait.
       if (request.group !== undefined && response.replies[0] === encodeReply(NO_ARRAY, protocol))
-        return this.#resume(blocked, false)
+        return this.#resume(blocked)
       if (response.stop?.kind !== 'blocked') return this.#end(blocked, response)
       blocked.lateSinceMs = undefined
       blocked.step = { ...step, commands: [response.stop.words] }
       if (isRead(request)) blocked.after = response.revision
       // The first attempt of `XREADGROUP` does not look for entries, so query the master even after the timeout.
       else if (isFirst && !blocked.isCancelled) return this.#wait(blocked)
-      this.#resume(blocked, true)
+      this.#resume(blocked)
     }
-    const isOrdered = request.group !== undefined && !isFirst // the master waits for its offer to be claimed
-    this.#programs.run({ database, protocol, steps: [step], isOrdered }, options, onResult, ticket)
+    this.#claiming.add(whole.ticket)
+    this.#programs.run(program, options, onResult, whole.ticket)
   }
 
-  /**
-   * Continues a blocking command (such as `BLPOP`) that found no element: it waits again, or times out.
-   * @param isExpected whether the master may expect this command to try again, and so keeps its position in the queue
-   * of blocked clients. If so, a timeout must remove the command from that queue
-   */
-  #resume(blocked: BlockedCommand, isExpected: boolean): void {
-    if (blocked.isCancelled) return this.#fail(blocked, failure(STOPPED))
+  /** Continues a blocking command (such as `BLPOP`) that found no element: it waits again, or times out. */
+  #resume(blocked: BlockedCommand): void {
+    if (blocked.isCancelled) return this.#end(blocked, failure(STOPPED))
     if (this.#leftMs(blocked) > 0) return this.#wait(blocked)
-    if (isExpected) this.#leaveQueue(blocked)
     const replies = [encodeReply(NO_ARRAY, blocked.request.protocol)]
     this.#end(blocked, {
       kind: 'ran',
@@ -260,23 +351,25 @@ export class BlockingCommandRunner {
     })
   }
 
-  #fail(blocked: BlockedCommand, given: Failed): void {
-    this.#leaveQueue(blocked)
-    this.#end(blocked, given)
-  }
-
   /**
-   * Removes a blocked command from the master's wait queue. Otherwise the master would offer it an element, wait in
+   * Removes a blocked command from a master's wait queue. Otherwise the master would offer it an element, wait in
    * vain for it to take the element, and then consider this node stalled.
    */
-  #leaveQueue(blocked: BlockedCommand): void {
+  #leaveQueue(blocked: BlockedCommand, wait: Wait): void {
+    if (!wait.isQueued) return
     const { gateway, turn } = this.#node
-    const query = { ...this.#query(blocked, 0, 0), keys: [], group: undefined }
-    gateway.query(blocked.bucket, query, { timeoutMs: CANCEL_TIMEOUT_MS }, () => {}, turn.nowMs)
+    wait.isQueued = false
+    if (wait.request !== undefined) gateway.withdraw(wait.request, STOPPED)
+    const query = { ...this.#query(blocked, wait, 0, 0), keys: [], group: undefined }
+    gateway.query(wait.bucket, query, { timeoutMs: CANCEL_TIMEOUT_MS }, () => {}, turn.nowMs)
   }
 
-  #end({ request, callback }: BlockedCommand, given: ProgramResponse): void {
-    this.#all.delete(request)
-    callback(given)
+  #end(blocked: BlockedCommand, given: ProgramResponse): void {
+    blocked.isWaiting = false
+    this.#leaveQueue(blocked, blocked.whole)
+    for (const wait of blocked.byBucket) this.#leaveQueue(blocked, wait)
+    this.#all.delete(blocked.request)
+    this.#waitCount -= waitCountOf(blocked)
+    blocked.callback(given)
   }
 }

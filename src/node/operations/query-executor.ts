@@ -63,6 +63,7 @@ export class QueryExecutor {
       case 'hold':
         this.#held.hold(queue, work)
         return
+      case 'claims':
       case 'held':
       case 'place':
         work.settle(failed('misrouted', 'a replica keeps no cursors'))

@@ -36,11 +36,17 @@ interface ExportSource {
   respond(query: HeldQuery, settle: (result: RequestResult) => void): void
 }
 
+/** Tells which of this node's blocking commands still have a client. `BlockingCommandRunner` implements it. */
+export interface ClaimSource {
+  confirmClaims(tickets: readonly number[], done: (confirmed: readonly number[]) => void): void
+}
+
 /** Serves the requests that other nodes forward to the replicas on this node. */
 export class PeerRequestHandler {
   readonly #node: ClusterContext
   readonly #scanCursors: CursorLookup
   readonly #held: ExportSource
+  readonly #claims: ClaimSource
   /** How many forwarded requests may wait at once; further ones are rejected. */
   readonly requestsMax: number
   /**
@@ -56,10 +62,18 @@ export class PeerRequestHandler {
   readonly #mapComparisons: PeerRateLimiter
   readonly #waiting = new PendingRequestIds()
 
-  constructor(node: ClusterContext, calls: RpcDispatcher, gateway: Gateway, places: CursorLookup, held: ExportSource) {
+  constructor(
+    node: ClusterContext,
+    calls: RpcDispatcher,
+    gateway: Gateway,
+    places: CursorLookup,
+    held: ExportSource,
+    claims: ClaimSource
+  ) {
     this.#node = node
     this.#scanCursors = places
     this.#held = held
+    this.#claims = claims
     this.requestsMax = REMOTE_REQUESTS_FACTOR * node.options.tuning.requestsMax
     this.#relayed = new PeerRequestTable(calls, gateway, Infinity)
     this.#mapComparisons = new PeerRateLimiter(node.cluster)
@@ -117,6 +131,10 @@ export class PeerRequestHandler {
       return
     }
     if (request.op === 'query' && request.query.kind === 'held') return this.#held.respond(request.query, settle)
+    if (request.op === 'query' && request.query.kind === 'claims')
+      return this.#claims.confirmClaims(request.query.tickets, (tickets) =>
+        settle({ kind: 'query', result: { kind: 'claims', tickets }, ageMsMax: 0 })
+      )
     const bucket = requestBucket(request)
     if (bucket === undefined) {
       settle(failed('misrouted', 'no partition takes this transaction'))

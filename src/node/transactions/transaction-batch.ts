@@ -1,7 +1,8 @@
 import { BUCKET_COUNT, FULL_BUCKET_SET, hasBucket, toBucket, toBucketSet } from '../../base/index.js'
-import type { BatchId, Bucket, BucketRange, BucketSet } from '../../base/index.js'
+import type { BatchId, Bucket, BucketRange, BucketSet, PeerId } from '../../base/index.js'
 import { FETCH_BYTES_MAX, FETCH_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type {
+  CoordinatedRequest,
   FetchRequest,
   Prepared,
   PrepareRequest,
@@ -13,6 +14,7 @@ import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
 import type { ProgramWorker } from '../../core/redis/index.js'
 import {
   BatchExecutor,
+  isReadRequest,
   ParticipantSet,
   RecordCache,
   type BatchRequest,
@@ -42,7 +44,7 @@ function queryFor(range: BucketRange, all: readonly RecordName[]): RecordQuery {
 }
 
 /** One batch, from its prepares until it is executed. `TransactionCoordinator` then decides it. */
-export class TransactionBatch<Request extends BatchRequest> {
+export class TransactionBatch<Request extends BatchRequest & { readonly work: { readonly peer: PeerId } }> {
   readonly id: BatchId
   readonly requests: readonly Request[]
   readonly participants = new ParticipantSet()
@@ -56,6 +58,8 @@ export class TransactionBatch<Request extends BatchRequest> {
   /** The buckets to which a request of the current phase is in flight. */
   readonly #awaited = new Set<Bucket>()
   #phase: 'preparing' | 'executing' | 'executed' | 'failed' = 'preparing'
+  /** How many origins have yet to confirm their blocking commands. */
+  #confirmingCount = 0
   #deadlineMs = Infinity
   /** Why a participant has not granted its lock. */
   #rejection = 'a partition that the transaction needs does not respond'
@@ -141,7 +145,7 @@ export class TransactionBatch<Request extends BatchRequest> {
       if (this.#phase === 'executing') this.#phase = 'failed'
     }
     if (this.#phase === 'preparing') this.#beginExecution()
-    if (this.#phase === 'executing') this.#execute(nowMs)
+    if (this.#phase === 'executing' && this.#confirmingCount === 0) this.#execute(nowMs)
     return this.#phase === 'executed' || this.#phase === 'failed' ? this.#phase : 'waiting'
   }
 
@@ -155,11 +159,31 @@ export class TransactionBatch<Request extends BatchRequest> {
     const executor = new BatchExecutor(requests, this.participants, this.#cache, {
       host: node.replicas.queues.services.programHost,
       freeSpace: queue.programs.freeSpace(),
+      unconfirmed: this.#confirmClaims(requests),
       hasWorker: queue.longPrograms.isAvailable,
       stepWorkMax: queue.longPrograms.inlineWorkMax
     })
     this.#execution = { executor, requests }
     this.#phase = requests.length === 0 ? 'executed' : 'executing'
+  }
+
+  /** @returns the blocking commands that may pop. Each is removed once its origin confirms that its client waits */
+  #confirmClaims(requests: readonly Request[]): ReadonlySet<CoordinatedRequest> {
+    const unconfirmed = new Set<CoordinatedRequest>()
+    const byOrigin = new Map<PeerId, Map<number, CoordinatedRequest>>()
+    for (const { request, work } of requests) {
+      if (request.kind !== 'program' || request.program.ticket === undefined || isReadRequest(request)) continue
+      unconfirmed.add(request)
+      if (!byOrigin.has(work.peer)) byOrigin.set(work.peer, new Map())
+      byOrigin.get(work.peer)!.set(request.program.ticket, request)
+    }
+    this.#confirmingCount = byOrigin.size
+    for (const [peer, claims] of byOrigin)
+      this.#context.node.claims.confirm(peer, [...claims.keys()], (tickets) => {
+        for (const [ticket, request] of claims) if (tickets.includes(ticket)) unconfirmed.delete(request)
+        if (--this.#confirmingCount === 0) this.#context.onResponse()
+      })
+    return unconfirmed
   }
 
   #execute(nowMs: number): void {

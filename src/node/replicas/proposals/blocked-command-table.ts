@@ -26,6 +26,8 @@ const RENEWED_OFFER_MS_MAX = 1000
  * this many ms, so that the client's node can send a new one. The time is limited because that node may be gone.
  */
 const RENEWAL_MS_MAX = 1000
+/** How long an element counts as taken by a command that was woken without an offer, in ms. */
+const WOKEN_MS_MAX = 1000
 /** Wait timeouts are rounded to multiples of this many ms, so that many expire together. */
 const END_STEP_MS = 10
 /**
@@ -72,8 +74,8 @@ export function isScopeLocked(machine: KvMachine, scope: WaitScope): boolean {
 }
 
 /**
- * Whether a blocked command waits for keys of several buckets in a cluster with several partitions. Only a cluster with
- * one partition supports that, so the command is woken, and its retry is rejected.
+ * Whether a blocked command waits for keys of several buckets in a cluster with several partitions. A split has then
+ * intervened, so the command is woken, and its origin divides the wait.
  */
 export const isApart = ({ counts }: KvMachine, bucket: Bucket, { database, keys }: WaitQuery): boolean =>
   !counts.hasAllBuckets && keys.some(({ key }) => bucketOf(key, database) !== bucket)
@@ -98,6 +100,11 @@ interface Waiter {
   readonly arrivedMs: number
   readonly endMs: number
   readonly queues: WaitQueue[]
+  /**
+   * Set while the command is tried at the transaction coordinator. Its element wakes no later command meanwhile, but
+   * unlike an offer, this delays no program.
+   */
+  readonly isWoken?: boolean
 }
 
 /**
@@ -372,7 +379,11 @@ export class BlockedCommandTable {
 
   /** Whether a command waits to pop from this key. */
   isAwaited(database: number, key: ByteString): boolean {
-    return this.#queues.get(nameOf(database, key))?.waiters.some(({ query }) => query.after === undefined) === true
+    return (
+      this.#queues
+        .get(nameOf(database, key))
+        ?.waiters.some(({ query }) => query.after === undefined && query.isCoordinated !== true) === true
+    )
   }
 
   /**
@@ -491,11 +502,13 @@ export class BlockedCommandTable {
         for (const queue of waiter.queues) this.#due.add(queue)
         continue
       }
-      if (work === undefined) paused.add(scope)
-      this.#end(waiter, READY)
+      if (query.isCoordinated === true) this.#wakeWithoutOffer(waiter, nowMs)
+      else this.#end(waiter, READY)
       if (query.after !== undefined) continue
       if (query.group === undefined) supply.left--
       else supply.leftByGroup!.set(query.group.name, leftFor(waiter, supply) - query.group.count)
+      if (query.isCoordinated === true) continue
+      if (work === undefined) paused.add(scope)
       this.#openOffer(ticketOf(query.peer, query.ticket), {
         scope,
         waiter,
@@ -505,6 +518,13 @@ export class BlockedCommandTable {
         claim: undefined
       })
     }
+  }
+
+  #wakeWithoutOffer(waiter: Waiter, nowMs: number): void {
+    if (waiter.isWoken === true) return
+    this.#end(waiter, undefined)
+    this.#enter({ ...waiter, work: undefined, isWoken: true, endMs: nowMs + WOKEN_MS_MAX, queues: [] })
+    waiter.work?.settle(READY)
   }
 
   /**
@@ -527,6 +547,8 @@ export class BlockedCommandTable {
         this.#endOffer(name)
       }
     }
+    for (const { isWoken, endMs, query } of this.#waiters.values())
+      if (isWoken === true && endMs <= nowMs) silent.add(processOf(query))
     for (const waiter of this.#waiters.values()) {
       if (silent.size > 0 && silent.has(processOf(waiter.query))) this.#end(waiter, RESEND_QUERY)
       else if (waiter.endMs > nowMs) nextMs = Math.min(nextMs, waiter.endMs)
@@ -557,6 +579,7 @@ export class BlockedCommandTable {
     if (waiter.query.group !== undefined) this.#groupWaiterCount--
     for (const queue of waiter.queues) {
       queue.waiters.splice(queue.waiters.indexOf(waiter), 1)
+      if (waiter.isWoken === true) this.#due.add(queue)
       if (queue.waiters.length > 0) continue
       this.#queues.delete(queue.name)
       this.#due.delete(queue)
