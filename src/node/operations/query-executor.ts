@@ -48,9 +48,11 @@ export class QueryExecutor {
       case 'program':
         readProgram(queue, work, query.program, this.#host, moment, sizeLimitsOf(this.#node.cluster.clusterVersion))
         return
-      case 'keys':
-        readKeyStates(queue, work, query, moment, recoveryCountOf(this.#node.cluster.map!))
+      case 'keys': {
+        const { map } = this.#node.cluster
+        readKeyStates(queue, work, query, moment, map === undefined ? 0 : recoveryCountOf(map))
         return
+      }
       case 'wait':
         endWait(queue, work, query)
         return

@@ -18,6 +18,7 @@ interface KeyRead {
   readonly state: KeyState
   /** The revision of the key's partition at this read. */
   readonly since: number
+  /** The sum of the recovery counts of the replica and of this node. Either may learn of a recovery first. */
   readonly recoveryCount: number
 }
 
@@ -154,7 +155,7 @@ class OptimisticRead {
           const { states, revision: since } = response.result
           if (states.length === 0 || states.length > names.length)
             return end({ code: 'internal', reason: `a replica returned ${states.length} of ${names.length} keys` })
-          const recoveryCount = Math.max(response.result.recoveryCount, recoveryCountOf(cluster.map!))
+          const recoveryCount = response.result.recoveryCount + recoveryCountOf(cluster.map!)
           for (const [at, state] of states.entries()) reads.set(names[at]!.name, { state, since, recoveryCount })
           if (states.length < names.length) groups.push(names.slice(states.length)) // the partition has split
           end(undefined)

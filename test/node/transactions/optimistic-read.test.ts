@@ -1,0 +1,137 @@
+import type { World } from '../../../sim/world/world.js'
+import { bucketOf } from '../../../src/core/placement/index.js'
+import type { ProgramResponse } from '../../../src/ports/index.js'
+import { expect, suite } from '../../harness.js'
+import { OPTIONS, partsOf } from '../program-world.js'
+import { expectWritable, recover } from '../recovery-scenario.js'
+import { requestScaling, waitForPlanEnd } from '../scaling-world.js'
+import { callStore } from '../store-world.js'
+import { awaitLock, awaitReplies, execute, K0, K1, K2, K3, keyIn, masterFor } from '../two-phase-world.js'
+import { requestOf, send, startPartitioned } from '../two-phase-world.js'
+
+/** Delays node a's queries that are routed by `key`. The result sends the oldest, or ends the delays. */
+function delayQueries(world: World, key: string): (which: 'next' | 'all') => Promise<void> {
+  const { gateway, turn, scheduler } = partsOf(world, 'a')
+  const original = gateway.query.bind(gateway)
+  const delayed: Array<() => void> = []
+  gateway.query = (bucket, query, options, callback, nowMs) => {
+    if (query.kind !== 'keys' || bucket !== bucketOf(Buffer.from(key)))
+      return original(bucket, query, options, callback, nowMs)
+    delayed.push(() => original(bucket, query, options, callback, turn.nowMs))
+    return undefined
+  }
+  return async (which) => {
+    if (which === 'all') gateway.query = original
+    delayed.shift()!()
+    scheduler.requestTurn()
+    await world.run(100)
+  }
+}
+
+suite('MGET and EXISTS across partitions', ({ test }) => {
+  test('take two queries per partition, one if local or in one partition, and no write', async () => {
+    const world = await startPartitioned('a')
+    const keys = Array.from({ length: 100 }, (_, at) => `key ${at}`)
+    await execute(world, 'a', 'mset', ...keys.flatMap((key) => [key, key]), K1, '')
+    await execute(world, 'a', 'rpush', K2, 'element')
+    await world.run(500)
+    const { gateway } = partsOf(world, 'a')
+    const count = async (words: string[], reply: unknown, consistency = 'linearizable'): Promise<number> => {
+      const [before, options] = [gateway.counts.succeeded, { ...OPTIONS, consistency }]
+      expect.equal(await awaitReplies(world, send(world, 'a', words, options)), [reply])
+      return gateway.counts.succeeded - before
+    }
+    const { nextSequence } = gateway
+    expect.is(await count(['mget', ...keys, K1, K2, K3], [...keys, '', null, null]), 8)
+    expect.is(await count(['mget', ...keys], keys, 'local'), 4)
+    expect.is(await count(['exists', K1, K2, K3, K2], 3), 6)
+    expect.is(await count(['exists', K1, keyIn(1, 'other')], 1), 1)
+    expect.is(gateway.nextSequence, nextSequence)
+  })
+
+  test('see no half of a transaction, and use the coordinator after two failures', async () => {
+    const world = await startPartitioned('a')
+    await execute(world, 'a', 'mset', K1, '0', K2, '0')
+    const release = delayQueries(world, K2)
+    const read = send(world, 'a', ['mget', K1, K2])
+    await world.run(100)
+    for (const value of ['1', '2']) {
+      await execute(world, 'a', 'mset', K1, value, K2, value)
+      await release('next')
+      await release('next')
+    }
+    expect.equal(read.reply, ['2', '2'])
+  })
+
+  test('find a key that is always renamed just before it is read', async () => {
+    const world = await startPartitioned('a')
+    await execute(world, 'a', 'set', K2, 'value')
+    const [first, second] = [delayQueries(world, K1), delayQueries(world, K2)]
+    const read = send(world, 'a', ['exists', K1, K2])
+    await world.run(100)
+    for (let pass = 0; pass < 4; pass++) {
+      await first('next')
+      await execute(world, 'a', 'rename', K2, K1)
+      await second('next')
+      await execute(world, 'a', 'rename', K1, K2)
+    }
+    expect.is(read.reply, 1)
+  })
+
+  test('wait for locks, see expiries, and follow a split', async () => {
+    const world = await startPartitioned('a')
+    send(world, 'a', ['mset', K1, 'new', K2, 'new'])
+    await awaitLock(world, K1)
+    expect.equal(await execute(world, 'a', 'mget', K1, keyIn(1, 'other')), ['new', null])
+    await execute(world, 'a', 'pexpire', K1, '20')
+    await world.run(25)
+    expect.equal(await execute(world, 'a', 'mget', K1, K2), [null, 'new'])
+    const keys = [...'abcdefgh'].map((prefix) => keyIn(3, prefix))
+    keys.sort((left, right) => bucketOf(Buffer.from(left)) - bucketOf(Buffer.from(right)))
+    await execute(world, 'a', 'mset', ...keys.flatMap((key) => [key, key]))
+    const release = delayQueries(world, keys[0]!)
+    const read = send(world, 'a', ['mget', ...keys])
+    await world.run(100)
+    await requestScaling(world, 'a', 8, { isConfirmed: true })
+    await world.run(500)
+    await waitForPlanEnd(world)
+    await release('all')
+    expect.equal(read.reply, keys)
+  })
+
+  test("return large values within the limits, without the coordinator's partition", async () => {
+    const world = await startPartitioned('abc', { replicas: 1 })
+    const coordinator = masterFor(world, K0).name
+    const [left = '', right = ''] = [K1, K2, K3].filter((key) => masterFor(world, key).name !== coordinator)
+    const [at, large] = [masterFor(world, left).name, 'x'.repeat(600_000)]
+    await execute(world, at, 'set', right, large)
+    world.crash(coordinator)
+    expect.equal(await execute(world, at, 'mget', left, right), [null, large])
+    expect.match(JSON.stringify(await execute(world, at, 'mget', left, ...Array<string>(15).fill(right))), 'LIMIT')
+    const exists = requestOf(['exists', left, right])
+    const request = {
+      ...exists,
+      steps: [...exists.steps, ...requestOf(['mget', left, right]).steps],
+      replyBytesMax: 99
+    }
+    const response = await callStore<ProgramResponse>(world, at, (store, done) => store.run(request, OPTIONS, done))
+    expect.equal(response.kind === 'ran' && [response.replies, response.stop], [[':1\r\n'], { kind: 'full' }])
+  })
+
+  test('start again after a recovery, which may reuse revisions', async () => {
+    const world = await startPartitioned('abc')
+    await execute(world, 'a', 'mset', K1, '1', K2, '2')
+    const release = delayQueries(world, K2)
+    const read = send(world, 'a', ['mget', K1, K2], { timeoutMs: 200_000 })
+    await world.run(1000)
+    for (const name of 'bc') world.crash(name)
+    await world.run(10_000)
+    expect.is(await recover(world, 'a', ['b', 'c']), undefined)
+    await expectWritable(world, ['a'])
+    await release('next')
+    await release('next')
+    expect.is(read.reply, undefined)
+    await release('all')
+    expect.equal(read.reply, ['1', '2'])
+  })
+})
