@@ -4,6 +4,7 @@ import type {
   Acknowledged,
   AwaitedGroup,
   AwaitedKey,
+  BackupRequest,
   BlockMode,
   BucketEffects,
   ChangeKind,
@@ -28,6 +29,7 @@ import type {
   EntriesRequest,
   ExpiredResponse,
   ExpiredResult,
+  Exported,
   FailedResponse,
   FetchRequest,
   Fetched,
@@ -52,6 +54,7 @@ import type {
   LockStatus,
   LockStatusRequest,
   LockStatusResponse,
+  LockedExportRequest,
   LockedRecord,
   LockedTrees,
   MissingResponse,
@@ -2682,7 +2685,54 @@ export function readLockStatusRequest(reader: Reader): LockStatusRequest {
 
 export const lockStatusRequestCodec = messageCodec('lock status request', writeLockStatusRequest, readLockStatusRequest)
 
-const fieldByTwoPhaseRequestKind = { prepare: 1, fetch: 2, commit: 3, abort: 4, status: 5 }
+export function writeBackupRequest(_writer: Writer, _message: BackupRequest): void {}
+
+export function readBackupRequest(reader: Reader): BackupRequest {
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      default:
+        reader.skip()
+        continue
+    }
+  }
+  const message: BackupRequest = { kind: 'backup' }
+  return message
+}
+
+export const backupRequestCodec = messageCodec('backup request', writeBackupRequest, readBackupRequest)
+
+export function writeLockedExportRequest(writer: Writer, message: LockedExportRequest): void {
+  const begun1 = writer.begin(1)
+  writeLockId(writer, message.lockId)
+  writer.end(begun1)
+}
+
+export function readLockedExportRequest(reader: Reader): LockedExportRequest {
+  let seen = 0
+  let lockId!: LockId
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        lockId = readLockId(reader.message())
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('locked export request', seen, 0b10)
+  const message: LockedExportRequest = { kind: 'export', lockId }
+  return message
+}
+
+export const lockedExportRequestCodec = messageCodec(
+  'locked export request',
+  writeLockedExportRequest,
+  readLockedExportRequest
+)
+
+const fieldByTwoPhaseRequestKind = { prepare: 1, fetch: 2, commit: 3, abort: 4, status: 5, backup: 6, export: 7 }
 const twoPhaseRequestDecoders: FrameCodec<TwoPhaseRequest>['decoders'] = [
   undefined,
   readPrepareRequest,
@@ -2695,7 +2745,9 @@ const twoPhaseRequestDecoders: FrameCodec<TwoPhaseRequest>['decoders'] = [
     const body = readAbort(reader)
     return { kind: 'abort', ...body }
   },
-  readLockStatusRequest
+  readLockStatusRequest,
+  readBackupRequest,
+  readLockedExportRequest
 ]
 
 export function writeTwoPhaseRequest(writer: Writer, message: TwoPhaseRequest): void {
@@ -2730,6 +2782,18 @@ export function writeTwoPhaseRequest(writer: Writer, message: TwoPhaseRequest): 
       writer.end(begun5)
       break
     }
+    case 'backup': {
+      const begun6 = writer.begin(6)
+      writeBackupRequest(writer, message)
+      writer.end(begun6)
+      break
+    }
+    case 'export': {
+      const begun7 = writer.begin(7)
+      writeLockedExportRequest(writer, message)
+      writer.end(begun7)
+      break
+    }
   }
 }
 
@@ -2760,6 +2824,14 @@ export const twoPhaseRequestCodec = {
         }
         case 'status': {
           writeLockStatusRequest(writer, message)
+          break
+        }
+        case 'backup': {
+          writeBackupRequest(writer, message)
+          break
+        }
+        case 'export': {
+          writeLockedExportRequest(writer, message)
           break
         }
       }
@@ -4216,6 +4288,7 @@ export function writeHoldResult(writer: Writer, value: HoldResult): void {
   writer.uint(9, message.keyCount)
   assert(message.databases.length <= 2 * (DATABASE_MAX + 1), 'databases out of range')
   writer.bytes(10, message.databases)
+  if (message.hasCoordinatedWrites !== undefined) writer.bool(11, message.hasCoordinatedWrites)
 }
 
 export function readHoldResult(reader: Reader): HoldResult | undefined {
@@ -4230,6 +4303,7 @@ export function readHoldResult(reader: Reader): HoldResult | undefined {
   let timeMs = 0
   let keyCount = 0
   let databases!: Uint8Array
+  let hasCoordinatedWrites: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -4268,6 +4342,13 @@ export function readHoldResult(reader: Reader): HoldResult | undefined {
       case 10:
         databases = new Uint8Array(reader.bytes(2 * (DATABASE_MAX + 1)))
         break
+      case 11: {
+        const item = reader.bool()
+        if (item) {
+          hasCoordinatedWrites = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -4277,8 +4358,7 @@ export function readHoldResult(reader: Reader): HoldResult | undefined {
   requireFields('hold result', seen, 0b11111111110)
   const bucketsGroup: BucketRange = { first: firstBucket, last: lastBucket }
   if (!FORMATS.BucketRange.test(bucketsGroup)) throw new DecodeError(`an invalid buckets in hold result`)
-  const encoded: EncodedHoldResult = {
-    kind: 'hold',
+  const encoded: Mutable<EncodedHoldResult> = {
     member,
     exportNumber,
     partition,
@@ -4289,6 +4369,7 @@ export function readHoldResult(reader: Reader): HoldResult | undefined {
     databases,
     buckets: bucketsGroup
   }
+  if (hasCoordinatedWrites !== undefined) encoded.hasCoordinatedWrites = hasCoordinatedWrites
   const message = holdResultConversion.fromEncoded(encoded)
   if (message === undefined) return undefined
   return message
@@ -4758,14 +4839,52 @@ export const lockStatusResponseCodec = messageCodec(
   readLockStatusResponse
 )
 
-const fieldByTwoPhaseResponseKind = { prepared: 1, rejected: 2, fetched: 3, acknowledged: 4, status: 5 }
+export function writeExported(writer: Writer, message: Exported): void {
+  assert(message.exports.length <= BUCKET_COUNT, 'too many exports in exported')
+  for (const item of message.exports) {
+    const begun1 = writer.begin(1)
+    writeHoldResult(writer, item)
+    writer.end(begun1)
+  }
+}
+
+export function readExported(reader: Reader): Exported | undefined {
+  let isKnown = true
+  const exports: HoldResult[] = []
+  let exportsRead = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        if (exportsRead++ === BUCKET_COUNT)
+          throw new DecodeError(`too many exports in exported: more than ${BUCKET_COUNT}`)
+        const item = readHoldResult(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          exports.push(item)
+        }
+        continue
+      }
+      default:
+        reader.skip()
+        continue
+    }
+  }
+  if (!isKnown) return undefined
+  const message: Exported = { kind: 'exported', exports }
+  return message
+}
+
+export const exportedCodec = messageCodec('exported', writeExported, readExported)
+
+const fieldByTwoPhaseResponseKind = { prepared: 1, rejected: 2, fetched: 3, acknowledged: 4, status: 5, exported: 6 }
 const twoPhaseResponseDecoders: FrameCodec<TwoPhaseResponse>['decoders'] = [
   undefined,
   readPrepared,
   readPrepareRejected,
   readFetched,
   readAcknowledged,
-  readLockStatusResponse
+  readLockStatusResponse,
+  readExported
 ]
 
 export function writeTwoPhaseResponse(writer: Writer, message: TwoPhaseResponse): void {
@@ -4800,6 +4919,12 @@ export function writeTwoPhaseResponse(writer: Writer, message: TwoPhaseResponse)
       writer.end(begun5)
       break
     }
+    case 'exported': {
+      const begun6 = writer.begin(6)
+      writeExported(writer, message)
+      writer.end(begun6)
+      break
+    }
   }
 }
 
@@ -4830,6 +4955,10 @@ export const twoPhaseResponseCodec = {
         }
         case 'status': {
           writeLockStatusResponse(writer, message)
+          break
+        }
+        case 'exported': {
+          writeExported(writer, message)
           break
         }
       }
@@ -4969,7 +5098,10 @@ const queryResultDecoders: FrameCodec<QueryResult>['decoders'] = [
   readCountResult,
   readPlaceResult,
   readHeadResult,
-  readHoldResult,
+  (reader) => {
+    const body = readHoldResult(reader)
+    return body && { kind: 'hold', ...body }
+  },
   readHeldResult,
   readWaitResult,
   (reader) => {

@@ -45,6 +45,8 @@ export function twoPhaseRequestBytes(request: TwoPhaseRequest): number {
 
 export function twoPhaseResponseBytes(response: TwoPhaseResponse): number {
   if (response.kind === 'rejected') return OVERHEAD_BYTES.message + 3 * response.reason.length
+  if (response.kind === 'exported')
+    return OVERHEAD_BYTES.item + sum(response.exports, ({ databases }) => OVERHEAD_BYTES.message + 2 * databases.length)
   const treeBytes = response.kind === 'prepared' ? 24 * response.trees.length : 0
   return OVERHEAD_BYTES.message + treeBytes + ('records' in response ? sum(response.records, lockedRecordBytes) : 0)
 }

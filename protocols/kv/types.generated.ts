@@ -443,9 +443,20 @@ export interface LockStatusRequest {
   readonly lockId: LockId
 }
 
+/** Opens an export of every partition, all within one batch. */
+export interface BackupRequest {
+  readonly kind: 'backup'
+}
+
+/** Opens an export of a participant that has this lock. */
+export interface LockedExportRequest {
+  readonly kind: 'export'
+  readonly lockId: LockId
+}
+
 /**
- * `status` goes from a participant's master to the coordinator, and the others in the opposite direction. All are
- * idempotent, and need no session.
+ * `status` goes from a participant's master to the coordinator, `backup` from any node, and the others from the
+ * coordinator to a participant. All are idempotent, and need no session.
  */
 export type TwoPhaseRequest =
   | PrepareRequest
@@ -453,6 +464,8 @@ export type TwoPhaseRequest =
   | { readonly kind: 'commit'; readonly commit: Commit }
   | ({ readonly kind: 'abort' } & Abort)
   | LockStatusRequest
+  | BackupRequest
+  | LockedExportRequest
 
 export interface WriteRequest {
   readonly op: 'write'
@@ -735,7 +748,6 @@ export interface HeadResult {
 }
 
 export interface HoldResult {
-  readonly kind: 'hold'
   /** The member id of the node that holds the export. */
   readonly member: number
   /** Identifies the export on that node. */
@@ -750,13 +762,14 @@ export interface HoldResult {
   readonly keyCount: number
   /** The databases that have keys in the export, in rising order. Each is sent as two bytes, big-endian. */
   readonly databases: readonly number[]
+  /** See `Catalog`. */
+  readonly hasCoordinatedWrites?: true
   /** The exported buckets: from the bucket of the query to the partition's last one. */
   readonly buckets: BucketRange
 }
 
 /** `HoldResult` as it is sent. */
 export interface EncodedHoldResult {
-  readonly kind: 'hold'
   readonly member: number
   readonly exportNumber: number
   readonly partition: number
@@ -765,6 +778,7 @@ export interface EncodedHoldResult {
   readonly timeMs: number
   readonly keyCount: number
   readonly databases: Uint8Array
+  readonly hasCoordinatedWrites?: true
   /** The exported buckets: from the bucket of the query to the partition's last one. */
   readonly buckets: BucketRange
 }
@@ -862,7 +876,7 @@ export interface Prepared {
   readonly range: BucketRange
 }
 
-/** The participant cannot be locked at the moment. */
+/** The participant cannot be locked, or the exports cannot be opened, at the moment. */
 export interface PrepareRejected {
   readonly kind: 'rejected'
   readonly reason: string
@@ -890,7 +904,13 @@ export interface LockStatusResponse {
   readonly status: LockStatus
 }
 
-export type TwoPhaseResponse = Prepared | PrepareRejected | Fetched | Acknowledged | LockStatusResponse
+export interface Exported {
+  readonly kind: 'exported'
+  /** In the order of their buckets. */
+  readonly exports: readonly HoldResult[]
+}
+
+export type TwoPhaseResponse = Prepared | PrepareRejected | Fetched | Acknowledged | LockStatusResponse | Exported
 
 export interface KeyState {
   readonly exists: boolean
@@ -923,7 +943,7 @@ export type QueryResult =
   | CountResult
   | PlaceResult
   | HeadResult
-  | HoldResult
+  | ({ readonly kind: 'hold' } & HoldResult)
   | HeldResult
   | WaitResult
   | { readonly kind: 'program'; readonly result: StoreResult }

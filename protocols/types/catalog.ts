@@ -68,6 +68,8 @@ export interface Catalog {
   readonly lock?: BucketLock
   /** Absent if there are none. */
   readonly pendingCommits?: readonly PendingCommit[]
+  /** Whether a transaction across partitions has ever changed these buckets. Only then does a backup need locks. */
+  readonly hasCoordinatedWrites?: true
 }
 
 /**
@@ -81,9 +83,10 @@ const END_OF_BUCKETS = BUCKET_COUNT
  */
 const TREE_COUNTS = BUCKET_COUNT + 1
 
-/** These numbers likewise mark the lock, and each pending commit. */
+/** These numbers likewise mark the lock, each pending commit, and `hasCoordinatedWrites`. */
 const LOCK = BUCKET_COUNT + 2
 const PENDING_COMMIT = BUCKET_COUNT + 3
+const COORDINATED_WRITES = BUCKET_COUNT + 4
 
 /**
  * Writes a catalog (a partition's key and byte counters) as one field of untagged varints. This is more compact than a
@@ -92,7 +95,7 @@ const PENDING_COMMIT = BUCKET_COUNT + 3
 export function writeCatalog(
   writer: Writer,
   field: number,
-  { timeMs, databases, buckets, trees = [], forgottenMs, lock, pendingCommits = [] }: Catalog
+  { timeMs, databases, buckets, trees = [], forgottenMs, lock, pendingCommits = [], hasCoordinatedWrites }: Catalog
 ): void {
   const begun = writer.begin(field)
   writer.varint(timeMs).varint(databases.length)
@@ -116,6 +119,7 @@ export function writeCatalog(
       .varint(each.garbageCount)
   if (lock !== undefined) writeBucketLock(writer.varint(LOCK), lock)
   for (const each of pendingCommits) writePendingCommit(writer.varint(PENDING_COMMIT), each)
+  if (hasCoordinatedWrites === true) writer.varint(COORDINATED_WRITES)
   if (forgottenMs !== undefined) writer.varint(END_OF_BUCKETS).varint(forgottenMs)
   writer.end(begun)
 }
@@ -141,14 +145,19 @@ export function readCatalog(reader: Reader): Catalog {
     })
   }
   const buckets: BucketCounts[] = []
-  const catalog: Catalog & { trees?: TreeCounts[]; lock?: BucketLock; pendingCommits?: PendingCommit[] } = {
-    timeMs,
-    databases,
-    buckets
-  }
+  const catalog: Catalog & {
+    trees?: TreeCounts[]
+    lock?: BucketLock
+    pendingCommits?: PendingCommit[]
+    hasCoordinatedWrites?: true
+  } = { timeMs, databases, buckets }
   while (reader.remaining > 0) {
-    const bucket = upTo(PENDING_COMMIT)
+    const bucket = upTo(COORDINATED_WRITES)
     if (bucket === END_OF_BUCKETS) return { ...catalog, forgottenMs: upTo(2 ** 47 - 1) }
+    if (bucket === COORDINATED_WRITES) {
+      catalog.hasCoordinatedWrites = true
+      continue
+    }
     if (bucket === LOCK) {
       catalog.lock = readBucketLock(reader)
       continue

@@ -259,7 +259,7 @@ export class NodeParts implements StoreContext {
     const { blocked } = this.store
     this.receivedRequests = new PeerRequestHandler(this, this.calls, this.gateway, this.scanCursors, held, blocked)
     this.claims = new ClaimConfirmer(this, this.calls, this.gateway, blocked)
-    this.transactions = new TransactionService(this)
+    this.transactions = new TransactionService(this, held)
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this, verified, this.scrubber)
     this.transferProgress = new ReplicaTransferProgress(this, this.snapshots, this.rebalancer)

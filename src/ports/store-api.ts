@@ -267,6 +267,11 @@ export type CountResponse = { readonly kind: 'count'; readonly keyCount: number;
 export type ExportRequest =
   | { readonly step: 'hold'; readonly bucket: Bucket }
   /**
+   * Pins all partitions at one point in time, which locks database 0 for a moment. The exports on one `member` are
+   * renewed and released together. Fails with `overloaded` while a partition cannot be locked.
+   */
+  | { readonly step: 'hold-all' }
+  /**
    * Reads one page of the export `id`. Without the filters `buckets`, `database` and `prefix`, all keys are read. A
    * cursor needs the same filters as the page that returned it.
    */
@@ -275,20 +280,25 @@ export type ExportRequest =
     >)
   | { readonly step: 'release'; readonly id: string }
 
+/** An open export: a partition's data, frozen for a backup. */
+export interface HeldResponse extends Omit<HoldResult, 'kind' | 'exportNumber'> {
+  readonly kind: 'held'
+  readonly id: string
+  readonly clusterId: string
+  /**
+   * How far `timeMs` is ahead of the members' clocks, which happens after clocks were set back. It is 0 while the serving
+   * node does not know the time.
+   */
+  readonly aheadMs: number
+}
+
 /**
  * The response to one request (step) of a partition export. The request `release`, which ends the export, gets an empty
  * last page.
  */
 export type ExportResponse =
-  /**
-   * The response to `hold`, which freezes a partition's data for a backup (an export). `aheadMs` is how far the
-   * export's `timeMs` is ahead of the members' clocks, which happens after clocks were set back. It is 0 while the
-   * serving node does not know the time.
-   */
-  | ({ readonly kind: 'held'; readonly id: string; readonly clusterId: string; readonly aheadMs: number } & Omit<
-      HoldResult,
-      'kind' | 'member' | 'exportNumber'
-    >)
+  | HeldResponse
+  | { readonly kind: 'held-all'; readonly exports: readonly HeldResponse[] }
   | ({ readonly kind: 'page' } & Omit<HeldResult, 'kind'>)
   | Failed
 

@@ -163,6 +163,7 @@ export class EntryApplier {
   }
 
   #commit({ effects, idempotency, revision }: Commit, lock: BucketLock): void {
+    this.#counts.hasCoordinatedWrites ||= effects.length > 0
     for (const each of effects) this.#applyEffects(each, lock.timeMs)
     for (const { bucket, record, value, expiresAtMs } of idempotency) {
       const text = recordText(bucket, record)

@@ -44,6 +44,7 @@ export class PartitionCounters {
   /** The state of two-phase commit (`locks.ts`). */
   lock: BucketLock | undefined
   pendingCommits: readonly PendingCommit[]
+  hasCoordinatedWrites: boolean
   readonly first: Bucket
   readonly expired: ExpiredKeyCounter = new ExpiredKeyCounter(this)
   readonly expiring: ExpiringKeyCounter = new ExpiringKeyCounter(this)
@@ -74,6 +75,7 @@ export class PartitionCounters {
     this.forgottenMs = catalog?.forgottenMs ?? 0
     this.lock = catalog?.lock
     this.pendingCommits = catalog?.pendingCommits ?? []
+    this.hasCoordinatedWrites = catalog?.hasCoordinatedWrites ?? false
     if (catalog !== undefined) this.#enter(catalog)
   }
 
@@ -143,9 +145,9 @@ export class PartitionCounters {
       keyCounts: this.#keyCounts,
       sizeBytes: this.#sizeBytes
     }
-    const { forgottenMs, timeMs, trees, lock, pendingCommits } = this
+    const { forgottenMs, timeMs, trees, lock, pendingCommits, hasCoordinatedWrites } = this
     const entryCount = this.#databases.size + this.#buckets.size + trees.length + pendingCommits.length
-    if (forgottenMs + timeMs + entryCount === 0 && lock === undefined) return counted
+    if (forgottenMs + timeMs + entryCount === 0 && lock === undefined && !hasCoordinatedWrites) return counted
     return {
       ...counted,
       catalog: {
@@ -154,7 +156,8 @@ export class PartitionCounters {
         ...this.entries,
         ...(trees.length > 0 && { trees }),
         ...(lock && { lock }),
-        ...(pendingCommits.length > 0 && { pendingCommits })
+        ...(pendingCommits.length > 0 && { pendingCommits }),
+        ...(hasCoordinatedWrites && { hasCoordinatedWrites })
       }
     }
   }
@@ -415,7 +418,9 @@ export class PartitionCounters {
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes)
     this.#resetExpiryCounters()
     const catalog = { timeMs: this.timeMs, forgottenMs: this.forgottenMs, databases, buckets, trees }
-    return new PartitionCounters({ range, keyCounts, sizeBytes, catalog }).slice
+    const right = new PartitionCounters({ range, keyCounts, sizeBytes, catalog })
+    right.hasCoordinatedWrites = this.hasCoordinatedWrites
+    return right.slice
   }
 
   /**
@@ -429,6 +434,7 @@ export class PartitionCounters {
     this.#sizeBytes += right.#sizeBytes
     this.timeMs = Math.max(this.timeMs, right.timeMs)
     this.forgottenMs = Math.max(this.forgottenMs, right.forgottenMs)
+    this.hasCoordinatedWrites ||= right.hasCoordinatedWrites
     this.#enter({ ...right.entries, trees: right.trees })
   }
 

@@ -59,7 +59,7 @@ export class ParticipantSet {
     return participant
   }
 
-  covers({ buckets }: Footprint): boolean {
+  covers({ buckets }: Pick<Footprint, 'buckets'>): boolean {
     if (buckets === 'all') return this.#bucketCount === BUCKET_COUNT
     for (const bucket of buckets) if (this.#byBucket[bucket] === undefined) return false
     return true

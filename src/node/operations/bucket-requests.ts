@@ -33,7 +33,7 @@ export const checkMapKnown = ({ map }: ClusterView): KvErrorDetail | undefined =
   map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
 
 /** Whether all members can run transactions across partitions. */
-export const hasTwoPhaseCommit = ({ cluster }: StoreContext): boolean =>
+export const hasTwoPhaseCommit = ({ cluster }: ClusterContext): boolean =>
   cluster.clusterVersion >= CLUSTER_VERSION_TWO_PHASE
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })

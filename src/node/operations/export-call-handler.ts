@@ -4,15 +4,16 @@
  */
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import type { HeldQuery } from '../../../protocols/kv/index.js'
-import type { ExportResponse, ExportRequest, StoreOptions } from '../../ports/index.js'
+import type { HeldQuery, HoldResult } from '../../../protocols/kv/index.js'
+import type { ExportRequest, ExportResponse, HeldResponse, StoreOptions } from '../../ports/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { PeerRequestTable, sendQuery } from '../calls/peer-request-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestResult } from '../replicas/proposals/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
-import { failure, checkMapKnown } from './bucket-requests.js'
+import { checkMapKnown, failure, hasTwoPhaseCommit } from './bucket-requests.js'
 import type { ExportRegistry } from './exports/export-registry.js'
+import { COORDINATOR_BUCKET } from '../../core/kv/index.js'
 
 /** The most pages of backup data that this node fetches at once. Each may have about 2 MiB. */
 const FETCHING_COUNT_MAX = 16
@@ -55,26 +56,50 @@ export class ExportCallHandler {
       const invalidation = requester?.invalidation?.()
       told(invalidation === undefined ? response : failure(invalidation))
     }
-    const { cluster, time, turn } = this.#node
+    const { cluster, turn } = this.#node
     const error = checkMapKnown(cluster)
     if (error !== undefined) return respond(failure(error))
+    if (request.step === 'hold-all') return this.#holdAll({ timeoutMs, requester }, respond)
     if (request.step !== 'hold') return this.#fetch(request, timeoutMs, respond)
     this.#gateway.query(
       request.bucket,
       { kind: 'hold' },
       { timeoutMs, requester },
-      (response) => {
-        if (response.kind === 'failed') return respond(response)
-        const { kind: _, member, exportNumber, ...rest } = response.result
-        const clusterId = cluster.clusterId ?? ''
-        const aheadMs = time.isKnown ? Math.max(0, rest.timeMs - time.timeMs(turn.nowMs)) : 0
-        respond({ kind: 'held', id: `${clusterId}.${member}.${exportNumber}`, clusterId, aheadMs, ...rest })
-      },
+      (response) => respond(response.kind === 'failed' ? response : this.#describe(response.result)),
       turn.nowMs
     )
   }
 
-  #fetch(request: Exclude<ExportRequest, { readonly step: 'hold' }>, timeoutMs: number, respond: ExportCallback): void {
+  #holdAll(options: StoreOptions, respond: ExportCallback): void {
+    if (!hasTwoPhaseCommit(this.#node))
+      return respond(
+        failure({ code: 'not_ready', reason: 'some members run a release that cannot export all partitions at once' })
+      )
+    this.#gateway.command(
+      COORDINATOR_BUCKET,
+      { op: 'two_phase', bucket: COORDINATOR_BUCKET, request: { kind: 'backup' } },
+      options,
+      (done) => {
+        if (done.kind === 'failed') return respond(done)
+        const { response } = done.result
+        if (response.kind === 'exported') respond({ kind: 'held-all', exports: response.exports.map(this.#describe) })
+        // The client retries, not the gateway, because each attempt locks the other partitions.
+        else if (response.kind === 'rejected')
+          respond(failure({ code: 'overloaded', reason: response.reason, retryAfterSeconds: 1 }))
+        else respond(failure({ code: 'internal', reason: `a node responded to a backup with "${response.kind}"` }))
+      },
+      this.#node.turn.nowMs
+    )
+  }
+
+  readonly #describe = ({ exportNumber, ...rest }: HoldResult): HeldResponse => {
+    const { cluster, time, turn } = this.#node
+    const clusterId = cluster.clusterId ?? ''
+    const aheadMs = time.isKnown ? Math.max(0, rest.timeMs - time.timeMs(turn.nowMs)) : 0
+    return { ...rest, kind: 'held', id: `${clusterId}.${rest.member}.${exportNumber}`, clusterId, aheadMs }
+  }
+
+  #fetch(request: Extract<ExportRequest, { readonly id: string }>, timeoutMs: number, respond: ExportCallback): void {
     const {
       cluster: { map, clusterId, selfMember },
       peerManager,

@@ -62,9 +62,11 @@ export class QueryExecutor {
       case 'count':
         this.#count(queue, work, query, moment)
         return
-      case 'hold':
-        this.#held.hold(queue, work)
+      case 'hold': {
+        const result = this.#held.hold(queue, work.bucket)
+        work.settle(result.kind === 'failed' ? result : { kind: 'query', result, ageMsMax: 0 })
         return
+      }
       case 'claims':
       case 'held':
       case 'place':

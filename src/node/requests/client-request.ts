@@ -207,6 +207,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** Whether the request may change data. The transaction coordinator gets reads in the form of writes. */
   get isWrite(): boolean {
     const { write } = this
+    if (write?.op === 'two_phase') return write.request.kind !== 'backup'
     return write !== undefined && (write.op !== 'coordinate' || !isReadRequest(write.request))
   }
 

@@ -265,9 +265,10 @@ function createBucketResults({ counts, revision }: KvMachine, { first, last }: B
   return readings
 }
 
-/** The lock and the pending commits as text. Empty without any, as in older releases. */
-function describeTwoPhase({ lock, pendingCommits }: KvMachine['counts']): string {
+/** The state of two-phase commit as text. Empty without any, as in older releases. */
+function describeTwoPhase({ lock, pendingCommits, hasCoordinatedWrites }: KvMachine['counts']): string {
   const writer = new Writer()
+  if (hasCoordinatedWrites) writer.varint(0)
   if (lock !== undefined) writeBucketLock(writer, lock)
   for (const each of pendingCommits) writePendingCommit(writer, each)
   return writer.finish().toString('hex')

@@ -49,7 +49,7 @@ export class ParticipantMonitor {
   }
 
   /** Why a request cannot run now, or undefined if it can. Probes the partitions that it waits for. */
-  findBlocker({ buckets }: Footprint): string | undefined {
+  findBlocker({ buckets }: Pick<Footprint, 'buckets'>): string | undefined {
     let reason: string | undefined
     for (const [bucket, each] of this.#unresponsive) {
       const { first, last } = each.range

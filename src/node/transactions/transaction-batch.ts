@@ -3,11 +3,13 @@ import type { BatchId, Bucket, BucketRange, BucketSet, PeerId } from '../../base
 import { FETCH_BYTES_MAX, FETCH_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type {
   CoordinatedRequest,
-  FetchRequest,
+  Exported,
+  HoldResult,
   Prepared,
-  PrepareRequest,
+  PrepareRejected,
   RecordName,
   RecordQuery,
+  TwoPhaseRequest,
   TwoPhaseResponse
 } from '../../../protocols/kv/index.js'
 import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
@@ -50,6 +52,8 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
   readonly participants = new ParticipantSet()
   /** Once the batch is executed: the outcome of each request that should not simply be in the next batch. */
   readonly outcomes = new Map<Request, Outcome>()
+  readonly isBackup: boolean
+  readonly #exports: HoldResult[] = []
   readonly #context: BatchContext
   readonly #buckets: BucketSet
   readonly #declared: readonly RecordName[]
@@ -57,11 +61,11 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
   readonly #cache = new RecordCache()
   /** The buckets to which a request of the current phase is in flight. */
   readonly #awaited = new Set<Bucket>()
-  #phase: 'preparing' | 'executing' | 'executed' | 'failed' = 'preparing'
+  #phase: 'preparing' | 'exporting' | 'executing' | 'executed' | 'failed' = 'preparing'
   /** How many origins have yet to confirm their blocking commands. */
   #confirmingCount = 0
   #deadlineMs = Infinity
-  /** Why a participant has not granted its lock. */
+  /** Why a participant has not granted its lock, or opened its export. */
   #rejection = 'a partition that the transaction needs does not respond'
   #execution: { readonly executor: BatchExecutor; readonly requests: readonly Request[] } | undefined
   #worker: ProgramWorker | undefined
@@ -69,14 +73,23 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
   /**
    * Sends the prepares.
    * @param worker given if the only request is a long program. The batch releases it
+   * @param isBackup whether the batch locks all buckets, and exports them as they are before its requests
    */
-  constructor(context: BatchContext, id: BatchId, requests: readonly Request[], worker: ProgramWorker | undefined) {
+  constructor(
+    context: BatchContext,
+    id: BatchId,
+    requests: readonly Request[],
+    worker: ProgramWorker | undefined,
+    isBackup: boolean
+  ) {
     this.id = id
+    this.isBackup = isBackup
     this.requests = requests
     this.#context = context
     this.#worker = worker
     const sets = requests.map(({ footprint }) => footprint.buckets)
-    this.#buckets = sets.every((set) => set !== 'all') ? toBucketSet(sets.flatMap((set) => [...set])) : FULL_BUCKET_SET
+    this.#buckets =
+      !isBackup && sets.every((set) => set !== 'all') ? toBucketSet(sets.flatMap((set) => [...set])) : FULL_BUCKET_SET
     this.#declared = requests.flatMap(({ footprint }) => footprint.records).slice(0, FETCH_RECORD_COUNT_MAX)
     this.#recoveryCount = recoveryCountOf(context.node.cluster.map!)
     if (this.#buckets === FULL_BUCKET_SET) context.node.replicas.queues.transactionMeter.totals.batchesLockingAll++
@@ -90,6 +103,14 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
   /** The newest revision that the batch has used. */
   get revision(): number {
     return this.#execution?.executor.revision ?? 0
+  }
+
+  /** The response for the batch's backup. It may be sent only after the commit record is applied. */
+  get backupResponse(): Exported | PrepareRejected {
+    const exports = this.#exports.toSorted((left, right) => left.buckets.first - right.buckets.first)
+    return this.#phase === 'executed' && exports.length > 0 && exports.length === this.participants.all.length
+      ? { kind: 'exported', exports }
+      : { kind: 'rejected', reason: this.#rejection }
   }
 
   /** Sends a prepare to each partition that has buckets of the batch from `first` to `last`, according to the map. */
@@ -117,11 +138,7 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
     this.#prepare(prepared.range.last + 1, requested.last) // the partition may have fewer buckets than the map says
   }
 
-  #send(
-    bucket: Bucket,
-    request: PrepareRequest | FetchRequest,
-    callback: (response: TwoPhaseResponse | undefined) => void
-  ): void {
+  #send(bucket: Bucket, request: TwoPhaseRequest, callback: (response: TwoPhaseResponse | undefined) => void): void {
     const { node, monitor, onResponse } = this.#context
     const sentMs = node.turn.nowMs
     this.#awaited.add(bucket)
@@ -142,11 +159,26 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
       if (nowMs < this.#deadlineMs) return 'waiting'
       for (const bucket of this.#awaited) monitor.markUnresponsive(bucket)
       this.#awaited.clear()
-      if (this.#phase === 'executing') this.#phase = 'failed'
+      if (this.#phase !== 'preparing') this.#phase = 'failed'
     }
-    if (this.#phase === 'preparing') this.#beginExecution()
+    if (this.#phase === 'preparing' && this.isBackup && this.participants.covers({ buckets: 'all' }))
+      this.#openExports()
+    else if (this.#phase === 'preparing' || this.#phase === 'exporting') this.#beginExecution()
     if (this.#phase === 'executing' && this.#confirmingCount === 0) this.#execute(nowMs)
     return this.#phase === 'executed' || this.#phase === 'failed' ? this.#phase : 'waiting'
+  }
+
+  #openExports(): void {
+    this.#phase = 'exporting'
+    for (const { prepared } of this.participants.all) {
+      const { lockId, range } = prepared
+      this.#send(range.first, { kind: 'export', lockId }, (response) => {
+        this.#awaited.delete(range.first)
+        if (response?.kind === 'rejected') this.#rejection = response.reason
+        if (response?.kind === 'exported') this.#exports.push(...response.exports)
+        else this.#phase = 'failed' // the aborts release the other exports
+      })
+    }
   }
 
   #beginExecution(): void {

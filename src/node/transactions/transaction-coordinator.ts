@@ -23,7 +23,7 @@ import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import { CommitSender } from './commit-sender.js'
 import { ParticipantMonitor } from './participant-monitor.js'
 import { TransactionBatch } from './transaction-batch.js'
-import { isMasterIn, propose } from './two-phase-rpc.js'
+import { isMasterIn, propose, respond } from './two-phase-rpc.js'
 
 /** A batch takes no further request once it has this many, or this many bytes of them. */
 const BATCH_MAX = { count: 512, bytes: 256 * 1024 } as const
@@ -40,6 +40,10 @@ const ACKNOWLEDGE_AFTER_MS = 200
 /** How many scripts are remembered to access undeclared keys. */
 const UNDECLARED_SCRIPT_COUNT_MAX = 1024
 
+/** How many backups may wait. Each needs a batch of its own. */
+const BACKUP_COUNT_MAX = 16
+
+const TOO_LATE = 'earlier transactions across partitions took too long'
 const SUPERSEDED = failed('mastership_lost', 'the same transaction was sent again')
 const UNDECIDED = failed('mastership_lost', 'the mastership ended before the transaction was committed')
 
@@ -52,6 +56,8 @@ interface QueuedRequest extends BatchRequest {
   isAdmitted: boolean
   isLong: boolean
 }
+
+const idOf = ({ peer, generation, sequence }: PendingWrite): string => `${peer} ${generation} ${sequence}`
 
 const scriptsOf = (request: CoordinatedRequest): readonly Script[] =>
   request.kind === 'program' ? request.program.scripts : []
@@ -68,6 +74,8 @@ export class TransactionCoordinator {
   readonly #commits: CommitSender
   /** The requests without a response, oldest first, including those of the current batch. */
   readonly #requests = new Map<string, QueuedRequest>()
+  /** Likewise the backups. The first belongs to the current batch, if that has one. */
+  readonly #backups: PendingWrite[] = []
   readonly #undeclaredScripts = new Set<string>()
   /** A committed index of this term. Once it is applied, so are all commit records of earlier coordinators. */
   #readyIndex = Infinity
@@ -96,7 +104,7 @@ export class TransactionCoordinator {
   }
 
   get isIdle(): boolean {
-    return this.#requests.size === 0 && this.queue.machine.counts.pendingCommits.length === 0
+    return this.#requests.size + this.#backups.length === 0 && this.queue.machine.counts.pendingCommits.length === 0
   }
 
   /** The requests without a response, including those of the current batch. */
@@ -125,7 +133,7 @@ export class TransactionCoordinator {
   }
 
   add(work: PendingWrite, request: CoordinatedRequest): void {
-    const id = `${work.peer} ${work.generation} ${work.sequence}`
+    const id = idOf(work)
     const known = this.#requests.get(id)
     if (known !== undefined) {
       known.work.settle(SUPERSEDED)
@@ -136,6 +144,15 @@ export class TransactionCoordinator {
     if (footprint === undefined) return work.settle(failed('misrouted', 'no partition takes this transaction'))
     const seed = this.#node.replicas.queues.services.programHost.random.uint32()
     this.#requests.set(id, { id, work, request, footprint, seed, isAdmitted: false, isLong: false })
+    this.#hasInput ||= this.#batch === undefined
+  }
+
+  /** Takes a `BackupRequest`. It bypasses admission, so that a full disk can be backed up. */
+  addBackup(work: PendingWrite): void {
+    const knownAt = this.#backups.findIndex((each) => idOf(each) === idOf(work))
+    if (knownAt >= 0) this.#backups.splice(knownAt, 1, work)[0]!.settle(SUPERSEDED)
+    else if (this.#backups.length < BACKUP_COUNT_MAX) this.#backups.push(work)
+    else respond(work, { kind: 'rejected', reason: `${BACKUP_COUNT_MAX} backups are waiting` })
     this.#hasInput ||= this.#batch === undefined
   }
 
@@ -152,6 +169,7 @@ export class TransactionCoordinator {
     if (this.#decision === undefined) this.#batch?.abort()
     else for (const request of this.#batch!.requests) this.#respond(request, UNDECIDED)
     for (const request of this.#requests.values()) this.#respond(request, notMaster(this.queue.replica.master))
+    for (const work of this.#backups.splice(0)) work.settle(notMaster(this.queue.replica.master))
   }
 
   advance(nowMs: number): void {
@@ -171,20 +189,38 @@ export class TransactionCoordinator {
   }
 
   #beginBatch(nowMs: number): void {
+    const isBackup = this.#admitBackup(nowMs)
     const requests: QueuedRequest[] = []
     let worker: ProgramWorker | undefined
     let bytes = 0
     for (const request of this.#requests.values()) {
       if (worker !== undefined || requests.length === BATCH_MAX.count || bytes >= BATCH_MAX.bytes) break
       if (!this.#admit(request, nowMs)) continue
-      if (request.isLong && requests.length === 0) worker = this.#node.replicas.queues.longPrograms.acquireWorker()
+      if (request.isLong && requests.length === 0 && !isBackup)
+        worker = this.#node.replicas.queues.longPrograms.acquireWorker()
       if (request.isLong && worker === undefined) continue
       requests.push(request)
       bytes += coordinatedRequestBytes(request.request)
     }
-    if (requests.length === 0) return
+    if (requests.length === 0 && !isBackup) return
     const context = { node: this.#node, queue: this.queue, monitor: this.#monitor, onResponse: this.#onResponse }
-    this.#batch = new TransactionBatch(context, { term: this.#term, counter: ++this.#batchCount }, requests, worker)
+    this.#batch = new TransactionBatch(
+      context,
+      { term: this.#term, counter: ++this.#batchCount },
+      requests,
+      worker,
+      isBackup
+    )
+  }
+
+  /** Rejects the backups that cannot run now. @returns whether one is left for the next batch */
+  #admitBackup(nowMs: number): boolean {
+    for (const work of this.#backups.splice(0)) {
+      const blocker = work.deadlineMs <= nowMs ? TOO_LATE : this.#monitor.findBlocker({ buckets: 'all' })
+      if (blocker === undefined) this.#backups.push(work)
+      else work.settle(failed('misrouted', blocker))
+    }
+    return this.#backups.length > 0
   }
 
   /** Decides whether a request may be in the next batch. If not, it gets its response. */
@@ -197,9 +233,7 @@ export class TransactionCoordinator {
     queued.isAdmitted = true
     if (scriptsOf(request).some(({ sum }) => this.#undeclaredScripts.has(sum))) this.#escalate(queued)
     const isLate = work.deadlineMs <= nowMs
-    const blocker = isLate
-      ? 'earlier transactions across partitions took too long'
-      : this.#monitor.findBlocker(queued.footprint)
+    const blocker = isLate ? TOO_LATE : this.#monitor.findBlocker(queued.footprint)
     if (blocker !== undefined) this.#respond(queued, failed('misrouted', blocker))
     return blocker === undefined
   }
@@ -223,6 +257,7 @@ export class TransactionCoordinator {
     if (progress === 'failed') batch.outcomes.clear()
     // Reads need a commit record too. It proves that no newer coordinator has released their locks.
     if ([...batch.outcomes.values()].some(({ kind }) => kind === 'result')) return this.#decide(batch)
+    if (batch.backupResponse.kind === 'exported') return this.#decide(batch)
     batch.abort()
     this.#endBatch(batch)
   }
@@ -259,8 +294,9 @@ export class TransactionCoordinator {
     return index !== undefined
   }
 
-  #endBatch({ outcomes }: TransactionBatch<QueuedRequest>): void {
+  #endBatch({ outcomes, isBackup, backupResponse }: TransactionBatch<QueuedRequest>): void {
     this.#batch = this.#decision = undefined
+    if (isBackup) respond(this.#backups.shift()!, backupResponse)
     for (const [request, outcome] of outcomes) {
       if (outcome.kind === 'result') this.#respond(request, outcome)
       else if (outcome.kind === 'failed') this.#respond(request, failed(outcome.code, outcome.reason))

@@ -10,6 +10,7 @@ import {
 import type {
   CommandEntry,
   FetchRequest,
+  LockedExportRequest,
   LockedRecord,
   LockedTrees,
   LockStatus,
@@ -22,11 +23,12 @@ import type {
 import { COORDINATOR_BUCKET, IDEMPOTENCY_BYTES_MAX, limitFactorOf } from '../../core/kv/index.js'
 import type { StoreContext } from '../operations/bucket-requests.js'
 import { LOCKED } from '../replicas/proposals/lock-wait-queue.js'
-import { failed, MOVED, notMaster, type PendingWrite } from '../replicas/proposals/pending-request.js'
+import { awaitRepair, failed, MOVED, notMaster, type PendingWrite } from '../replicas/proposals/pending-request.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import { FULL_DISK_SLOT_BYTES_MAX } from '../replicas/proposals/write-admission.js'
 import { readRecords } from './read-records.js'
 import { isMasterIn, propose, respond, sendToMaster } from './two-phase-rpc.js'
+import type { ExportRegistry } from '../operations/exports/export-registry.js'
 
 /** The interval at which the coordinator is queried about a lock that persists, in ms. */
 const STATUS_EVERY_MS = 250
@@ -41,6 +43,7 @@ const STALLED_AFTER_MS = { normal: 3000, longProgram: 30_000 } as const
 const IDEMPOTENCY_SHARE = 3 / 4
 
 const RESLICING = 'a partition that the transaction needs is being split or merged'
+const NOT_LOCKED = failed('misrouted', 'this replica does not hold the lock')
 
 type Release = TwoPhaseRequest & { readonly kind: 'commit' | 'abort' }
 
@@ -58,6 +61,7 @@ const lockIdOf = (request: Release): LockId => (request.kind === 'commit' ? requ
 export class TransactionParticipant {
   readonly #node: StoreContext
   readonly #queue: RequestQueue
+  readonly #exports: ExportRegistry
   readonly #term: number
   #prepares: Array<Waiting<PrepareRequest>> = []
   #releases: Array<Waiting<Release>> = []
@@ -66,10 +70,13 @@ export class TransactionParticipant {
   #watched: { readonly lock: BucketLock; readonly sinceMs: number; queryAtMs: number; status: LockStatus } | undefined
   /** When the coordinator last reported a long program. */
   #busyMs = -Infinity
+  /** The lock under which an export was opened, until the next release. */
+  #exported: BucketLock | undefined
 
-  constructor(node: StoreContext, queue: RequestQueue) {
+  constructor(node: StoreContext, queue: RequestQueue, exports: ExportRegistry) {
     this.#node = node
     this.#queue = queue
+    this.#exports = exports
     this.#term = queue.replica.group.term
   }
 
@@ -105,8 +112,9 @@ export class TransactionParticipant {
     return (this.lockAgeMs ?? 0) >= (this.#node.turn.nowMs < this.#busyMs + normal ? longProgram : normal)
   }
 
-  add(work: PendingWrite, request: PrepareRequest | FetchRequest | Release): void {
+  add(work: PendingWrite, request: PrepareRequest | FetchRequest | LockedExportRequest | Release): void {
     if (request.kind === 'fetch') this.#serveRecords({ work, request }, request.lockId, new Map())
+    else if (request.kind === 'export') this.#openExport(work, request.lockId)
     else if (request.kind === 'prepare') this.#prepares.push({ work, request })
     else this.#releases.push({ work, request })
   }
@@ -171,6 +179,9 @@ export class TransactionParticipant {
 
   #proposeRelease(at: number): void {
     const release = this.#releases[at]!
+    if (release.request.kind === 'abort' && isSameLock(this.#exported?.id, release.request.lockId))
+      this.#exports.releaseBatch(this.#exported!.batch)
+    this.#exported = undefined
     if (this.#propose(release, { origins: [], twoPhase: release.request })) this.#releases.splice(at, 1)
   }
 
@@ -210,13 +221,27 @@ export class TransactionParticipant {
   ): void {
     const { work, request } = waiting
     const lock = this.#lock
-    if (!this.isMaster || lock === undefined || !isSameLock(lock.id, lockId))
-      return work.settle(failed('misrouted', 'this replica does not hold the lock'))
+    if (!this.isMaster || lock === undefined || !isSameLock(lock.id, lockId)) return work.settle(NOT_LOCKED)
     const records = readRecords(this.#queue, request.query, failures, () =>
       this.#serveRecords(waiting, lockId, failures)
     )
     if (records === undefined) return
     respond(work, request.kind === 'fetch' ? { kind: 'fetched', records } : this.#describe(lock, records))
+  }
+
+  #openExport(work: PendingWrite, lockId: LockId): void {
+    const { lock, first } = this.#queue.machine.counts
+    if (lock === undefined || !isSameLock(lock.id, lockId)) return work.settle(NOT_LOCKED)
+    this.#exported = lock
+    try {
+      const result = this.#exports.hold(this.#queue, first, lock.batch)
+      respond(
+        work,
+        result.kind === 'hold' ? { kind: 'exported', exports: [result] } : { kind: 'rejected', reason: result.reason }
+      )
+    } catch (error) {
+      awaitRepair(work, error, this.#queue.replica, () => this.#openExport(work, lockId))
+    }
   }
 
   #describe({ id: lockId, buckets, revisionLimit, timeMs, aheadMs }: BucketLock, records: LockedRecord[]): Prepared {

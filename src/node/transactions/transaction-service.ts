@@ -7,6 +7,7 @@ import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import { TransactionCoordinator } from './transaction-coordinator.js'
 import { TransactionParticipant } from './transaction-participant.js'
 import { respond } from './two-phase-rpc.js'
+import type { ExportRegistry } from '../operations/exports/export-registry.js'
 
 /** The interval at which timeouts and retries are checked while there is any work, in ms. */
 const CHECK_EVERY_MS = 20
@@ -17,11 +18,13 @@ const CHECK_EVERY_MS = 20
  */
 export class TransactionService {
   readonly #node: StoreContext
+  readonly #exports: ExportRegistry
   readonly #participants = new Map<RequestQueue, TransactionParticipant>()
   #coordinator: TransactionCoordinator | undefined
 
-  constructor(node: StoreContext) {
+  constructor(node: StoreContext, exports: ExportRegistry) {
     this.#node = node
+    this.#exports = exports
   }
 
   get nextDeadlineMs(): number {
@@ -63,10 +66,11 @@ export class TransactionService {
     if (!replica.isMaster || !replica.serves) work.settle(notMaster(replica.master))
     else if (!machine.counts.holds(bucket)) work.settle(failed('misrouted', MOVED))
     else if (write.op === 'coordinate') this.#coordinatorAt(queue).add(work, write.request)
-    else if (write.op === 'two_phase' && write.request.kind !== 'status')
+    else if (write.op === 'two_phase' && write.request.kind !== 'status' && write.request.kind !== 'backup')
       this.#participantAt(queue).add(work, write.request)
     else if (write.op === 'two_phase' && write.request.kind === 'status' && bucket === COORDINATOR_BUCKET)
       respond(work, { kind: 'status', status: this.#coordinatorAt(queue).statusOf(write.request) })
+    else if (bucket === COORDINATOR_BUCKET) this.#coordinatorAt(queue).addBackup(work)
     else work.settle(failed('misrouted', 'this partition is not the transaction coordinator'))
   }
 
@@ -92,7 +96,7 @@ export class TransactionService {
   }
 
   #participantAt(queue: RequestQueue): TransactionParticipant {
-    const participant = this.#checkParticipant(queue) ?? new TransactionParticipant(this.#node, queue)
+    const participant = this.#checkParticipant(queue) ?? new TransactionParticipant(this.#node, queue, this.#exports)
     this.#participants.set(queue, participant)
     return participant
   }

@@ -188,6 +188,7 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'GET /v1/exports?id=$export&cursor=AAEAAAAAAAAAAAAAAAAAAAAAAA&timeout=900'),
   http(204, 'DELETE /v1/exports?id=$export'),
   http(200, 'POST /v1/exports?bucket=512'),
+  http(200, 'POST /v1/exports/all'),
   http(200, 'GET /', ['Accept: text/html', 'Sec-Fetch-Site: none', 'Sec-Fetch-Mode: navigate']),
   http(200, 'GET /page.js', ['Accept-Encoding: gzip;q=0.5, br', 'If-None-Match: W/"old"']),
   ...['/', '/page.css', '/status', '/metrics', '/openapi.json', '/livez', '/readyz?verbose&caught-up'].map((target) =>

@@ -2,8 +2,8 @@
  * The replica's side of a backup: keeps a partition's state of one moment, and gives it out page by page
  * (`src/client/backup/DESIGN.md`).
  */
-import { DecodeError, toBucket, firstIdOf } from '../../../base/index.js'
-import type { Bucket, BucketRange } from '../../../base/index.js'
+import { DecodeError, firstIdOf, isSameBatch, toBucket } from '../../../base/index.js'
+import type { BatchId, Bucket, BucketRange } from '../../../base/index.js'
 import { crc32, decodeRecordHeader, decodeValueRecord } from '../../../core/disk-format/index.js'
 import {
   PartitionCounters,
@@ -23,15 +23,15 @@ import type { ClusterContext } from '../../peers/cluster-context.js'
 import { monitorFreeSpace } from '../../persistence/filling-disk.js'
 import type { BucketRead, BucketResult, FrozenState } from '../../persistence/range-reader.js'
 import { failed } from '../../replicas/proposals/pending-request.js'
-import type { PendingRead, RequestResult } from '../../replicas/proposals/pending-request.js'
+import type { RequestResult } from '../../replicas/proposals/pending-request.js'
 import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
 import { ExportTreeReader, DamagedTreeError } from './export-tree-reader.js'
 import type { RepairedRecords } from './export-tree-reader.js'
 import { spanOf } from '../scans/key-spans.js'
 
 /**
- * The maximum number of open exports. Each keeps in memory the writes that were unflushed when it was opened, a few MiB
- * at most. A backup needs three at a time.
+ * The maximum number of open export groups. Each keeps in memory the writes that were unflushed when it was opened, a
+ * few MiB at most. A backup needs up to three at a time.
  */
 const HELD_COUNT_MAX = 16
 /**
@@ -56,7 +56,15 @@ const CURSOR_HEAD_BYTES = 18
 const NOTHING = new Uint8Array(0)
 const FOREIGN_CURSOR = 'the cursor is not one of this export'
 
+/** Exports that are renewed and released together: a single one, or all that one batch has opened on this node. */
+interface ExportGroup {
+  readonly batch: BatchId | undefined
+  readonly exports: HoldResult[]
+  releaseAtMs: number
+}
+
 interface OpenExport {
+  readonly group: ExportGroup
   readonly state: FrozenState
   readonly trees: ExportTreeReader
   readonly buckets: BucketRange
@@ -77,7 +85,6 @@ interface OpenExport {
    * proves damage only for such a cursor, because a client can send any bytes as a cursor.
    */
   readonly ownCursors: Map<Bucket, Uint8Array>
-  releaseAtMs: number
 }
 
 /** Where a page of an export begins: at the record key `from`, after `passedCount` records of the bucket. */
@@ -110,6 +117,7 @@ function buildPage(keys: readonly SavedKey[], next: ExportPosition | undefined):
 export class ExportRegistry {
   readonly #node: ClusterContext
   readonly #held = new Map<number, OpenExport>()
+  readonly #groups = new Set<ExportGroup>()
   #lastNumber: number
 
   constructor(node: ClusterContext) {
@@ -118,11 +126,15 @@ export class ExportRegistry {
   }
 
   /**
-   * Starts an export: pins a snapshot of the replica's state, from the bucket named in the read request `work` onwards,
-   * and responds to that request.
+   * Starts an export: pins a snapshot of the replica's state, from the bucket `first` onwards.
+   * @param batch given if that batch has locked the partition. A repeated call then returns the same export
    * @throws {DiskError}
    */
-  hold(queue: RequestQueue, work: PendingRead): void {
+  hold(
+    queue: RequestQueue,
+    first: Bucket,
+    batch?: BatchId
+  ): HoldResult | (RequestResult & { readonly kind: 'failed' }) {
     const {
       cluster: { selfMember },
       ranges,
@@ -130,16 +142,19 @@ export class ExportRegistry {
       commit,
       turn
     } = this.#node
-    if (selfMember === undefined) return work.settle(failed('misrouted', 'this node is not a member'))
-    if (this.#held.size >= HELD_COUNT_MAX)
-      return work.settle(failed('overloaded', `${HELD_COUNT_MAX} exports are held for backups already`))
+    if (selfMember === undefined) return failed('misrouted', 'this node is not a member')
+    const group = (batch && this.#groupOf(batch)) ?? { batch, exports: [], releaseAtMs: 0 }
+    const known = group.exports.find(({ buckets }) => buckets.first === first)
+    if (known !== undefined) return known
+    if (!this.#groups.has(group) && this.#groups.size >= HELD_COUNT_MAX)
+      return failed('overloaded', `${HELD_COUNT_MAX} exports are held for backups already`)
     const {
       machine,
       machine: { sliceVersion },
       replica
     } = queue
     const counts = new PartitionCounters(machine.slice)
-    const buckets = { first: work.bucket, last: counts.last }
+    const buckets = { first, last: counts.last }
     const exportNumber = ++this.#lastNumber
     const onDamage = (reason: string): void => {
       if (replicas.queueAt(buckets.first) === queue && replica.serves && machine.sliceVersion === sliceVersion)
@@ -147,26 +162,40 @@ export class ExportRegistry {
     }
     const state = ranges.freeze(buckets)
     this.#held.set(exportNumber, {
+      group,
       state,
       trees: new ExportTreeReader(state),
       buckets,
       counts,
       isDiskFilling: monitorFreeSpace(commit),
       onDamage,
-      ownCursors: new Map(),
-      releaseAtMs: turn.nowMs + UNREAD_MS_MAX
+      ownCursors: new Map()
     })
-    const point = {
+    const result: HoldResult = {
+      kind: 'hold',
+      member: selfMember,
+      exportNumber,
+      buckets,
       partition: machine.partition,
       index: replica.group.appliedIndex,
       revision: machine.revision,
-      timeMs: queue.timeMs
+      timeMs: queue.timeMs,
+      ...contentsOf(counts, buckets),
+      ...(counts.hasCoordinatedWrites && { hasCoordinatedWrites: true })
     }
-    work.settle({
-      kind: 'query',
-      result: { kind: 'hold', member: selfMember, exportNumber, buckets, ...point, ...contentsOf(counts, buckets) },
-      ageMsMax: 0
-    })
+    group.exports.push(result)
+    group.releaseAtMs = turn.nowMs + UNREAD_MS_MAX
+    this.#groups.add(group)
+    return result
+  }
+
+  #groupOf(batch: BatchId): ExportGroup | undefined {
+    return [...this.#groups].find((group) => isSameBatch(group.batch, batch))
+  }
+
+  /** Releases the exports of a batch that was aborted. No client knows them, and its retries would fill the limit. */
+  releaseBatch(batch: BatchId): void {
+    this.#release(this.#groupOf(batch))
   }
 
   /**
@@ -179,7 +208,7 @@ export class ExportRegistry {
     const { ranges, repairs, turn } = this.#node
     const held = this.#held.get(exportNumber)
     const end = (result: RequestResult): void => {
-      this.#release(exportNumber)
+      this.#release(held?.group)
       settle(result)
     }
     if (isRelease) return end(buildPage([], undefined))
@@ -192,7 +221,7 @@ export class ExportRegistry {
     }
     const place = decodeCursor(cursor, buckets)
     if (place === undefined) return settle(gone(FOREIGN_CURSOR))
-    held.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
+    held.group.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
     const reads = readsFrom(held.counts, { ...query, buckets }, place)
     if (reads.length === 0) return settle(buildPage([], undefined))
     ranges.read(
@@ -232,20 +261,20 @@ export class ExportRegistry {
     )
   }
 
-  #release(exportNumber: number): void {
-    this.#held.get(exportNumber)?.state.readView.close()
-    this.#held.delete(exportNumber)
+  #release(group: ExportGroup | undefined): void {
+    if (group === undefined || !this.#groups.delete(group)) return
+    for (const { exportNumber } of group.exports) {
+      this.#held.get(exportNumber)!.state.readView.close()
+      this.#held.delete(exportNumber)
+    }
   }
 
   get nextDeadlineMs(): number {
-    return this.#held.size === 0
-      ? Infinity
-      : Math.min(...[...this.#held.values()].map(({ releaseAtMs }) => releaseAtMs))
+    return this.#groups.size === 0 ? Infinity : Math.min(...[...this.#groups].map(({ releaseAtMs }) => releaseAtMs))
   }
 
   tick(nowMs: number): void {
-    if (this.#held.size > 0)
-      for (const [exportNumber, { releaseAtMs }] of this.#held) if (nowMs >= releaseAtMs) this.#release(exportNumber)
+    if (this.#groups.size > 0) for (const group of this.#groups) if (nowMs >= group.releaseAtMs) this.#release(group)
   }
 }
 

@@ -98,7 +98,11 @@ export interface PendingRead {
 /** The `key` of a request that is not about one key. */
 export const NO_KEY = new Uint8Array(0)
 
-export function failed(code: KvFailureCode, reason: string, master?: MemberId): RequestResult {
+export function failed(
+  code: KvFailureCode,
+  reason: string,
+  master?: MemberId
+): RequestResult & { readonly kind: 'failed' } {
   return { kind: 'failed', code, master, reason }
 }
 

@@ -1,6 +1,6 @@
 /** `/v1/exports`: how `gokeydb backup` reads a partition at one point of its log (`docs/how-to/backup.md`). */
 import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
-import type { ExportResponse, ExportRequest } from '../../../ports/index.js'
+import type { ExportRequest, ExportResponse, HeldResponse } from '../../../ports/index.js'
 import { errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { CommonHeaders } from '../response/reply.js'
@@ -16,6 +16,23 @@ const id = s.requiredString(
 const bucketField = (description: string, fallback: number) =>
   s.optional(s.described(s.integerBetween(0, BUCKET_COUNT - 1), description, fallback), fallback)
 const gone = errorResponse('The export is no longer there. Take a new one, and begin at its first page.')
+const held = s.object({
+  id: s.string(),
+  clusterId: s.string(),
+  member: s.integer('The id of the member that holds it.'),
+  partition: s.integer('The id of the partition.'),
+  buckets: s.object({ first: s.integer(), last: s.integer() }),
+  index: s.integer('The last log entry that the export contains.'),
+  revision: s.integer(),
+  timeMs: s.integer('The time of the partition, as Unix time in ms.'),
+  aheadMs: s.integer('By how much that is ahead of the clocks, after they were set back.'),
+  keys: s.integer('Keys that have ended are counted until they are removed.'),
+  databases: s.array(s.integer(), 'The databases that have keys in these buckets.'),
+  untaggedTransactions: s.boolean('Whether this is the only partition, and clients depend on that.'),
+  coordinatedWrites: s.boolean(
+    'Whether it may have parts of transactions across partitions. A backup then needs `POST /v1/exports/all`.'
+  )
+})
 
 export const exportRoutes = [
   route({
@@ -63,27 +80,25 @@ export const exportRoutes = [
       timeout,
       bucket: bucketField('The export has this bucket (default 0), and the later ones of its partition.', 0)
     },
-    responses: {
-      200: jsonResponse(
-        'The export is held.',
-        s.object({
-          id: s.string(),
-          clusterId: s.string(),
-          partition: s.integer('The id of the partition.'),
-          buckets: s.object({ first: s.integer(), last: s.integer() }),
-          index: s.integer('The last log entry that the export contains.'),
-          revision: s.integer(),
-          timeMs: s.integer('The time of the partition, as Unix time in ms.'),
-          aheadMs: s.integer('By how much that is ahead of the clocks, after they were set back.'),
-          keys: s.integer('Keys that have ended are counted until they are removed.'),
-          databases: s.array(s.integer(), 'The databases that have keys in these buckets.'),
-          untaggedTransactions: s.boolean('Whether this is the only partition, and clients depend on that.')
-        })
-      )
-    },
+    responses: { 200: jsonResponse('The export is held.', held) },
     handle(exchange, { bucket, timeout: timeoutMs }) {
       if (bucket === 0) exchange.act = 'take an export for a backup or a restore'
       requestExport(exchange, { step: 'hold', bucket: toBucket(bucket) }, timeoutMs)
+    }
+  }),
+  route({
+    id: 'holdAllExports',
+    endpoint: 'POST /v1/exports/all',
+    need: 'admin',
+    summary: 'Keep all partitions at one point in time, for a backup',
+    description: 'It locks database 0 for a moment. The exports on one member are renewed and released together.',
+    fields: { timeout },
+    responses: {
+      200: jsonResponse('The exports are held.', s.object({ exports: s.array(held, 'In the order of their buckets.') }))
+    },
+    handle(exchange, { timeout: timeoutMs }) {
+      exchange.act = 'take an export of all partitions for a backup'
+      requestExport(exchange, { step: 'hold-all' }, timeoutMs)
     }
   }),
   route({
@@ -113,24 +128,18 @@ function requestExport(exchange: Exchange, request: ExportRequest, timeoutMs: nu
           const cursor = response.cursor === undefined ? 'end' : Buffer.from(response.cursor).toString('base64url')
           return exchange.succeed(response.keys, pageHeaders, ['X-Checksum', response.checksum, 'X-Cursor', cursor])
         }
-        const { id, clusterId, partition, buckets, index, revision, timeMs, aheadMs, keyCount, databases } = response
-        const isWhole = buckets.first === 0 && buckets.last === BUCKET_COUNT - 1
-        exchange.succeedJson(
-          JSON.stringify({
-            id,
-            clusterId,
-            partition,
-            buckets,
-            index,
-            revision,
-            timeMs,
-            aheadMs,
-            keys: keyCount,
-            databases,
-            untaggedTransactions: isWhole && exchange.api.status()?.partitioning.untaggedTransactions === true
-          })
-        )
+        const body =
+          response.kind === 'held'
+            ? toJson(exchange, response)
+            : { exports: response.exports.map((each) => toJson(exchange, each)) }
+        exchange.succeedJson(JSON.stringify(body))
       })
     )
   })
+}
+
+function toJson({ api }: Exchange, { kind: _, keyCount, hasCoordinatedWrites = false, ...rest }: HeldResponse): object {
+  const isWhole = rest.buckets.first === 0 && rest.buckets.last === BUCKET_COUNT - 1
+  const untaggedTransactions = isWhole && api.status()?.partitioning.untaggedTransactions === true
+  return { ...rest, keys: keyCount, untaggedTransactions, coordinatedWrites: hasCoordinatedWrites && !isWhole }
 }
