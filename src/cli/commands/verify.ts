@@ -1,4 +1,4 @@
-import { timeText, verify } from '../../client/backup/index.js'
+import { resumedWarning, timeText, verify } from '../../client/backup/index.js'
 import type { Backup } from '../../client/backup/index.js'
 import { BackupCommandRunner, readPaths, rejectTerminal } from '../data/backup-command-runner.js'
 import { lostFacts, lostLines } from '../data/lost-keys.js'
@@ -18,12 +18,13 @@ export const verifyCommand = defineCommand({
       rejectTerminal(paths, context.stdio.stdin)
       await verify(run.files, paths, run.progress, (backup) => {
         run.say(json ? jsonLine(factsOf(backup)).trimEnd() : describe(backup))
+        if (!json && backup.isResumed) run.say(resumedWarning(backup.name))
         if (!json) for (const line of lostLines(backup.lost, backup.header.base !== undefined)) run.say(line)
       })
     })
 })
 
-const factsOf = ({ name, header, sections, sizeBytes, keyCount, recordCount, lost }: Backup): object => ({
+const factsOf = ({ name, header, sections, sizeBytes, keyCount, recordCount, lost, isResumed }: Backup): object => ({
   file: name,
   base: header.base?.file ?? null,
   keyCount,
@@ -32,6 +33,7 @@ const factsOf = ({ name, header, sections, sizeBytes, keyCount, recordCount, los
   sizeBytes,
   clusterId: header.clusterId,
   timeMs: header.timeMs,
+  ...(isResumed && { resumed: true }),
   ...lostFacts(lost)
 })
 

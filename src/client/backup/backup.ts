@@ -5,10 +5,10 @@ import { BUCKET_COUNT, messageOf } from '../../base/index.js'
 import { GoKeyDbError } from '../database/index.js'
 import { beginsKey, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey, SavedKeyCursor } from '../../../protocols/kv/index.js'
-import { checkFile, openChain, readChainPages } from './chain.js'
+import { checkFile, openChain, readChainPages, resumedWarning } from './chain.js'
 import type { Chain } from './chain.js'
-import { isMark, RESTORE_MARK, survey, readRestoreMark } from './cluster.js'
-import type { Cluster } from './cluster.js'
+import { hasBeenOnePartition, isMark, readRestoreMark, RESTORE_MARK, survey } from './cluster.js'
+import type { Cluster, HeldExport, Survey } from './cluster.js'
 import { BackupError } from './errors.js'
 import { isAt, publish, syncName, resolveTarget, withSpaceAdvice } from './backup-file-manager.js'
 import type { BackupFileManager } from './backup-file-manager.js'
@@ -52,9 +52,15 @@ interface Job {
   readonly observer: ProgressObserver
   readonly chain: Chain
   readonly header: Header
-  /** The approximate number of keys in the cluster. */
-  readonly keyCount: number
+  readonly surveyed: Survey
   readonly skipLost: boolean
+}
+
+/** Ends a backup without locks whose sections may have half a transaction. */
+class InconsistentBackupError extends BackupError {
+  constructor(reason: string) {
+    super(`${reason}, so the backup has to begin again`)
+  }
 }
 
 /** A backup's progress: the sections written so far, and the first bucket still to write. */
@@ -90,7 +96,8 @@ export async function backUp(
   observer: ProgressObserver
 ): Promise<BackupResult> {
   const chain = await openChain(files, bases, observer)
-  const { clusterId, timeMs, keyCount, unfinishedRestore } = await survey(cluster)
+  const surveyed = await survey(cluster)
+  const { clusterId, timeMs, unfinishedRestore } = surveyed
   if (unfinishedRestore !== undefined) throw incompleteRestoreError()
   const base = chain.at(-1)
   if (base !== undefined && base.header.clusterId !== clusterId) {
@@ -104,7 +111,7 @@ export async function backUp(
     timeMs,
     ...(base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } })
   }
-  const job = { cluster, observer, chain, header, keyCount, skipLost }
+  const job = { cluster, observer, chain, header, surveyed, skipLost }
   if (typeof to === 'string') return await toFile(job, files, to, resume)
   try {
     return await write(job, new BackupWriter(await files.temporary(), to), NOTHING)
@@ -128,9 +135,15 @@ async function toFile(job: Job, files: BackupFileManager, path: string, resume: 
     const writer = new BackupWriter(file)
     if (old !== undefined && kept !== undefined) await writer.copy(old, kept.mark)
     await old?.close() // frees the old file's disk space
-    result = await write(job, writer, kept ?? NOTHING)
-    await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
+    result = await write(job, writer, kept ?? NOTHING).catch(async (error: unknown) => {
+      if (!(error instanceof InconsistentBackupError)) throw error
+      job.observer.note(error.message)
+      await file.truncate()
+      return await write({ ...job, surveyed: await survey(job.cluster) }, new BackupWriter(file), NOTHING)
+    })
+    const { isResumed } = await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
     await publish(file, target)
+    if (isResumed) job.observer.note(resumedWarning(path))
   } catch (cause) {
     throw new BackupError(
       `${messageOf(cause)}\nThe backup is not complete. To keep the partitions that are in ${target.partialPath}, repeat the command with --resume.`,
@@ -189,12 +202,27 @@ async function findKept(
   return { sections, first: last.last + 1, mark: lastSectionEnd, lost }
 }
 
+/** Checks that no transaction spans this export and another one. @throws {InconsistentBackupError} */
+async function checkIndependent(
+  cluster: Cluster,
+  { first, last, coordinatedWrites }: HeldExport,
+  surveyed: Survey
+): Promise<void> {
+  if (coordinatedWrites === true)
+    throw new InconsistentBackupError('the cluster has begun to use transactions across partitions')
+  // A single partition runs transactions on any keys by itself, which leaves no mark.
+  if (first > 0 && last === BUCKET_COUNT - 1 && (await hasBeenOnePartition(cluster, surveyed)))
+    throw new InconsistentBackupError('the cluster was scaled to or from one partition')
+}
+
 async function write(
-  { cluster, observer, chain, header, keyCount, skipLost }: Job,
+  { cluster, observer, chain, header, surveyed, skipLost }: Job,
   writer: BackupWriter,
   before: Written
 ): Promise<BackupResult> {
   const sections = [...before.sections]
+  const isResumed = sections.length > 0
+  const isPointInTime = surveyed.hasCoordinatedWrites && !isResumed
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
   const { lost = new LostKeyList() } = before
   let committedLostCount = lost.count
@@ -236,12 +264,13 @@ async function write(
         outcome: 'unchanged'
       })
   }
-  if (sections.length === 0) await writer.header(header)
+  if (!isResumed) await writer.header(header)
   await walk(
     cluster,
     {
       clusterId: header.clusterId,
       first: before.first,
+      isPointInTime,
       saved: () => readChainPages(chain),
       held: async () => {
         // Abort the backup if a restore has begun since the backup started, because the restore may have changed this
@@ -249,11 +278,13 @@ async function write(
         // partly restored data.
         if ((await readRestoreMark(cluster)) !== undefined) throw incompleteRestoreError()
       },
-      visit: async ({ partition, first, last, index, revision, timeMs, untaggedTransactions }, { live, saved }) => {
+      visit: async (exported, { live, saved }) => {
+        const { partition, first, last, index, revision, timeMs, untaggedTransactions } = exported
+        if (!isPointInTime && !isResumed) await checkIndependent(cluster, exported, surveyed)
         const [tally, doneCount] = [new KeyDigest(), sum('keys')]
         const count = (page: Buffer): void => {
           tally.add(page, countKeys(page))
-          observer.progress('saving', doneCount + tally.count, keyCount, 'keys')
+          observer.progress('saving', doneCount + tally.count, surveyed.keyCount, 'keys')
         }
         await writer.begin({
           partition,
@@ -262,7 +293,8 @@ async function write(
           index,
           revision,
           timeMs,
-          ...(untaggedTransactions === true && { untaggedTransactions })
+          ...(untaggedTransactions === true && { untaggedTransactions }),
+          ...(isResumed && { resumed: true })
         })
         let records = 0
         const found = withLostNoted(live)
@@ -286,6 +318,9 @@ async function write(
         sections.push(close)
       },
       leave: async (outcome) => {
+        // A point-in-time backup commits only at its end, because a lost export rolls back all of its sections.
+        if (isPointInTime && outcome === 'read') return
+        if (isPointInTime) sections.length = 0
         if (outcome === 'read') committedLostCount = lost.count
         else lost.truncate(committedLostCount)
         await (outcome === 'read' ? writer.commit() : writer.rollBack())

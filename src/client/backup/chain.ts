@@ -26,9 +26,14 @@ export interface Backup extends OpenFile {
   readonly keyCount: number
   readonly recordCount: number
   readonly lost: LostKeyList
+  /** Whether it was completed by `--resume`, and so is not of one point in time. */
+  readonly isResumed: boolean
 }
 
 export type Chain = readonly Backup[]
+
+export const resumedWarning = (name: string): string =>
+  `warning: ${name} was resumed, so it is not of one point in time, and may have half of a transaction across partitions`
 
 /** Reads and verifies a file to its end. @throws {BackupError} */
 export async function checkFile(input: OpenFile, observer: ProgressObserver): Promise<Backup> {
@@ -50,7 +55,8 @@ export async function checkFile(input: OpenFile, observer: ProgressObserver): Pr
     checksum: checksum.toString('hex'),
     keyCount: sum('keys'),
     recordCount: sum('records'),
-    lost: reader.lost
+    lost: reader.lost,
+    isResumed: sections.some(({ resumed }) => resumed === true)
   }
 }
 

@@ -32,6 +32,9 @@ const RELEASE_TIMEOUT_MS = 3000
  */
 const AHEAD_MS_MIN = 5000
 
+/** The partition that begins at this bucket keeps its id until the cluster merges into a single partition. */
+const MIDDLE_BUCKET = BUCKET_COUNT / 2
+
 export type Cluster = Pick<NodePool, 'request'>
 
 /**
@@ -42,6 +45,10 @@ export interface HeldExport extends SectionBegin {
   readonly id: string
   readonly clusterId: string
   readonly keys: number
+  /** The member that holds it. Older releases omit this and the next field. */
+  readonly member?: number
+  /** Whether it may have parts of transactions across partitions, whose other parts lie in other exports. */
+  readonly coordinatedWrites?: boolean
   /**
    * How far the partition's clock (the time in its Raft log) is ahead of `timeMs`. 0 unless the members' wall clocks
    * were set back.
@@ -80,12 +87,29 @@ export async function openExport(
 ): Promise<HeldExport> {
   const { body } = await cluster
     .request({ method: 'POST', path: `/v1/exports?bucket=${first}`, effect: 'read', lane }, { signal })
-    .catch((cause: unknown) => {
-      if (!(cause instanceof GoKeyDbError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout'))
-        throw cause
-      throw new BackupError(`${cause.message}; "gokeydb check" tells what is wrong with the cluster`, { cause })
-    })
-  const response = parseObject(body)
+    .catch(throwWithAdvice)
+  return parseExport(parseObject(body), first, clusterId, lane)
+}
+
+/** Opens exports of all partitions at one point in time. Those on one member are renewed and released together. */
+export async function openAllExports(cluster: Cluster, clusterId: string, signal: AbortSignal): Promise<HeldExport[]> {
+  const { body } = await cluster
+    .request({ method: 'POST', path: '/v1/exports/all', effect: 'read' }, { signal })
+    .catch(throwWithAdvice)
+  const listed = parseObject(body)?.['exports']
+  const exports: HeldExport[] = []
+  for (let first = 0; first < BUCKET_COUNT; first = exports.at(-1)!.last + 1)
+    exports.push(parseExport(Array.isArray(listed) && listed[exports.length], first, clusterId, exports.length))
+  return exports
+}
+
+function throwWithAdvice(cause: unknown): never {
+  if (!(cause instanceof GoKeyDbError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout')) throw cause
+  throw new BackupError(`${cause.message}; "gokeydb check" tells what is wrong with the cluster`, { cause })
+}
+
+function parseExport(json: unknown, first: number, clusterId: string | undefined, lane: number): HeldExport {
+  const response = matchShape<Record<string, unknown>>(json, [])
   const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
   const exported = matchShape<HeldExport>({ ...response, ...matchShape<object>(response?.['buckets'], []) }, numbers, [
     'id',
@@ -163,19 +187,43 @@ export interface Survey {
   readonly keyCount: number
   /** The value of the marker key `RESTORE_MARK`, which exists only if a restore is running or was interrupted. */
   readonly unfinishedRestore: string | undefined
+  /** Whether `HeldExport.coordinatedWrites` is true of any partition. */
+  readonly hasCoordinatedWrites: boolean
+  /** The id of the partition that begins at `MIDDLE_BUCKET`, if there are several. */
+  readonly middlePartition: number | undefined
 }
 
 export async function survey(cluster: Cluster): Promise<Survey> {
   let [clusterId, timeMs, keyCount]: [string | undefined, number, number] = [undefined, Infinity, 0]
+  let hasCoordinatedWrites = false
+  let firstPartition: number | undefined
+  let middlePartition: number | undefined
   for (let first = 0; first < BUCKET_COUNT;) {
     const exported: HeldExport = await openExport(cluster, first, clusterId)
     await release(cluster, exported)
     clusterId = exported.clusterId
     timeMs = Math.min(timeMs, exported.timeMs)
     keyCount += exported.keys
+    hasCoordinatedWrites ||= exported.coordinatedWrites === true
+    if (first === 0) firstPartition = exported.partition
+    if (first === MIDDLE_BUCKET && exported.partition !== firstPartition) middlePartition = exported.partition
     first = exported.last + 1
   }
-  return { clusterId: clusterId!, timeMs, keyCount, unfinishedRestore: await readRestoreMark(cluster) }
+  return {
+    clusterId: clusterId!,
+    timeMs,
+    keyCount,
+    hasCoordinatedWrites,
+    middlePartition,
+    unfinishedRestore: await readRestoreMark(cluster)
+  }
+}
+
+/** Whether the cluster has had a single partition at any time since the survey. */
+export async function hasBeenOnePartition(cluster: Cluster, { clusterId, middlePartition }: Survey): Promise<boolean> {
+  const exported = await openExport(cluster, MIDDLE_BUCKET, clusterId)
+  await release(cluster, exported)
+  return exported.partition !== middlePartition
 }
 
 /** Reads the value of the marker key `RESTORE_MARK`. Undefined unless a restore is running or was interrupted. */
@@ -191,8 +239,8 @@ export async function readRestoreMark(cluster: Cluster): Promise<string | undefi
 }
 
 /**
- * Tells the cluster that clients use transactions on keys without a common hash tag. Those need a single partition, so
- * the cluster then does not split by itself.
+ * Tells the cluster that clients use transactions on keys without a common hash tag. Those are fastest in one partition,
+ * so the cluster then does not split by itself.
  * @returns false if the cluster already has several partitions, or runs an older release
  */
 export async function recordUntagged(cluster: Cluster): Promise<boolean> {

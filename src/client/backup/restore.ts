@@ -4,7 +4,7 @@ import { beginsKey, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { BlockWriter } from './block-writer.js'
 import type { BlockTotals, BlockWriterOptions } from './block-writer.js'
-import { openChain, readChainPages } from './chain.js'
+import { openChain, readChainPages, resumedWarning } from './chain.js'
 import type { Chain } from './chain.js'
 import { isMark, recordUntagged, RESTORE_MARK, survey } from './cluster.js'
 import type { Cluster, Survey } from './cluster.js'
@@ -21,7 +21,7 @@ import { walk } from './walk.js'
 const REJECTED_COUNT_MAX = 10_000
 
 const UNTAGGED_NOTE =
-  'warning: the clients of this backup used transactions on keys without a common hash tag, which fail in this cluster, because they need a single partition; "gokeydb scale 1" makes them work'
+  'warning: the clients of this backup used transactions on keys without a common hash tag, which are slower across the partitions of this cluster, and fail there if a member runs an older release; "gokeydb scale 1" avoids both'
 
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
@@ -53,6 +53,7 @@ export async function restore(
   observer: ProgressObserver
 ): Promise<RestoreResult> {
   const chain = await openChain(files, paths, observer)
+  if (chain.at(-1)!.isResumed) observer.note(resumedWarning(chain.at(-1)!.name))
   const found = await survey(cluster)
   if (found.keyCount > 0 && !replace) {
     const what =
@@ -63,7 +64,7 @@ export async function restore(
       `${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted`
     )
   }
-  // If the backed-up cluster used transactions without a common hash tag, which need a single partition, tell this
+  // If the backed-up cluster used transactions without a common hash tag, which are fastest in one partition, tell this
   // cluster first. Otherwise it could split by itself during a long restore.
   if (chain.at(-1)!.sections[0]?.untaggedTransactions === true && !(await recordUntagged(cluster)))
     observer.note(UNTAGGED_NOTE)

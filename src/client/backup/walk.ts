@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BUCKET_COUNT } from '../../base/index.js'
 import { GoKeyDbError, isTemporary, backoffMs } from '../database/index.js'
-import { openExport, readPage, release } from './cluster.js'
+import { openAllExports, openExport, readPage, release } from './cluster.js'
 import type { Cluster, HeldExport, KeySelection, ExportRange } from './cluster.js'
 import { BackupError } from './errors.js'
 import { sectionName } from './format.js'
@@ -45,6 +45,8 @@ export interface Walk {
   readonly first?: number
   readonly last?: number
   readonly selection?: KeySelection
+  /** Reads all buckets as of one point in time. If an export is lost, all of them are visited again. */
+  readonly isPointInTime?: boolean
   /** Opens a stream of the backup's keys. Called again if reading a partition has to restart. */
   saved?(): Pages
   /**
@@ -110,14 +112,28 @@ class ExportPrefetcher {
   }
 
   async *from(first: number, last: number): AsyncGenerator<{ readonly exported: HeldExport; readonly live: Pages }> {
+    const all = this.#plan.isPointInTime === true ? await this.#openAll() : []
     for (let lane = 0; first <= last; lane++) {
-      const exported = await openExport(this.#cluster, first, this.#plan.clusterId, this.#closed.signal, lane)
-      this.#held.add(exported)
-      await this.#plan.held?.()
+      const exported = all[lane] ?? (await this.#open(first, lane))
       const ranges = this.#readRanges(exported, Math.min(last, exported.last))
       yield { exported, live: flatten(readAhead(ranges, AHEAD.ranges)) }
       first = exported.last + 1
     }
+  }
+
+  async #open(first: number, lane: number): Promise<HeldExport> {
+    const exported = await openExport(this.#cluster, first, this.#plan.clusterId, this.#closed.signal, lane)
+    this.#held.add(exported)
+    await this.#plan.held?.()
+    return exported
+  }
+
+  async #openAll(): Promise<HeldExport[]> {
+    const all = await openAllExports(this.#cluster, this.#plan.clusterId, this.#closed.signal)
+    // A member renews and releases its exports together, so its last one stands for all of them.
+    for (const exported of new Map(all.map((each) => [each.member, each])).values()) this.#held.add(exported)
+    await this.#plan.held?.()
+    return all
   }
 
   async release(exported: HeldExport): Promise<void> {
@@ -163,7 +179,7 @@ export async function walk(
   renewEveryMs = RENEW_EVERY_MS
 ): Promise<void> {
   let { first = 0 } = plan
-  const { last = BUCKET_COUNT - 1 } = plan
+  const { last = BUCKET_COUNT - 1, isPointInTime = false } = plan
   for (let attempt = 1; first <= last;) {
     const cursor = await new PageCursor(plan.saved?.() ?? noPages()).skipTo(first)
     const exports = new ExportPrefetcher(cluster, plan, renewEveryMs)
@@ -173,14 +189,14 @@ export async function walk(
         await exports.release(exported)
         await plan.leave?.(loss === undefined ? 'read' : 'lost')
         if (loss === undefined) {
-          ;[first, attempt] = [exported.last + 1, 1]
+          ;[first, attempt] = [exported.last + 1, isPointInTime ? attempt : 1]
           continue
         }
+        const what = isPointInTime ? 'the whole cluster' : sectionName(exported)
         if (attempt++ === ATTEMPTS_MAX)
-          throw new BackupError(`${sectionName(exported)} was begun ${ATTEMPTS_MAX} times in vain: ${loss.message}`, {
-            cause: loss
-          })
-        observer.note(`${sectionName(exported)} is read again: ${loss.message}`)
+          throw new BackupError(`${what} was begun ${ATTEMPTS_MAX} times in vain: ${loss.message}`, { cause: loss })
+        observer.note(`${what} is read again: ${loss.message}`)
+        if (isPointInTime) first = 0
         break
       }
     } finally {
