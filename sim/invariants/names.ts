@@ -236,6 +236,16 @@ export const STORE_GUARANTEES = {
   block:
     'a block is applied at most once, before any response that says so, and the scrub finds no difference after it',
   untagged: 'requests may span buckets and partitions, and no applied write is rejected for that',
+  /** This check and the next eight are in `sim/two-phase`. */
+  'strict-serializability': 'transactions on lists have one order, which respects their dependencies and real time',
+  'locked-bucket': 'a locked bucket does not change',
+  'lock-release': 'a lock is released only by a commit or an abort that names it',
+  'atomic-commit': 'a lock gets exactly the effects of its commit record, and is aborted only if it has none',
+  'effects-kept': 'the coordinator keeps effects until their participant has them',
+  'revision-limit': "a locked partition's revision stays within its limit",
+  'sequence-bucket': 'a sequence number goes to one bucket only',
+  'locked-range': 'a locked partition does not split, seal or absorb',
+  'no-lock-left': 'after healing, no lock, pending commit or record of its effects remains',
   counter: 'a counter incremented N times shows N, whatever was retried',
   balance: 'transfers between accounts keep their sum, in every read and every backup of all accounts',
   fencing: 'no write with an old fencing token is applied',

@@ -118,7 +118,7 @@ export function addDamage(seed: string, base: Scenario): Scenario {
   if (base.store === undefined) steps.push(at(0, { do: 'cold-keys', count: COLD_KEY_COUNT }))
   const { replaceAfterMs: _, ...tuning } = base.tuning
   return onDamageableSegments(seed, {
-    ...addSteps(removeActions(base, 'lose', 'wipe'), steps),
+    ...addSteps(removeActions(base, 'lose', 'wipe', 'recover'), steps),
     replicas: base.replicas === 1 ? 2 : base.replicas,
     tuning: { ...tuning, scrubIntervalMs: random.pick([3500, 5500]), scrubBytesPerSecond: 256 << 20 }
   })

@@ -33,6 +33,7 @@ import { relayingScenario } from './relays.js'
 import { addRestores, restoresScenario } from './restores.js'
 import { onSegments } from './segments.js'
 import { addStore, storeScenario } from './store.js'
+import { twoPhaseScenario } from './two-phase.js'
 import { addUntagged, untaggedScenario } from './untagged.js'
 import { addMembersWithoutReplicas, withoutReplicasScenario } from './without-replicas.js'
 import { addZones, zonedScenario } from './zones.js'
@@ -272,6 +273,14 @@ const ROWS = [
     seeds: 8,
     decorate: addRestores,
     percent: 10
+  },
+  {
+    name: 'two-phase',
+    help: 'transactions across partitions, with faults at each phase of two-phase commit; at most 2s',
+    generate: twoPhaseScenario,
+    seeds: 12,
+    nodesMin: 3,
+    excludes: { pubsub: FIXED_MEMBERS }
   },
   {
     name: 'no-replicas',

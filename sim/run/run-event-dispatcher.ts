@@ -3,6 +3,7 @@ import type { ChannelName, DiskEntry, DiskOperation, KeyRange, PartitionReport }
 import type { TraceHash } from '../kernel/trace-hash.js'
 import type { Fact, ClusterObserver, Violation } from '../observe/index.js'
 import type { StoreRun } from '../store/index.js'
+import type { TwoPhaseRun } from '../two-phase/index.js'
 import type { Watcher } from '../world/watcher.js'
 import type { BootstrapChecker } from './bootstrap-checker.js'
 import type { RecordedFault, RecordedOperation } from './recording.js'
@@ -32,14 +33,17 @@ export class RunEventDispatcher implements Watcher {
   readonly #sink: RunSink | undefined
   readonly #store: StoreRun | undefined
   readonly #bootstrap: BootstrapChecker | undefined
+  readonly #twoPhase: TwoPhaseRun | undefined
 
   constructor(
     hash: TraceHash,
     observer: ClusterObserver,
     sink: RunSink | undefined,
     store: StoreRun | undefined,
-    bootstrap?: BootstrapChecker
+    bootstrap?: BootstrapChecker,
+    twoPhase?: TwoPhaseRun
   ) {
+    this.#twoPhase = twoPhase
     this.#bootstrap = bootstrap
     this.#hash = hash
     this.#observer = observer
@@ -66,6 +70,7 @@ export class RunEventDispatcher implements Watcher {
     }
     this.#observer.onSubmitted(atUs, node, operations)
     this.#store?.submitted(atUs, operations)
+    this.#twoPhase?.protocol?.onSubmitted(atUs, node, operations)
   }
 
   onDurable(atUs: number, node: string, operations: readonly DiskOperation[]): void {
@@ -83,6 +88,7 @@ export class RunEventDispatcher implements Watcher {
     this.#mark(MARK.sent, atUs, node)
     this.#hash.bytes(payload)
     this.#observer.onSent(atUs, node, to, channel, payload, peer)
+    if (channel === 'kv') this.#twoPhase?.protocol?.onSent(node, to, payload)
     this.#sink?.sent(atUs, node, to, channel, payload)
   }
 
@@ -95,6 +101,7 @@ export class RunEventDispatcher implements Watcher {
   onTurnEnded(atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
     this.#mark(MARK.turned, atUs, node)
     this.#observer.onTurnEnded(atUs, node, reports)
+    this.#twoPhase?.protocol?.onTurnEnded(node)
   }
 
   #mark(mark: number, atUs: number, node: string): void {

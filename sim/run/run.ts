@@ -11,6 +11,7 @@ import { ClusterObserver } from '../observe/index.js'
 import type { Fact, Violation } from '../observe/index.js'
 import type { Scenario } from '../scenario/scenario.js'
 import { StoreRun, EventCounters } from '../store/index.js'
+import { hasTwoPhaseSteps, TwoPhaseRun } from '../two-phase/index.js'
 import { addressAt, namedOrigin } from '../world/identities.js'
 import { World } from '../world/world.js'
 import type { VirtualNode } from '../world/world.js'
@@ -89,6 +90,7 @@ class ScenarioRun {
   readonly #observer: ClusterObserver
   readonly #clients: ClientWorkload
   readonly #store: StoreRun | undefined
+  readonly #twoPhase: TwoPhaseRun | undefined
   readonly #commands: AdminCommandRunner
   readonly #actions: StepExecutor
   readonly #triggers: StepTriggerTable
@@ -137,7 +139,7 @@ class ScenarioRun {
         this.#fact(fact)
       },
       onViolation: (violation) => {
-        this.#onViolation(violation)
+        if (!this.#actions.quorumLoss.hasBegun) this.#onViolation(violation)
       }
     })
     this.#store =
@@ -165,7 +167,10 @@ class ScenarioRun {
           this.#onEvent({ event, node, partition: undefined })
         }
       })
-    world.watch(new RunEventDispatcher(this.#hash, this.#observer, options.sink, this.#store, bootstrap))
+    this.#twoPhase = hasTwoPhaseSteps(scenario) ? this.#createTwoPhaseRun() : undefined
+    world.watch(
+      new RunEventDispatcher(this.#hash, this.#observer, options.sink, this.#store, bootstrap, this.#twoPhase)
+    )
     this.#clients = new ClientWorkload(
       world,
       seed,
@@ -187,6 +192,7 @@ class ScenarioRun {
       clients: this.#clients,
       observer: this.#observer,
       commands: this.#commands,
+      twoPhase: this.#twoPhase,
       coordinator: () => this.#coordinator,
       violate: (invariant, text, node) => {
         this.#violate(invariant, text, node)
@@ -216,6 +222,21 @@ class ScenarioRun {
     }
   }
 
+  #createTwoPhaseRun(): TwoPhaseRun {
+    return new TwoPhaseRun({
+      world: this.#world,
+      seed: this.#options.seed,
+      scenario: this.#scenario,
+      observer: this.#observer,
+      violate: (invariant, text) => this.#violate(invariant, text),
+      onPhase: (event, node, partition) => this.#onEvent({ event, node, partition }),
+      set: (node, key, value) => {
+        const request = { key, value, through: node.name, timeoutUs: 2_000_000 }
+        this.#clients.send(node, { ...request, kind: 'set', consistency: 'linearizable' }, () => {})
+      }
+    })
+  }
+
   async go(): Promise<RunResult> {
     const scenario = this.#scenario
     const world = this.#world
@@ -232,6 +253,10 @@ class ScenarioRun {
       }
       this.#clients.stop()
       if (!this.#isOver) {
+        const obstacle = await this.#actions.quorumLoss.settle()
+        if (obstacle !== undefined) this.#violate('liveness', `the cluster is not recovered: ${obstacle}`)
+        this.#twoPhase?.stop()
+        if (scenario.expect.heals) await this.#twoPhase?.settle()
         await this.#store?.close()
         if (scenario.expect.heals) await this.#actions.deploys.settle()
         if (scenario.expect.heals) await this.#actions.access.settle()
@@ -240,7 +265,8 @@ class ScenarioRun {
         if (scenario.expect.heals) await this.#actions.withoutReplicas.settle()
         if (scenario.expect.heals) await this.#actions.damage.settle(this.#actions.lost)
       }
-      if (!this.#isOver) {
+      // These checks rest on the observer's record of committed entries, which a recovery makes invalid.
+      if (!this.#isOver && !this.#actions.quorumLoss.hasBegun) {
         linearizations = await verify({
           world,
           scenario,
@@ -257,6 +283,9 @@ class ScenarioRun {
         if (scenario.expect.heals && !isBrief(scenario))
           await this.#actions.withoutReplicas.checkForgotten(this.#actions.lost)
         this.#store?.checkDisks()
+      }
+      if (!this.#isOver) {
+        await this.#twoPhase?.verify(this.#actions.lost)
         this.#cutPower()
       }
     } catch (error) {
@@ -295,6 +324,9 @@ class ScenarioRun {
     totals.addAll(this.#store?.totals.counts ?? {})
     totals.addAll(this.#actions.withoutReplicas.totals.counts)
     totals.addAll(this.#actions.pubSub?.totals.counts ?? {})
+    totals.addAll(this.#twoPhase?.totals.counts ?? {})
+    if (this.#twoPhase !== undefined)
+      for (const action of this.#actions.counts.keys()) totals.add(`two-phase seeds by step: ${action}`)
     totals.addAll(this.#actions.deploys.totals.counts)
     totals.addAll(this.#actions.damage.totals.counts)
     totals.addAll(this.#actions.access.holders.totals.counts)
@@ -469,6 +501,7 @@ class ScenarioRun {
   #onEnded(node: VirtualNode): void {
     this.#clients.onNodeEnded(node)
     this.#store?.onNodeEnded(node)
+    this.#twoPhase?.onNodeEnded(node)
     const { fatal, processNumber } = node
     if (node.hasNoReplicas) {
       if (fatal !== undefined) this.#violate('no-crash', `${node.name} stopped by itself: ${fatal}`, node.name)

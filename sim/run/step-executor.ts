@@ -6,6 +6,7 @@ import type { ClusterObserver } from '../observe/index.js'
 import { PubSubRun } from '../pubsub/index.js'
 import type { Action, DiskFault } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
+import type { TwoPhaseRun } from '../two-phase/index.js'
 import { namedOrigin } from '../world/identities.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { InviteRevokeSimulator } from './invite-revoke-simulator.js'
@@ -19,6 +20,7 @@ import { respondText } from './history.js'
 import type { Request } from './history.js'
 import { ActiveFaultSet } from './active-fault-set.js'
 import { addressesOf, NetworkFaultInjector } from './network-fault-injector.js'
+import { QuorumLossRunner } from './quorum-loss.js'
 import { canSpare } from './safety.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
@@ -32,6 +34,7 @@ export interface ActionContext {
   readonly clients: ClientWorkload
   readonly observer: ClusterObserver
   readonly commands: AdminCommandRunner
+  readonly twoPhase: TwoPhaseRun | undefined
   /**
    * The node that last became master of the system partition, which replicates the cluster map. Undefined if there has
    * been no master yet.
@@ -77,6 +80,7 @@ export class StepExecutor {
   readonly lost: Set<string>
   readonly access: InviteRevokeSimulator
   readonly damage: DamageInjector
+  readonly quorumLoss: QuorumLossRunner
   readonly deploys: RollingDeployRunner
   readonly withoutReplicas: NoReplicaMemberRunner
   /** The pub/sub clients and their checks. Undefined until a `pubsub` step has run. */
@@ -95,6 +99,7 @@ export class StepExecutor {
     this.lost = new Set(context.scenario.expect.lost)
     this.access = new InviteRevokeSimulator(context, this.lost)
     this.damage = new DamageInjector(context)
+    this.quorumLoss = new QuorumLossRunner(context.world, context.twoPhase)
     this.deploys = new RollingDeployRunner(context, this.lost)
     this.#activeFaults = new ActiveFaultSet(context.world)
     this.#network = new NetworkFaultInjector(context.world, this.#activeFaults)
@@ -355,6 +360,19 @@ export class StepExecutor {
     if (replacedUs !== undefined) this.#replaceLater(node, replacedUs, note)
   }
 
+  #recover(selectors: readonly string[], selection: SelectionContext, note: (text: string) => void): void {
+    const { world } = this.#context
+    if (this.quorumLoss.hasBegun) return
+    for (const selector of selectors) {
+      const node = selectNode(world, selector, selection)
+      if (node === undefined || node.isGone || this.lost.size === world.nodes.size - 1) continue
+      note(`${node.name} is permanently lost, and the cluster is to be recovered`)
+      world.lose(node.name)
+      this.lost.add(node.name)
+    }
+    this.quorumLoss.begin([...this.lost])
+  }
+
   #revoke(action: Action & { readonly do: 'revoke' }, node: VirtualNode, note: (text: string) => void): void {
     if (node.isGone || node.isStolen || node.driver?.status().admitted !== true || !canSpare(this.#context, node))
       return
@@ -425,6 +443,11 @@ export class StepExecutor {
         note('clients publish and subscribe')
         this.pubSub ??= new PubSubRun(world, selection.random, (...given) => this.#context.violate(...given))
         return this.#activeFaults.add(this.pubSub.start(action.operationsPerSecond))
+      case 'list-append':
+        note('clients append to lists')
+        return this.#context.twoPhase?.start(action.operationsPerSecond)
+      case 'recover':
+        return this.#recover(action.lost, selection, note)
       case 'deploy':
         return this.deploys.begin(action, selection.random, note)
       case 'cold-keys':

@@ -6,6 +6,7 @@ import type { ClusterObserver } from '../observe/index.js'
 import { BRIEF_WORKLOADS } from '../scenario/scenario.js'
 import type { Scenario } from '../scenario/scenario.js'
 import type { StoreRun } from '../store/index.js'
+import { hasTwoPhaseSteps } from '../two-phase/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { keyIn, findExcessiveAge } from './ages.js'
 import { findGrowthViolation } from './auto-partitions.js'
@@ -88,7 +89,10 @@ const hasCheapLoad = ({ store }: Scenario): boolean =>
  * dominate its cost.
  */
 export const isBrief = (scenario: Scenario): boolean =>
-  hasDamage(scenario) || hasCheapLoad(scenario) || scenario.steps.some(({ action }) => action.do === 'pubsub')
+  hasDamage(scenario) ||
+  hasTwoPhaseSteps(scenario) ||
+  hasCheapLoad(scenario) ||
+  scenario.steps.some(({ action }) => action.do === 'pubsub')
 
 /**
  * Checks what must hold after the simulator has ended all faults: writes succeed, every key can be read, all nodes
@@ -489,7 +493,7 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
     )
   )
   // Runs with one of `BRIEF_WORKLOADS` check only one node, because their clients have just written through all nodes.
-  for (const node of world.running().slice(0, hasCheapLoad(scenario) ? 1 : undefined)) {
+  for (const node of world.running().slice(0, hasCheapLoad(scenario) || hasTwoPhaseSteps(scenario) ? 1 : undefined)) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)
       for (let attempt = 0; node.driver !== undefined && !node.hasDeparted; attempt++) {

@@ -187,6 +187,8 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     drainUs: defaulted('drain', duration, 0),
     generations: defaulted('generations', count(1, GENERATIONS_MAX), 1)
   }),
+  'list-append': form({ operationsPerSecond: required('rate', rate) }, 'rate'),
+  recover: form({ lost: required('lost', selectors) }, 'lost'),
   pubsub: form({ operationsPerSecond: required('rate', rate) }, 'rate'),
   'non-members': form({
     node,

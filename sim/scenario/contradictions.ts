@@ -72,6 +72,8 @@ export function findContradictions(
       )
     if ((action.do === 'restore' || action.do === 'copy') && action.from !== undefined && !images.has(action.from))
       report(stepAt, `no step takes an image named ${quote(action.from)}`)
+    if ((action.do === 'list-append' || action.do === 'recover') && scenario.store !== undefined)
+      report(stepAt, `the model of the store does not know ${action.do}: remove this step, or "store"`)
     if (action.do === 'damage' && scenario.segments === undefined)
       report(stepAt, 'damage needs the real log: add "segments: {}"')
     if (action.do === 'disk' && (action.fault === 'slow') !== (action.factor !== undefined)) {

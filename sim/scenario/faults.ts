@@ -180,6 +180,10 @@ export type Fault =
     }
   /** Until the faults end, clients on all nodes publish, subscribe and unsubscribe (`sim/pubsub`). */
   | { readonly do: 'pubsub'; readonly operationsPerSecond: number }
+  /** Until the faults end, clients append to lists in several partitions, and read them (`sim/two-phase`). */
+  | { readonly do: 'list-append'; readonly operationsPerSecond: number }
+  /** Removes machines permanently, even a quorum, and has an operator recover the cluster. At most once in a run. */
+  | { readonly do: 'recover'; readonly lost: readonly NodeSelector[] }
   | {
       readonly do: 'disk'
       readonly node: NodeSelector

@@ -245,4 +245,20 @@ export type TriggerEvent =
   | 'write-succeeded'
   | 'promised'
   | 'bootstrapped'
+  | PhaseEvent
   | `${CommandName}-${CommandStage}`
+
+/**
+ * The phases of two-phase commit. `-appended`: the first node has passed the entry to its disk. `-applied`: a master
+ * has applied it. `decide` is the commit record. The node of `fetch-sent` is the participant that is to receive it.
+ */
+export const PHASE_EVENTS = [
+  'prepare-appended',
+  'prepare-applied',
+  'fetch-sent',
+  'decide-appended',
+  'decide-applied',
+  'commit-appended',
+  'abort-appended'
+] as const
+export type PhaseEvent = (typeof PHASE_EVENTS)[number]

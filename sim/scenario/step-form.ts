@@ -8,6 +8,7 @@ import { count, duration, oneOf, optional, PARTITIONS_MAX, writeDuration } from 
 import type { Context, Kind, Read } from './kinds.js'
 import { quote } from './scenario-error.js'
 import type { Place } from './scenario-error.js'
+import { PHASE_EVENTS } from './scenario.js'
 import type { Step, TriggerEvent, When } from './scenario.js'
 import { nodeName } from './selector.js'
 import { describe } from './yaml-tree.js'
@@ -66,6 +67,7 @@ export const EVENTS: readonly TriggerEvent[] = [
   'write-succeeded',
   'promised',
   'bootstrapped',
+  ...PHASE_EVENTS,
   ...SLICE_COMMANDS.flatMap(
     (command) => [`${command}-appended`, `${command}-committed`, `${command}-applied`] as const
   ),

@@ -8,6 +8,7 @@ import type { LogEntry } from '../../protocols/replication/index.js'
 import { spansBuckets } from './model/buckets.js'
 
 export interface LoggedEntry extends LogEntry {
+  readonly partition: number
   /** When the entry was first passed to a disk, in virtual µs. */
   readonly loggedUs: number
 }
@@ -65,7 +66,7 @@ export class LogEntryArchive {
       for (const entry of decodeLogEntries(payload)) {
         const name = `${place.partition} ${entry.index} ${entry.term}`
         if (this.#entries.has(name)) continue
-        const logged = { ...entry, loggedUs: atUs }
+        const logged = { ...entry, partition: place.partition, loggedUs: atUs }
         this.#entries.set(name, logged)
         added.push(logged)
       }

@@ -59,7 +59,14 @@ export class SimulatedDriver extends NodeDriver {
   get hasIntactMapReplica(): boolean {
     return this.parts.replicas.get(SYSTEM_PARTITION)?.serves !== false
   }
+
+  /** The replicas of the key space. A lock rarely lasts until a write-back, so its checks have to read the memory. */
+  get dataReplicas(): Iterable<ReplicaView> {
+    return this.parts.replicas.queues.all()
+  }
 }
+
+export type ReplicaView = Pick<NonNullable<ReturnType<NodeDriver['parts']['replicas']['queue']>>, 'replica' | 'machine'>
 
 /** One node of a simulation. Its disk, address and clock remain when a process ends. */
 export class VirtualNode implements Machine {

@@ -160,6 +160,8 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
       generations: fc.integer({ min: 1, max: 10 })
     }),
     fc.record({ do: fc.constant('without-replicas'), count: fc.integer({ min: 1, max: 100 }), lifeUs: periodUs }),
+    fc.record({ do: fc.constant('list-append'), operationsPerSecond: fc.integer({ min: 1, max: 1000 }) }),
+    fc.record({ do: fc.constant('recover'), lost: nodes }),
     fc.record({ do: fc.constant('pubsub'), operationsPerSecond: fc.integer({ min: 1, max: 1000 }) }),
     fc.record({ do: fc.constant('cold-keys'), count: fc.integer({ min: 1, max: 100 }) }),
     fc.record({ do: fc.constant('non-members'), node, count: fc.integer({ min: 1, max: 100 }), forUs: periodUs }),
@@ -353,5 +355,10 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
       })
     })
     .map((scenario) => (validateForSegments(scenario) === undefined ? scenario : { ...scenario, segments: undefined }))
+    .map((scenario) =>
+      scenario.steps.some(({ action }) => action.do === 'list-append' || action.do === 'recover')
+        ? { ...scenario, store: undefined }
+        : scenario
+    )
     .map((scenario) => structuredClone(scenario)) // gives fast-check's records the prototype that they lack
 })
