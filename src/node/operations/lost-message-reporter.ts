@@ -1,10 +1,13 @@
 import { assert } from '../../base/index.js'
 import type { Bucket, PartitionId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
+import { COORDINATOR_BUCKET } from '../../core/kv/index.js'
+import type { CommandResponse } from '../requests/client-request.js'
 import type { StoreContext } from './bucket-requests.js'
 import { OWN_TIMEOUT_MS, ownProgram } from './program-dispatcher.js'
 
 const RETRY_MS = 500
+const EMPTY_STEP = { commands: [], isTransaction: true, checks: [], tag: undefined, originReplies: [] }
 
 /**
  * If a batch of Redis commands (a program) ends with an unknown outcome, its `PUBLISH` messages are never delivered.
@@ -26,6 +29,8 @@ export class LostMessageReporter {
    * transactions whose outcome is unknown can no longer commit.
    */
   readonly #inFlight = new Set<PartitionId>()
+  /** Whether the entry of `COORDINATOR_BUCKET` in `#floors` covers a request to the transaction coordinator. */
+  #hasCoordinated = false
 
   constructor(node: StoreContext, reportLoss: () => void) {
     this.#node = node
@@ -42,6 +47,12 @@ export class LostMessageReporter {
     this.nextDeadlineMs = Math.min(this.nextDeadlineMs, this.#node.turn.nowMs + RETRY_MS)
   }
 
+  /** Like `add`, for a request that went to the transaction coordinator. */
+  addCoordinated(): void {
+    this.#hasCoordinated = true
+    this.add(COORDINATOR_BUCKET)
+  }
+
   tick(nowMs: number): void {
     if (nowMs < this.nextDeadlineMs) return
     const { gateway, turn } = this.#node
@@ -52,23 +63,28 @@ export class LostMessageReporter {
   }
 
   #sendFence(bucket: Bucket, nowMs: number): void {
-    const { gateway } = this.#node
+    const { gateway, turn } = this.#node
     const [partition, sentFloor] = [this.#partitionOf(bucket), gateway.floor]
     this.#inFlight.add(partition)
-    gateway.command(
-      bucket,
-      { op: 'program', program: ownProgram(bucket, 0) },
-      { timeoutMs: OWN_TIMEOUT_MS },
-      (result) => {
-        this.#inFlight.delete(partition)
-        if (result.kind === 'failed') return
-        const fenced = this.#partitionOf(bucket) // the partition may have split meanwhile
-        for (const [other, floor] of this.#floors)
-          if (floor <= sentFloor && this.#partitionOf(other) === fenced) this.#floors.delete(other)
-        this.#reportLoss()
-      },
-      nowMs
-    )
+    const options = { timeoutMs: OWN_TIMEOUT_MS }
+    const finish = (result: CommandResponse): void => {
+      this.#inFlight.delete(partition)
+      if (result.kind === 'failed') return
+      const fenced = this.#partitionOf(bucket) // the partition may have split meanwhile
+      for (const [other, floor] of this.#floors)
+        if (floor <= sentFloor && this.#partitionOf(other) === fenced) this.#floors.delete(other)
+      this.#hasCoordinated &&= this.#floors.has(COORDINATOR_BUCKET)
+      this.#reportLoss()
+    }
+    // The floor does not stop a batch that the coordinator has begun. An empty transaction waits for that batch.
+    const awaitBatch = (result: CommandResponse): void => {
+      const isNeeded = this.#hasCoordinated && this.#partitionOf(bucket) === this.#partitionOf(COORDINATOR_BUCKET)
+      if (result.kind === 'failed' || !isNeeded) return finish(result)
+      const program = { ...ownProgram(COORDINATOR_BUCKET, 0), steps: [EMPTY_STEP] }
+      const write = { op: 'coordinate', request: { kind: 'program', program } } as const
+      gateway.command(COORDINATOR_BUCKET, write, options, finish, turn.nowMs)
+    }
+    gateway.command(bucket, { op: 'program', program: ownProgram(bucket, 0) }, options, awaitBatch, nowMs)
   }
 
   #partitionOf(bucket: Bucket): PartitionId {

@@ -70,6 +70,8 @@ export const ownProgram = (bucket: Bucket, database: number): Program => ({
  */
 export class ProgramDispatcher {
   readonly batcher: CommandBatcher
+  /** The requests that were sent to the transaction coordinator. */
+  readonly coordinated = new WeakSet<ProgramRequest>()
   readonly #node: StoreContext
   readonly #readOptimistically: OptimisticReader
   /**
@@ -126,6 +128,7 @@ export class ProgramDispatcher {
     const beganMs = turn.nowMs
     this.#readOptimistically(this.#node, request, options, (response) => {
       if (response !== undefined) return callback(response)
+      this.coordinated.add(request)
       this.#sendWithoutScripts(program, 'coordinate', shortenTimeout(options, turn.nowMs - beganMs), callback)
     })
   }

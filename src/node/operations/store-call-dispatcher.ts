@@ -81,8 +81,10 @@ export class StoreCallDispatcher {
     if ((request.scripts?.length ?? 0) === 0 && request.hasMessages !== true)
       return this.#programs.run(request, options, callback)
     this.#programs.run(request, options, (result) => {
-      if (result.kind === 'failed' && outcomeByCode[result.detail.code] === 'unknown')
-        this.lostMessages.add(stepBucket(request.database, request.steps[0]))
+      if (result.kind === 'failed' && outcomeByCode[result.detail.code] === 'unknown') {
+        if (this.#programs.coordinated.has(request)) this.lostMessages.addCoordinated()
+        else this.lostMessages.add(stepBucket(request.database, request.steps[0]))
+      }
       callback(result)
     })
   }

@@ -3,6 +3,7 @@ import type { ProgramResponse } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { startGrownCluster } from '../scaling-world.js'
+import { execute, K0, K1, K2, K3, masterFor, send, startPartitioned } from '../two-phase-world.js'
 import { countAt, joinWithoutReplicas, nodesOf, publish, pubsubOf, subscribe, topicOf } from './clients.js'
 
 /** Publishes through `a` every 100 ms. @returns the number of messages */
@@ -100,6 +101,24 @@ suite('gaps in subscriptions', ({ test }) => {
     world.network.isLost = () => false
     await world.run(2000)
     expect.equal([late.got, late.gaps, known.gaps], [[], ['remote'], []])
+  })
+
+  test('follow the late commit of a script across partitions', async () => {
+    const tuning = { electionTimeoutMsMin: 2000, electionTimeoutMsMax: 3000 }
+    const world = await startPartitioned('abc', { replicas: 1, tuning })
+    const coordinator = masterFor(world, K0).name
+    const slow = [K1, K2, K3].find((key) => masterFor(world, key).name !== coordinator)!
+    const at = [...'abc'].find((name) => name !== coordinator && name !== masterFor(world, slow).name)!
+    const { gaps } = await subscribe(world, world.node(at))
+    const script = ['eval', "redis.call('incr', KEYS[1]) redis.call('publish', 'news', 'x')", '2', K0, slow]
+    await execute(world, at, ...script)
+    await world.run(100)
+    world.pause(masterFor(world, slow).name, 900_000)
+    const call = send(world, at, script, { timeoutMs: 100 })
+    await world.run(850)
+    expect.equal([call.reply, gaps.length], ['write_unknown', 1])
+    await world.run(1000)
+    expect.equal([await execute(world, at, 'get', K0), gaps.length], ['2', 2])
   })
 
   test('follow a script with an unknown outcome, and again its late commit', async () => {
