@@ -71,6 +71,7 @@ export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi
     ...reportMethods(() => driver() ?? STARTING),
     // These methods call the driver directly, for speed: they are used while serving requests.
     accessList: () => driver()?.accessList(),
+    recoveryCount: () => driver()?.recoveryCount() ?? 0,
     loadedScripts: () => driver()?.loadedScripts(),
     isSinglePartition: () => driver()?.isSinglePartition() ?? true,
     allowsUntaggedKeys: () => driver()?.allowsUntaggedKeys() ?? true

@@ -1,5 +1,6 @@
 import { memoize } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
+import { recoveryCountOf } from '../core/cluster-map/index.js'
 import { callMethods, createStoreApi } from '../ports/index.js'
 import type {
   ResponseCallback,
@@ -254,6 +255,11 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   allowsUntaggedKeys(): boolean {
     return hasTwoPhaseCommit(this.parts) || this.isSinglePartition()
+  }
+
+  recoveryCount(): number {
+    const { map } = this.parts.cluster
+    return map === undefined ? 0 : recoveryCountOf(map)
   }
 
   status(): StatusReport {

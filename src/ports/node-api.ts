@@ -737,6 +737,8 @@ export const REPORTS = {
    * commit. True while the node has no map, so that a front end rejects nothing that may work.
    */
   allowsUntaggedKeys: report<boolean>({ permission: 'none', rejection: () => true }),
+  /** How many recoveries from quorum loss this node knows of. Each may reuse revisions. Cheap enough per request. */
+  recoveryCount: report<number>({ permission: 'none', rejection: () => 0 }),
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
   map: report<MapReport | undefined>({ permission: 'none', rejection: () => undefined }),
   /** The state of this node, or undefined while it is still starting. */

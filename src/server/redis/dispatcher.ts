@@ -1,6 +1,6 @@
 import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../base/index.js'
-import { errorReply, fitsArity, isError, isListing } from '../../core/redis/index.js'
+import { errorReply, fitsArity, isError, isListing, NO_ARRAY } from '../../core/redis/index.js'
 import type { Blocking, ErrorReply } from '../../core/redis/index.js'
 import { validateKey, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
@@ -590,6 +590,8 @@ export class CommandDispatcher implements Context, JobHost {
     pending.charge(queued.sizeBytes + (watched?.sizeBytes ?? 0))
     const begin = (): void => {
       if (publications.size > 0 && this.session.presence.isAbandoned) pending.done(failureReply(CLIENT_LEFT))
+      else if (watched !== undefined && watched.recoveryCount !== this.server.node.recoveryCount())
+        pending.done(NO_ARRAY)
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
       else this.#lanes.add(watched?.database ?? database, pending)
     }

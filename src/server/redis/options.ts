@@ -21,6 +21,7 @@ export interface RedisNode extends Pick<
   | 'surveyMembers'
   | 'namedClients'
   | 'keyspace'
+  | 'recoveryCount'
   | 'loadedScripts'
   | 'changeScripts'
   | 'refreshScripts'

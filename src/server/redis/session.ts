@@ -58,6 +58,8 @@ export interface QueuedTransaction {
 /** The keys that the connection is watching with `WATCH`. */
 export interface WatchedKeys {
   readonly database: number
+  /** `NodeApi.recoveryCount` at the first `WATCH`. A recovery reuses revisions, so the checks prove nothing after it. */
+  recoveryCount?: number
   /** The check that each watched key is unchanged, by the key as a Latin-1 string. */
   readonly checks: Map<string, StepCheck>
   /** The approximate memory used to track this connection's `WATCH`ed keys (`checks`), in bytes. */

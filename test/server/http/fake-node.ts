@@ -388,6 +388,10 @@ export class FakeNode implements NodeApi {
     callback({ kind: 'keyspace', databases: [] })
   }
 
+  recoveryCount(): number {
+    return 0
+  }
+
   loadedScripts(): undefined {
     return undefined
   }

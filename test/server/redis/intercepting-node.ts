@@ -141,6 +141,7 @@ export class InterceptingNode implements RedisNode {
     this.#call('count', undefined, options, callback, (told) => this.#driver.keyspace(options, told))
   }
 
+  recoveryCount: NodeApi['recoveryCount'] = () => this.#driver.recoveryCount()
   readonly loadedScripts: NodeApi['loadedScripts'] = () => this.#driver.loadedScripts()
   readonly changeScripts: NodeApi['changeScripts'] = (change, options, callback) => {
     this.#call('scripts', undefined, options, callback, (told) => this.#driver.changeScripts(change, options, told))

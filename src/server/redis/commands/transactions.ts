@@ -36,6 +36,7 @@ const unchanged = (key: Uint8Array, read: OperationResult | undefined, since: Re
 function watch(args: Args, command: ExclusiveContext): void {
   const { session } = command
   const watched = session.beginWatching()
+  watched.recoveryCount ??= command.server.node.recoveryCount()
   const { hasFailed } = watched
   watched.hasFailed = true
   if (watched.database !== session.database)
