@@ -527,7 +527,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
   }
 }
 
-/** Conformance cases for a store with one partition, in which the keys of a transaction need no common tag. */
+/** Conformance cases in which the keys of a transaction have no common tag. */
 export const UNTAGGED_CASES: typeof CASES = {
   async 'commits all of a transaction on keys without a tag, or nothing'(db) {
     const move = db.atomic().check({ key: 'closed', absent: true }).incr('from', -5).incr('to', 5)

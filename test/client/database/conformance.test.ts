@@ -4,7 +4,7 @@ import { startCluster } from '../../../src/testing.js'
 import { suite } from '../../harness.js'
 import { eventually, json, sendHttp, temporaryDirectory } from '../../process/processes.js'
 import { CASES, UNTAGGED_CASES } from './cases.js'
-import { equal, rejects } from './check.js'
+import { equal } from './check.js'
 
 interface Opened {
   readonly db: Database
@@ -41,7 +41,8 @@ runCases(
   },
   ALL_CASES
 )
-runCases('that is connected to four partitions', () => connectToNewNode(4), CASES)
+runCases('that is connected to four partitions', () => connectToNewNode(4), ALL_CASES)
+runCases('in memory with four partitions', async () => ({ db: await open({ partitions: 4 }) }), UNTAGGED_CASES)
 
 /**
  * A `fetch` that sends each batch of transactions twice, as a client does whose first response was lost.
@@ -73,11 +74,11 @@ async function split(url: string): Promise<void> {
 }
 
 runCases('that splits before a retry', () => connectToNewNode('auto', { fetch: fetchTwice(split) }), {
-  async 'gets the result of a transaction on keys without a tag, and rejects the next one'(db) {
+  async 'gets the result of a transaction on keys without a tag, and applies the next one once'(db) {
     const move = db.atomic().check({ key: 'closed', absent: true }).incr('from', -5).incr('to', 5)
     const moved = await move.commit()
     equal(moved.ok && moved.results, [-5, 5])
-    await rejects(move.commit(), 'keys_apart', /gokeydb scale 1.*\{tag\}/)
-    equal(await db.getMany(['from', 'to']), ['-5', '5'])
+    await move.commit()
+    equal(await db.getMany(['from', 'to']), ['-10', '10'])
   }
 })

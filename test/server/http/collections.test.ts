@@ -52,7 +52,6 @@ suite('a collection', ({ test, before, after }) => {
       [['HGET', '{c}h', null], /commands\[1\]\[2\]: must be a string/],
       [['HGET', '{c}h', { base64: '*' }], /is not base64/],
       [['HGET', '{c}h', 2 ** 60], /send it as a string/],
-      [['HGET', 'other', 'f'], /keys_apart/],
       [['SRANDMEMBER', '{c}s', -1e9], /exceed a limit/]
     ] as const) {
       const response = await commands(['SADD', '{c}s', 'x'], [...command])
@@ -60,6 +59,7 @@ suite('a collection', ({ test, before, after }) => {
       expect.match(response, error)
     }
     expect.match(await commands(['EXISTS', '{c}h', '{c}s']), /\[1\]/)
+    expect.match(await commands(['COPY', '{c}h', 'other'], ['HLEN', 'other'], ['DEL', 'other']), /^200 .*\[1,1,1\]/)
   })
 
   test('is no value over HTTP, for GET, the command line or a level database', async () => {

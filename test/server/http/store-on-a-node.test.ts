@@ -85,7 +85,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
     ])
     expect.equal(
       lines.map(({ error }) => error?.code),
-      [undefined, 'bad_request', 'bad_request', 'condition_failed', 'operation_invalid', 'keys_apart', undefined]
+      [undefined, 'bad_request', 'bad_request', 'condition_failed', 'operation_invalid', undefined, undefined]
     )
     expect.equal([lines[3]?.check, lines[3]?.revision, lines[4]?.operation], [0, 0, 1])
     expect.equal(lines[6]?.results, [{ missing: true }])
@@ -152,16 +152,6 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
   test('what the node rejects has the status of the contract', async () => {
     await send('PUT', 'kv/text', 'abc', { 'idempotency-key': 'k' })
     const table: Array<[Response, number, RegExp]> = [
-      [
-        await batch({
-          operations: [
-            { op: 'get', key: 'a' },
-            { op: 'delete', key: 'b' }
-          ]
-        }),
-        400,
-        /"a" and "b".*\{tag\}.*database/
-      ],
       [await batch({ operations: [{ op: 'add', key: 'text' }] }), 409, /not a signed 64-bit integer/],
       [await send('PUT', 'kv/text', 'other', { 'idempotency-key': 'k' }), 422, /another request/],
       [await send('PUT', 'kv/text', 'other', { 'if-match': '"1-gzip"' }), 400, /^If-Match: .* found '"1-gzip"'/],

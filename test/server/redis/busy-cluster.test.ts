@@ -3,7 +3,7 @@ import type { Write } from '../../../src/server/redis/execution/write-window.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { times } from '../times.js'
-import { withRedis } from './fixture.js'
+import { withOldCluster, withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { StoreCall } from './intercepting-node.js'
 
@@ -40,8 +40,8 @@ suite('Redis writes in a cluster that is busy', ({ test }) => {
       )
     }))
 
-  test('are limited for all connections together, and for the keys of one command', () =>
-    withRedis({}, async (fixture) => {
+  test('are limited for all connections together, and for the keys of a key-by-key command', () =>
+    withOldCluster(async (fixture) => {
       fixture.node.hold()
       const clients = []
       for (let client = 0; client < 8; client++)

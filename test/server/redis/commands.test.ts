@@ -87,7 +87,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['MSETEX 1 a 1 IFEQ 4', SYNTAX],
     ['MSETEX 1 a 1 EX 0', "-ERR invalid expire time in 'msetex' command"],
     ['SELECT 0', OK],
-    ['MSETEX 2 a 1 b 2 NX', CROSSSLOT],
+    ['MSETEX 2 a 1 b 2 NX', '1'],
     ['MSETEX 2 a 1 b 2 EX 100', '1'],
     ['TTL b', '100']
   ],
@@ -264,23 +264,19 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['SELECT 2', OK],
     ['GET c', 'nil']
   ],
-  'database 0 does some commands key by key, and rejects others without a common tag': [
+  'database 0 needs no common tag': [
     ['SELECT 0', OK],
     ['MSET a 1 b 2 c 3', OK],
     ['MGET c x a', '["3", nil, "1"]'],
     ['EXISTS a b x a', '3'],
-    ['RENAME a b', /^-CROSSSLOT .*"a" and "b" a common \{tag\}.*SELECT 1/],
-    ['MSETNX x 1 y 1', CROSSSLOT],
-    ['RENAME a {a}b', OK],
+    ['MSETNX x 1 b 1', '0'],
+    ['RENAME a x', OK],
+    ['RENAME x {a}b', OK],
+    ['WATCH a', OK],
     ['MULTI', OK],
-    ['SET b 9', QUEUED],
-    ['SET c 9', CROSSSLOT],
-    ['EXEC', CROSSSLOT],
-    ['GET b', '"2"'],
-    ['WATCH b', OK],
-    ['MULTI', OK],
-    ['SET c 9', CROSSSLOT],
-    ['EXEC', CROSSSLOT],
+    ['INCR b', QUEUED],
+    ['INCR c', QUEUED],
+    ['EXEC', '[3, 4]'],
     ['DEL a b c {a}b', '3']
   ],
   'limits are errors that change nothing': [
@@ -430,12 +426,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['FCALL f 0', /no functions/],
     ['FUNCTION LOAD f', /no functions/],
     ['RESTORE a 0 x', /^-UNSUPPORTED .*no dumps/],
-    ['CONFIG SET maxmemory-policy allkeys-lru', /no eviction/],
-    ['SELECT 0', OK],
-    ['LMOVE a b LEFT LEFT', /^-CROSSSLOT .*gokeydb scale 1.* redis:\/\/127\.0\.0\.1:\d+\/1 /],
-    ['BLPOP a b 0', CROSSSLOT],
-    // This key's code point contains the byte CR (0x0d), but its UTF-8 encoding does not.
-    [['RENAME', Buffer.from('\u010d'), 'b'], /give "\xc4\x8d" and "b"/]
+    ['CONFIG SET maxmemory-policy allkeys-lru', /no eviction/]
   ]
 }
 

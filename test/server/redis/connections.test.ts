@@ -246,12 +246,12 @@ suite('pipelines and their memory', ({ test }) => {
       expect.is((await replies).at(-1), '[+OK]')
     }))
 
-  test('a reply beyond the budget is an error, and the connection stays', () =>
+  test('a key-by-key reply beyond the budget is an error, and the connection stays', () =>
     withRedis({ repliesBytesMax: 256 * KIB }, async ({ connect }) => {
       const keys = times(8, (at) => `k${at}`)
       await converse(connect(), [
         [['MSET', ...keys.flatMap((key) => [key, 'v'.repeat(100 * KIB)])], '+OK'],
-        [['MGET', ...keys], /^-LIMIT the reply does not fit/],
+        [['MGET', ...keys, ...times(1024, () => 'none')], /^-LIMIT the reply does not fit/],
         ['STRLEN k0', '102400']
       ])
     }))

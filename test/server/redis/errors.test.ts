@@ -2,7 +2,7 @@ import type { KvErrorDetail } from '../../../src/base/index.js'
 import { TimeSliceScheduler } from '../../../src/server/access/time-slice.js'
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
-import { converse, withRedis } from './fixture.js'
+import { converse, withOldCluster, withRedis } from './fixture.js'
 
 const UNKNOWN: KvErrorDetail = { code: 'write_unknown', reason: 'the master is gone' }
 const NO_QUORUM: KvErrorDetail = { code: 'no_quorum', partition: 1, reason: 'it has no master' }
@@ -108,8 +108,8 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       expect.is(node.callCount, 3)
     }))
 
-  test('a write of several keys that fails in part does not say that nothing was changed', () =>
-    withRedis({}, async ({ connect, node }) => {
+  test('a key-by-key write that fails in part does not say that nothing was changed', () =>
+    withOldCluster(async ({ connect, node }) => {
       node.onCall = (call) => {
         if (String(call.transaction?.operations[0]?.key) === 'b') call.fail(NO_QUORUM)
         else call.pass()

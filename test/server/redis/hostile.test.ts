@@ -166,16 +166,17 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
   test('a command on many keys does a part of them at a time, and none overtakes it', () =>
     withRedis({}, async ({ connect, node }) => {
       const keys = times(1100, (at) => `k${at}`)
+      await connect().call(['MSET', ...keys.flatMap((key) => [key, 1])])
       let operationCount = 0
       node.hold(({ transaction }) => {
         operationCount += transaction?.operations.length ?? 0
         return String(transaction?.operations[0]?.key) === 'k0'
       })
-      const client = connect().send(['MSET', ...keys.flatMap((key) => [key, 1])], 'INCR k1099', ['EXISTS', ...keys])
+      const client = connect().send(['DEL', ...keys], 'INCR k1099', ['EXISTS', ...keys])
       await until('the first keys are in flight', () => operationCount >= 1024)
       expect.is(operationCount, 1024)
       node.release()
-      expect.equal(await client.replies(3), ['+OK', '2', '1100'])
+      expect.equal(await client.replies(3), ['1100', '1', '1'])
     }))
 
   test('after an error, such a command says how far it got', () =>

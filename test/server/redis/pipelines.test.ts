@@ -20,12 +20,6 @@ const MIXES = [
   { what: 'untagged keys of the only partition', database: 0, keys: ['a', 'b', '{a}c', '\xff'], isSingle: true }
 ]
 
-/**
- * Strips the text of a `CROSSSLOT` error, because which two keys it names depends on the order in which `WATCH` has
- * read them.
- */
-const withoutHint = (reply: string): string => reply.replace(/^(-CROSSSLOT) .*/, '$1')
-
 suite('random pipelines', ({ test, before, after }) => {
   let partitioned: RedisFixture
   let single: RedisFixture
@@ -99,9 +93,7 @@ suite('random pipelines', ({ test, before, after }) => {
           const replies = await pipelined(fixture, client, commands, new Prng(seed), number % 2 === 0)
           calls.pipelined += node.callCount
           client.socket.destroy()
-          const at = replies.findIndex(
-            (reply, index) => index > 2 && !isSameReply(withoutHint(reply), withoutHint(expected[index]!))
-          )
+          const at = replies.findIndex((reply, index) => index > 2 && !isSameReply(reply, expected[index]!))
           const history = commands
             .slice(0, at + 1)
             .map((command, index) => `${formatCommand(command)} → ${expected[index]}`)

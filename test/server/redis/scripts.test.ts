@@ -27,7 +27,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       [['EVAL', COUNT, 1, 'a'], '1'],
       [`EVALSHA ${SUM.toUpperCase()} 1 a`, '2'],
       [`EVALSHA_RO ${SUM} 1 a`, /Write commands are not allowed/],
-      [`EVALSHA ${SUM} 2 a b`, /^-CROSSSLOT/],
+      [`EVALSHA ${SUM} 2 a b`, '3'],
       ['INFO memory', /number_of_cached_scripts:1\r/],
       ['SCRIPT KILL', /^-NOTBUSY/],
       ['SCRIPT FLUSH', '+OK'],
@@ -36,7 +36,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       ['MULTI', '+OK'],
       [`EVALSHA ${SUM} 1 a`, '+QUEUED'],
       [`EVALSHA ${'f'.repeat(40)} 0`, '+QUEUED'],
-      ['EXEC', /^\[3, -NOSCRIPT /]
+      ['EXEC', /^\[4, -NOSCRIPT /]
     ]))
 
   test('can be loaded and called in one transaction', () =>
@@ -66,7 +66,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       withoutKeys("redis.call('incr', 'a') redis.call('incr', 'b')"),
       'GET a'
     ])
-    expect.match(replies.join(), /^\+OK,2,3,-CROSSSLOT .*"a" and "b".*redis:\/\/.*,"3"$/)
+    expect.is(replies.join(), '+OK,2,3,nil,"4"')
   })
 
   test('stay in their database, and may catch the error of SELECT', () =>

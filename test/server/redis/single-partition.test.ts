@@ -8,7 +8,6 @@ import { converse, withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { Words } from './resp-client.js'
 
-const CROSSSLOT = /^-CROSSSLOT .*gokeydb scale 1/
 const withOnePartition = (body: (fixture: RedisFixture) => Promise<void>): Promise<void> => withRedis({}, body, 1)
 const isFlagSet = ({ node }: RedisFixture): boolean => mapOn(node.world, 'a').hasUntaggedTransactions === true
 const numbered = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
@@ -32,7 +31,7 @@ suite('keys without a common tag', ({ test }) => {
     'an undeclared key of a script': [['EVAL', "return redis.call('get', 'b')", 1, 'a']]
   }
   for (const [what, commands] of Object.entries(UNTAGGED))
-    test(`in ${what} are recorded in the map, and rejected after a split`, () =>
+    test(`in ${what} are recorded in the map, and still work after a split`, () =>
       withOnePartition(async (fixture) => {
         const client = fixture.connect()
         // The cluster's clock stands still while a command is blocked, unless the test advances it.
@@ -40,11 +39,12 @@ suite('keys without a common tag', ({ test }) => {
           const ticker = setInterval(() => fixture.node.advance(10), 1)
           return client.pipeline(commands).finally(() => clearInterval(ticker))
         }
-        expect.not.match((await run()).join(), /CROSSSLOT/)
+        const replies = await run()
+        expect.not(replies.some((reply) => reply.startsWith('-')))
         fixture.node.advance(100)
         expect.ok(isFlagSet(fixture))
         scale(fixture, 2)
-        expect.match((await run()).at(-1)!, /CROSSSLOT .*gokeydb scale 1/)
+        expect.equal(await run(), replies)
       }))
 
   test('in pipelines and bare multi-key commands do not keep the cluster from splitting', () =>
@@ -53,6 +53,18 @@ suite('keys without a common tag', ({ test }) => {
       const script = ['EVAL', "return redis.call('incr', 'x')", 0]
       const replies = await fixture.connect().pipeline([...commands, script])
       expect.equal(replies, ['+OK', '1', '+OK', '["1", "2"]', '2', '3', '1'])
+      fixture.node.advance(100)
+      expect.not(isFlagSet(fixture))
+    }))
+
+  test('in bare multi-key commands are not recorded either if the partitions merge under them', () =>
+    withRedis({}, async (fixture) => {
+      fixture.node.hold()
+      const replies = Promise.all(['MSET a 1 b 2', 'MGET c d'].map((command) => fixture.connect().call(command)))
+      await until('both are sent', () => fixture.node.held.length === 2)
+      scale(fixture, 1)
+      fixture.node.release()
+      expect.equal(await replies, ['+OK', '[nil, nil]'])
       fixture.node.advance(100)
       expect.not(isFlagSet(fixture))
     }))
@@ -93,7 +105,7 @@ suite('keys without a common tag', ({ test }) => {
       ])
     }))
 
-  test('wake a command that waits for any of them, which a split ends without taking an element', () =>
+  test('wake a command that waits for any of them, also after a split', () =>
     withOnePartition(async (fixture) => {
       const [worker, client] = [fixture.connect(), fixture.connect()]
       const block = async (): Promise<void> => {
@@ -106,7 +118,9 @@ suite('keys without a common tag', ({ test }) => {
       expect.is(await worker.reply(), '["b", "x"]')
       await block()
       scale(fixture, 2)
-      expect.match(await worker.reply(), CROSSSLOT)
+      await client.call('LPUSH b y')
+      fixture.node.advance(1000)
+      expect.is(await worker.reply(), '["b", "y"]')
     }))
 
   test('in an MSET above the size of a transaction are written key by key', () =>
@@ -194,8 +208,7 @@ suite('a pipeline on one partition', ({ test }) => {
       await fixture.connect().call('PING')
       fixture.node.release()
       const replies = await client.replies(8)
-      expect.match(replies.splice(5, 1)[0]!, CROSSSLOT)
-      expect.equal(replies, ['+OK', '+OK', '+OK', '3', '3', '["3", "3"]', '4'])
+      expect.equal(replies, ['+OK', '+OK', '+OK', '3', '3', '+OK', '[nil, "3"]', '4'])
       expect.equal(await big.replies(2), ['+OK', '1500'])
     }))
 })
