@@ -156,6 +156,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'Socket.IO servers on three nodes, of which one is killed'
   ),
   'python-queues': row('rest', 15, acceptance('queues/python'), "Celery, RQ and redis-py's lock (needs micromamba)"),
+  'npm-start': row(
+    'rest',
+    15,
+    acceptance('queues/npm-start'),
+    "BullMQ, Celery, RQ and Redis' own tests without tags, on the six nodes of config.yaml (needs micromamba, tcl)"
+  ),
   applications: row(
     'rest',
     30,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually, json, NodeProcess, StopWaitingError } from '../process/processes.js'
+import { eventually, freePorts, json, NodeProcess, StopWaitingError, temporaryDirectory } from '../process/processes.js'
 import { Cluster, waitUntilRedundant } from './cluster.js'
 
 export interface LocalCluster {
@@ -27,7 +27,27 @@ export async function startLocal(
   const cluster = new Cluster()
   await cluster.configure(nodeCount, partitions, { isAutomatic: replicas !== undefined, cluster: { replicas } })
   const supervisor = new NodeProcess(['local', '--config', cluster.configPath, ...args])
-  const urls = cluster.urls as [string, ...string[]]
+  return waitForNodes(supervisor, cluster.urls, (name) => cluster.dataDirectoryOf(name))
+}
+
+/** Starts the six nodes of `npm start`, on free ports and in a temporary directory. */
+export async function startExampleCluster(): Promise<LocalCluster> {
+  const [port, path] = [await freePorts(12), temporaryDirectory()]
+  const supervisor = new NodeProcess(['local', '--config', 'config.yaml'], {
+    GOKEYDB_NETWORK_PORT: String(port),
+    GOKEYDB_NETWORK_P2P_PORT: String(port + 6),
+    GOKEYDB_STORAGE_PATH: path
+  })
+  const urls = Array.from({ length: 6 }, (_, index) => `http://127.0.0.1:${port + index}`)
+  return waitForNodes(supervisor, urls, (name) => join(path, name))
+}
+
+async function waitForNodes(
+  supervisor: NodeProcess,
+  given: readonly string[],
+  directoryOf: (name: string) => string
+): Promise<LocalCluster> {
+  const urls = given as LocalCluster['urls']
   for (const url of urls) {
     await eventually(
       `${url} is ready`,
@@ -39,15 +59,10 @@ export async function startLocal(
       200
     )
   }
-  if (nodeCount >= 3) await waitUntilRedundant(urls[0])
+  if (urls.length >= 3) await waitUntilRedundant(urls[0])
   const stop = async (): Promise<void> => {
     supervisor.signal('SIGTERM')
     await supervisor.exited
   }
-  return {
-    urls,
-    supervisor,
-    stop,
-    pidOf: (name) => Number(readFileSync(join(cluster.dataDirectoryOf(name), 'node.pid'), 'utf8'))
-  }
+  return { urls, supervisor, stop, pidOf: (name) => Number(readFileSync(join(directoryOf(name), 'node.pid'), 'utf8')) }
 }

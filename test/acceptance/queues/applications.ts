@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { expect } from '../../harness.js'
 import { MAIN } from '../../process/processes.js'
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
-import { installPackages } from '../fetched.js'
+import { installCondaPrograms, installPackages } from '../fetched.js'
 import { ExternalProcess, run } from '../../support/programs.js'
 import type { RunOptions } from '../../support/programs.js'
 import { Cluster } from '../../support/cluster.js'
@@ -15,6 +15,12 @@ const RUN_MS_MAX = 90_000
 
 /** The folder in which the applications and the guide's examples can import the libraries. */
 export const appsFolder = async (): Promise<string> => join(await installPackages('queues'), 'apps')
+
+/** Installs Python with Celery and RQ. @returns the environment in which `runApplication` finds them */
+export async function installPython(): Promise<{ PATH: string }> {
+  const programs = await installCondaPrograms(['redis-py=7.4.0', 'celery=5.6.3', 'rq=2.4.1'])
+  return { PATH: `${programs}${delimiter}${process.env['PATH']}` }
+}
 
 /** Runs a program to completion, by default in `appsFolder`. @returns its output */
 export async function runApplication(name: string, args: readonly string[], options: RunOptions = {}): Promise<string> {

@@ -3,14 +3,12 @@
  * `packages/apps`, and the Python of docs/how-to/job-queues.md. The last line is `N passed, N failed`.
  */
 import { writeFileSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { expect } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
-import { installCondaPrograms } from '../fetched.js'
-import { examplesUnder, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
+import { examplesUnder, installPython, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
 
-const programs = await installCondaPrograms(['redis-py=7.4.0', 'celery=5.6.3', 'rq=2.4.1'])
-const environment = { PATH: `${programs}${delimiter}${process.env['PATH']}` }
+const environment = await installPython()
 
 async function example(heading: string, addresses: readonly string[]): Promise<string> {
   const [tasks = '', commands = '', output = ''] = examplesUnder(heading, addresses)

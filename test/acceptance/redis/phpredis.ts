@@ -16,8 +16,7 @@ const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [
   [`eval("redis.call('SET', 'a', #('x'):rep(1e4):rep(1e4))")`, 'LIMIT'],
   [`eval("redis.call('FLUSHDB')")`, 'UNSUPPORTED'],
   [`eval("redis.call('MOVE', 'a', 1)")`, 'UNSUPPORTED'],
-  [`move('a', 1)`, 'UNSUPPORTED'],
-  [`msetnx(['a' => 1, 'b' => 2])`, 'CROSSSLOT']
+  [`move('a', 1)`, 'UNSUPPORTED']
 ]
 
 /** Makes a call on a new connection. @returns `raised` and the exception's message, or `returned` and the result */

@@ -47,7 +47,7 @@ const COLLECTION_FILES: readonly File[] = [
   ['type/zset', 308, 307],
   ['type/stream', 60, 60]
 ]
-/** Redis' tests of `SORT`. Their keys have no hash tags, so they run only with default settings (one partition). */
+/** Redis' tests of `SORT`. Their keys have no hash tags, so Redis' cluster mode skips them. */
 const SORT_FILE: File = ['sort', 49, 0]
 const PUBSUB_FILES: readonly File[] = [
   ['pubsub', 17, 17],
@@ -100,6 +100,12 @@ function check([name, defaultCount, partitionedCount, slow]: File, { via, usesDe
 export const REDIS_TESTS: readonly Check[] = FILES.map((file) =>
   check(file, { via: 'a slave', usesDefaults: file[1] > file[2], withSlow: false })
 )
+/** One of Redis' test files, with all tests that pass on one partition, for a cluster that the caller starts. */
+export const untaggedRedisTests = (name: string): Check =>
+  check(
+    [...FILES, SORT_FILE].find((file) => file[0] === name)!,
+    { via: 'a slave', usesDefaults: true, withSlow: true }
+  )
 export const PUBSUB_TESTS: readonly Check[] = PUBSUB_FILES.map((file) =>
   check(file, { via: 'a slave', usesDefaults: false, withSlow: true })
 )
