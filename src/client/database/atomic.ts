@@ -31,7 +31,7 @@ import type { View } from './view.js'
 /**
  * A transaction builder, created by `db.atomic()`. If all checks hold, the operations are applied atomically and in
  * order; otherwise none is. The limits are 128 checks, 128 operations, and 4 MiB of keys and values. Any keys of the
- * database may be used together, unless the cluster has several partitions: then those of database 0 need a common hash
+ * database may be used together. In database 0 of a cluster with several partitions, it is faster with a common hash
  * tag, `{tag}`. An invalid argument makes `commit` reject with `invalid_argument`.
  */
 export class Atomic<Value = string, Input = Value, Key = string, Results extends unknown[] = []> {
@@ -115,7 +115,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   /**
    * Executes the transaction. A failed check is a result, not an error.
    * @returns `{ ok: true, revision, results }`, or `{ ok: false, check, revision }` with the index of the failed check
-   * @throws {GoKeyDbError} `keys_apart` if the keys need a common tag, and have none; `operation_invalid` if `incr`
+   * @throws {GoKeyDbError} `keys_apart` across partitions below cluster version 5; `operation_invalid` if `incr`
    * finds a value that is not an integer; `lock_lost` if `fence` is no longer held
    */
   commit(options?: FenceOptions & ReadOptions): Promise<CommitResult<Results>> {

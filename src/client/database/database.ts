@@ -110,7 +110,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * A view of another database, 0 to 65,535. Database 0, the default, is spread over all partitions. Each other one
-   * lies in one partition, so that a transaction can have any of its keys. Views cost nothing, and are closed together.
+   * lies in one partition, so that its transactions are fast without tags. Views cost nothing, and are closed together.
    * @throws {GoKeyDbError} `invalid_argument`, synchronously, if the number is out of range
    */
   database(number: number): Database<Value, Input, Key> {

@@ -52,7 +52,7 @@ export interface ReadOptions extends CallOptions {
 export interface FenceOptions extends CallOptions {
   /**
    * Writes only while this lock is held, or else rejects with `lock_lost`. The lock must be in the key's database. In
-   * database 0 of a cluster with several partitions, both also need the same `{tag}`, as the lock `report` and the key
+   * database 0 of a cluster with several partitions, it is faster with a common `{tag}`, as the lock `report` and the key
    * `{report}:text` have. Undefined is an error.
    */
   readonly fence?: { readonly key: KeyInput; readonly database: number; readonly token: number }

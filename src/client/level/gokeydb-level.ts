@@ -16,8 +16,8 @@ export interface GoKeyDbLevelOptions<K, V>
   /** The timeout of each request, including retries, in ms. Default: 15,000. */
   readonly timeoutMs?: number | undefined
   /**
-   * The database number, 0 to 65,535. Prefer one above 0: its iterators are faster, and its batches and `getMany` keep
-   * working if the cluster has several partitions.
+   * The database number, 0 to 65,535. Prefer one above 0: its iterators are faster, and so are its batches and
+   * `getMany` if the cluster has several partitions.
    */
   readonly database: number
   /**
