@@ -105,6 +105,12 @@ suite('untagged transactions in the cluster map', ({ test }) => {
     expect.match(rejectionOf(after(AUTO, SPLIT), FLAG), /scaling to several/)
   })
 
+  test('the warning says that they fail only below the cluster version with two-phase commit', () => {
+    const map = after(fixed(1), FLAG)
+    expect.match(rejectionOf(map, scale(4)), /these fail .* until the cluster version is 5/)
+    expect.match(rejectionOf({ ...map, clusterVersion: 5 }, scale(4)), /these are slower/)
+  })
+
   test('a command needs confirmation to split the only partition, and an edited file waits for such a command', () => {
     const map = after(fixed(1), FLAG)
     expect.match(rejectionOf(map, scale(4)), /gokeydb scale 4 --yes/)
