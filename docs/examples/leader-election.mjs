@@ -7,7 +7,7 @@ import { connect, GoKeyDbError } from 'gokeydb'
 const { GOKEYDB_URL = 'http://localhost:8080', LOCK_TTL_MS = '15000' } = process.env
 const name = process.argv[2] ?? `process ${process.pid}`
 
-// With several partitions, as in `npm start`, a fenced write needs a database above 0, or a tag in common with its lock.
+// With several partitions, as in `npm start`, a fenced write is fastest in a database above 0.
 const db = (await connect(GOKEYDB_URL)).database(1)
 const stopping = new AbortController()
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopping.abort())

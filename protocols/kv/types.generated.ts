@@ -215,10 +215,7 @@ export type CheckKind = 'absent' | 'present' | 'revision' | 'value'
 
 export type OnFailure = 'abort' | 'continue'
 
-/**
- * Checks and operations on keys of one bucket: keys with the same `{tag}` in database 0, or any keys of one other
- * database.
- */
+/** Checks and operations on keys of one database. */
 export interface Transaction {
   /** 0 to 65,535. */
   readonly database: number

@@ -182,7 +182,7 @@ export function applyCancel(
   }
   if (plan.state === 'cancelling') return unchanged(map)
   // If the cancelled plan has already merged down to one partition, and clients use transactions without a common hash
-  // tag, keep that one partition. Splitting it again would break those transactions.
+  // tag, keep that one partition. Splitting it again would slow down those transactions.
   const from = slowsUntaggedTransactions(map, plan.from.partitionCount)
     ? { ...plan.from, partitionCount: 1 }
     : plan.from
