@@ -40,7 +40,7 @@ export function collectionsScenario(seed: string, options: DrawOptions): Scenari
  * In half of the seeds, lowers `inlineWorkMax`, so that many Redis commands run in the master's worker thread instead
  * of on its event loop.
  */
-function drawLongPrograms(seed: string, base: Scenario): Scenario {
+export function drawLongPrograms(seed: string, base: Scenario): Scenario {
   const random = new Prng(`${seed}/long programs`)
   if (random.chance(1, 2)) return base
   const inlineWorkMax = random.pick(base.store?.workloads.includes('queues') === true ? [10, 20] : [20, 60, 200])

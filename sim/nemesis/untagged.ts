@@ -2,6 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import { calmLink } from '../network/link-options.js'
 import type { Action, Scenario, TriggerEvent, Workload } from '../scenario/index.js'
 import { ORDERLY_ACTIONS } from '../store/index.js'
+import { drawLongPrograms } from './collections.js'
 import { drawScalingFaults } from './draw-faults.js'
 import { CHEAP_TIMING, drawScenario, makeCheap } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
@@ -74,7 +75,8 @@ export function addUntaggedClients(seed: string, base: Scenario, options: DrawOp
   const others = base.store === undefined ? random.pick(MIXES) : []
   const rate =
     options.operationsPerSecond ?? Math.min(base.store?.operationsPerSecond ?? Infinity, OPERATIONS_PER_SECOND)
-  return addWorkloads(withWideLinks({ ...base, tuning }), ['untagged', ...others], rate)
+  const added = addWorkloads(withWideLinks({ ...base, tuning }), ['untagged', ...others], rate)
+  return others.includes('collections') ? drawLongPrograms(seed, added) : added
 }
 
 const scale = (partitions: number): Action => ({ do: 'scale', partitions, through: 'any running' })

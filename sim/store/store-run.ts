@@ -8,10 +8,11 @@ import { checkResponses } from './checks/responses.js'
 import { DiskStateChecker } from './checks/disks.js'
 import type { Report } from './checks/check-context.js'
 import { findOvertakingPop, findMissedWakeUp } from './checks/programs.js'
-import { checkAudit, checkCounter, checkExportedBalances, checkFencing, isAuditable } from './checks/guarantees.js'
+import { checkAudit, checkCounter, checkExportedBalances, checkFencing, findAuditable } from './checks/guarantees.js'
 import type { FinalValues } from './checks/guarantees.js'
 import { ExpiryTimeChecker } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
+import { checkBatches } from './checks/writes.js'
 import { outcomeOf, RecordingStoreClient } from './clients.js'
 import type { ProgramCall } from './clients.js'
 import { needsUpgrade, LogEntryArchive } from './log-entry-archive.js'
@@ -271,6 +272,7 @@ export class StoreRun {
     // come after the clients' responses.
     await world.run(1000)
     this.#model.advance()
+    checkBatches(this.#model, this.#report)
     time.check(this.#model, stage.clients, this.#report, leapUs)
     if (isHealed && violation === undefined) this.#checkGuarantees(finalClient.values)
     if (this.#transferClients !== undefined) this.#checkBalances(this.#transferClients)
@@ -382,7 +384,7 @@ export class StoreRun {
     const clear = this.#model.clears.filter(({ emptied }) => emptied.includes(0))
     const untilUs = Math.min(...clear.map(({ loggedUs }) => loggedUs))
     const reads = audits.filter(({ call }) => call.returnedUs < untilUs)
-    const backups = untilUs < Infinity ? [] : this.#readExports.filter(isAuditable)
+    const backups = untilUs < Infinity ? [] : findAuditable(this.#readExports)
     for (const audit of reads) this.#reportAny('balance', checkAudit(audit))
     for (const backup of backups) this.#reportAny('balance', checkExportedBalances(backup))
     this.totals.addAll({ 'transfers: sums read': reads.length, 'transfers: sums in backups': backups.length })

@@ -1,5 +1,6 @@
 /** Checks the keys that simulated backups have read against the reference model of the store. */
 import type { SavedKey } from '../../../protocols/kv/index.js'
+import { bucketFor } from '../model/buckets.js'
 import type { Content } from '../model/commands.js'
 import { appendPart } from '../model/parts.js'
 import { visible } from '../model/timelines.js'
@@ -68,6 +69,35 @@ export function checkExport(
   const unlisted = keys.find(({ database }) => !held.databases.includes(database))
   if (unlisted !== undefined) fail(`does not list database ${unlisted.database}`)
   totals.addAll({ 'backups: exports': 1, 'backups: keys': keys.length })
+}
+
+/**
+ * Checks that a backup of all partitions has each transaction across partitions wholly or not at all. A single export
+ * that has a part of one must say so, because `gokeydb backup` otherwise takes no locks.
+ */
+export function checkAtomicity({ model, report, totals }: CheckContext, exported: ReadExport): void {
+  const { calledUs, held, group } = exported
+  if (group === undefined ? held.hasCoordinatedWrites === true : group[0] !== exported) return
+  const stepOf = (bucket: number): number => {
+    const part = (group ?? [exported])
+      .map((each) => each.held)
+      .find(({ buckets }) => bucket >= buckets.first && bucket <= buckets.last)
+    return (part && model.position(part.partition, part.index))?.step ?? 0
+  }
+  for (const batch of model.batches)
+    for (const [at, { items, revision }] of batch.writes.entries()) {
+      const included = [...items.keys()].filter((key) => {
+        const bucket = bucketFor(0, key)
+        return (batch.lockOf(bucket)?.commitSteps[at] ?? Infinity) <= stepOf(bucket)
+      })
+      if (included.length > 0 && included.length < items.size)
+        return report(
+          'backup',
+          calledUs,
+          `a backup has only ${show(included)} of the transaction with revision ${revision}`
+        )
+    }
+  if (group !== undefined && group.length > 1) totals.add('across partitions: backups')
 }
 
 /**

@@ -29,9 +29,14 @@ const isBalanced = (balances: readonly number[]): boolean => balances.reduce((su
 export const checkAudit = ({ call, balances }: Audit): string | undefined =>
   isBalanced(balances) ? undefined : `the balances ${show(balances)} do not add up to 0: ${describeCall(call)}`
 
-/** Whether the account balances in a backup export can be summed: it covers all buckets, and has no lost value. */
-export const isAuditable = ({ held: { buckets }, keys }: ReadExport): boolean =>
-  buckets.last - buckets.first + 1 === BUCKET_COUNT && keys.every(({ value }) => value !== undefined)
+/** The backups whose account balances can be summed: they cover all buckets, and have no lost value. */
+export const findAuditable = (exports: readonly ReadExport[]): ReadExport[] =>
+  exports
+    .filter(
+      ({ bucket, held, group }) => bucket === 0 && (group !== undefined || held.buckets.last === BUCKET_COUNT - 1)
+    )
+    .map((first) => ({ ...first, keys: (first.group ?? [first]).flatMap(({ keys }) => keys) }))
+    .filter(({ keys }) => keys.every(({ value }) => value !== undefined))
 
 export function checkExportedBalances({ held, keys }: ReadExport): string | undefined {
   const balances = keys

@@ -9,15 +9,16 @@ import type { ProgramCall } from '../clients.js'
 import type { BatchState } from '../model/decided-batch.js'
 import type { StoreModel } from '../model/model.js'
 import { compare, isMarked, runSteps } from '../model/programs.js'
-import type { AppliedProgram } from '../model/programs.js'
+import type { AppliedProgram, ProgramState } from '../model/programs.js'
 import type { Item, KeyTimeline, Version } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
 import type { EventCounters } from '../event-counters.js'
 import type { CheckContext } from './check-context.js'
+import { linearizeOptimisticRead } from './optimistic-reads.js'
 import type { Placed } from './writes.js'
 
 const hasTimedOut = ({ request, response }: ProgramCall): boolean =>
-  !isMarked(request.steps) && response?.kind === 'ran' && response.replies[0] === '*-1\r\n'
+  'waitMs' in request && response?.kind === 'ran' && response.replies[0] === '*-1\r\n'
 
 /** Whether the reply of a blocking `XREADGROUP` delivers no entries: it is null or a `NOGROUP` error. */
 const isFruitless = ([reply = '']: readonly string[]): boolean => /^(\*-1|-NOGROUP)/.test(reply)
@@ -127,9 +128,20 @@ export function checkWatched({ model, report, totals }: CheckContext): void {
  * Checks a Redis call that left no Raft log entry: a read, or a blocking command that timed out. Its reply and its
  * revision must match a state that the model had between the call and its response.
  */
-export function checkUnlogged({ model, floors, report, totals, isOverdue }: CheckContext, call: ProgramCall): void {
+export function checkUnlogged(checkContext: CheckContext, call: ProgramCall): void {
+  const { model, floors, report, totals, isOverdue } = checkContext
   const { request, response, calledUs, returnedUs } = call
   if (response?.kind !== 'ran') return
+  let violation = (): string => 'no state has its revision'
+  const givesReplies = (state: ProgramState): boolean => {
+    if (hasTimedOut(call)) return runSteps(request, state).replies[0] === null
+    const compared = compare(request, state, response)
+    violation = compared.violation ?? violation
+    return compared.violation === undefined
+  }
+  const mayBeOptimistic = 'waitMs' in request ? request.hasUntaggedKeys === true : response.revision === 0
+  if (mayBeOptimistic && linearizeOptimisticRead(checkContext, call, givesReplies))
+    return totals.add('across partitions: reads without locks')
   const { bucket, database } = request
   const floor = floors.before({ database, bucket }, calledUs)
   const { singlePeriods } = model
@@ -145,7 +157,6 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
   const steps = [...new Set([floor, ...singlePeriods.boundariesAfter(floor, returnedUs), ...changedSteps])].sort(
     (a, b) => a - b
   )
-  let violation = (): string => 'no state has its revision'
   let seen: Array<Item | undefined> = []
   const explains = (step: number): boolean => {
     seen = []
@@ -154,27 +165,22 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
       return seen.at(-1)
     }
     const state = { find, timeMs: 0, isSingle: singlePeriods.includes(step) }
-    if (hasTimedOut(call)) return runSteps(request, state).replies[0] === null
+    if (hasTimedOut(call)) return givesReplies(state)
     const isAtRevision = timelinesAt(step).every((timeline) => {
       const revision = timeline.at(step)?.revision ?? 0
       const isMissed = ({ item, ...version }: Version): boolean =>
         version.step > step && item !== undefined && item.revision > revision && item.revision <= response.revision
       return revision <= response.revision && !timeline.from(step, returnedUs).some(isMissed)
     })
-    if (!isAtRevision) return false
-    const compared = compare(request, state, response)
-    violation = compared.violation ?? violation
-    return compared.violation === undefined
+    return isAtRevision && givesReplies(state)
   }
   const isLate = (): boolean =>
-    isMarked(request.steps) && seen.some((item) => !item?.isExpired && isOverdue('read', item?.expiresAtMs, calledUs))
+    !('waitMs' in request) && seen.some((item) => !item?.isExpired && isOverdue('read', item?.expiresAtMs, calledUs))
   const explainsInBatch = (state: BatchState): boolean => {
-    if (state.revision !== response.revision) return false
+    if (!hasTimedOut(call) && state.revision !== response.revision) return false
     seen = []
     const find = (key: string): Item | undefined => seen[seen.push(state.find(key)) - 1]
-    const compared = compare(request, { ...state, find }, response)
-    violation = compared.violation ?? violation
-    return compared.violation === undefined && !isLate()
+    return givesReplies({ ...state, find }) && !isLate()
   }
   if (database === 0 && model.batchStatesFor(call).some(explainsInBatch)) return totals.add('across partitions: reads')
   // Several model states may explain the reply, some before and some after a key's expiry. Prefer one in which the read
@@ -218,7 +224,12 @@ export function findOvertakingPop(
   placed: Placed,
   totals: EventCounters
 ): string | undefined {
-  const served = pops.flatMap((call) => (placed.get(call) ?? []).map(({ step }) => ({ call, step })))
+  // A pop on untagged keys has a position in line only while there is one partition.
+  const splitUs = model.singlePeriods.includes(0) ? Math.min(...model.reslicedUs) : 0
+  const served = pops
+    .filter(({ request, returnedUs }) => request.hasUntaggedKeys !== true || returnedUs < splitUs)
+    .flatMap((call) => (placed.get(call) ?? []).map(({ step }) => ({ call, step })))
+    .filter(({ step }) => step > 0) // a node's map may split first
   for (const [at, { call, step }] of served.entries()) {
     const { database, steps } = call.request
     const older = served.slice(0, at)

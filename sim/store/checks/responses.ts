@@ -2,14 +2,14 @@ import type { Call, RecordingStoreClient } from '../clients.js'
 import type { ReadExport } from '../workloads/backups.js'
 import type { Scan } from '../workloads/scans.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
-import { checkExport, checkRestore } from './backups.js'
+import { checkAtomicity, checkExport, checkRestore } from './backups.js'
 import { checkBlocks } from './blocks.js'
 import type { CheckContext } from './check-context.js'
 import { ReadFloorTracker } from './read-floor-tracker.js'
 import { checkPrograms, checkUnlogged, checkWatched, isUnlogged } from './programs.js'
 import { checkRead } from './reads.js'
 import { checkCount, checkPage, checkScan } from './scans.js'
-import { checkBatches, checkPrefixCleared, checkWrites } from './writes.js'
+import { checkPrefixCleared, checkWrites } from './writes.js'
 import type { Placed } from './writes.js'
 
 /**
@@ -37,7 +37,6 @@ export function checkResponses(
           }
         })
   }
-  checkBatches(checkContext)
   const placed = checkWrites(checkContext, clients)
   checkBlocks(checkContext, clients.blocks, placed)
   checkPrograms(checkContext, clients.programs, placed)
@@ -60,5 +59,6 @@ export function checkResponses(
   for (const scan of scans) checkScan(checkContext, scan)
   for (const exported of readExports) checkExport(checkContext, exported)
   for (const exported of readExports) checkRestore(checkContext, exported)
+  for (const exported of readExports) checkAtomicity(checkContext, exported)
   return placed
 }

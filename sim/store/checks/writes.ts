@@ -14,7 +14,7 @@ import { changedItems, evaluate } from '../model/evaluate.js'
 import { isKeysApart } from '../model/model.js'
 import type { AppliedClear, AppliedTransaction, StoreModel } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
-import type { CheckContext } from './check-context.js'
+import type { CheckContext, Report } from './check-context.js'
 
 /**
  * Maps each write that returned a result to the buckets that it accessed. `step` is the position in the model's history
@@ -48,7 +48,7 @@ const hasResult = (call: TransactionCall): boolean =>
     : call.response !== undefined
 
 /** Checks that the model explains each commit record, and that no participant has dropped its share. */
-export function checkBatches({ model, report }: CheckContext): void {
+export function checkBatches(model: StoreModel, report: Report): void {
   for (const { loggedUs, violation, locks } of model.batches) {
     if (violation !== undefined)
       report('store-results', loggedUs, `no serial order explains a commit record: ${violation}`)

@@ -161,6 +161,7 @@ const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
     set: ({ keys, name }, args) => (keys.set(name, { type: 'string', pairs: unnamed(args) }), '+OK'),
     mget: ({ keys, name }, others) =>
       [name, ...others].map((each) => (keys.get(each)?.type === 'string' ? keys.get(each)!.pairs[0]![1] : null)),
+    exists: ({ keys, name }, others) => [name, ...others].filter((each) => keys.get(each) !== undefined).length,
     mset({ keys, name }, args) {
       for (const [each, value] of inPairs([name, ...args])) keys.set(each, { type: 'string', pairs: unnamed([value]) })
       return '+OK'

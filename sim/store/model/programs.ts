@@ -29,7 +29,7 @@ export interface AppliedProgram extends Moment {
    * can match more than one request.
    */
   readonly calls: readonly ProgramCall[]
-  /** Only across partitions: the step at which a bucket's partition applied the program. `step` is then a lower bound. */
+  /** Only across partitions: the step at which a bucket's partition applied the program. `step` is then 0. */
   readonly stepIn?: (bucket: number) => number | undefined
 }
 

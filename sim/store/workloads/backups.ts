@@ -17,6 +17,8 @@ export interface ReadExport {
   readonly bucket: number
   readonly held: ExportResponse & { readonly kind: 'held' }
   readonly keys: readonly SavedKey[]
+  /** Set if all partitions were exported at one point in time: their exports, in bucket order. */
+  readonly group?: readonly ReadExport[]
   /**
    * Set if this backup was read in order to verify a restore: the keys that were restored, and when the restore began,
    * in virtual µs.
@@ -43,38 +45,76 @@ export function backUp(
   broken: (text: string) => void,
   over: (exported?: ReadExport) => void
 ): void {
+  const calledUs = actor.stage.world.events.nowUs
+  sendRequest(actor, { step: 'hold', bucket }, (held) => {
+    if (held?.kind !== 'held') return over()
+    readExport(actor, held, pausesUs, broken, (keys) => {
+      if (keys === undefined) over()
+      else sendRequest(actor, { step: 'release', id: held.id }, () => over({ calledUs, bucket, held, keys }))
+    })
+  })
+}
+
+/** Like `backUp`, for all partitions at one point in time. `over` gets no exports if any is lost. */
+function backUpAll(actor: SimulatedClient, broken: (text: string) => void, over: (group: ReadExport[]) => void): void {
+  const calledUs = actor.stage.world.events.nowUs
+  sendRequest(actor, { step: 'hold-all' }, (response) => {
+    if (response?.kind !== 'held-all') return over([])
+    const group: ReadExport[] = []
+    const readNext = (bucket: number): void => {
+      const held = response.exports[group.length]
+      if (held === undefined) {
+        if (bucket !== BUCKET_COUNT) broken(`a backup of all partitions ends before bucket ${bucket}`)
+        for (const { id } of response.exports) sendRequest(actor, { step: 'release', id }, () => {})
+        return over(group)
+      }
+      readExport(actor, held, [100, 50_000], broken, (keys) => {
+        if (keys === undefined) return over([])
+        group.push({ calledUs, bucket, held, keys, group })
+        readNext(held.buckets.last + 1)
+      })
+    }
+    readNext(0)
+  })
+}
+
+function sendRequest(
+  actor: SimulatedClient,
+  request: ExportRequest,
+  over: (response: ExportResponse | undefined) => void
+): void {
+  actor.withNode((node) => actor.stage.clients.export(node, request, actor.options(), ({ response }) => over(response)))
+}
+
+/** Reads all pages of an export. `over` gets undefined if it was lost. */
+function readExport(
+  actor: SimulatedClient,
+  { id }: ReadExport['held'],
+  pausesUs: readonly number[],
+  broken: (text: string) => void,
+  over: (keys?: SavedKey[]) => void
+): void {
   const { stage } = actor
-  const sendRequest = (request: ExportRequest, responded: (response: ExportResponse | undefined) => void): void => {
-    actor.withNode((node) => {
-      stage.clients.export(node, request, actor.options(), ({ response }) => {
-        responded(response)
+  const keys: SavedKey[] = []
+  const read = (cursor: Uint8Array | undefined): void => {
+    actor.after(stage.isClosing ? 1000 : actor.pick(pausesUs), () => {
+      sendRequest(actor, { step: 'read', id, cursor }, (page) => {
+        if (page?.kind === 'failed' && page.detail.code === 'export_gone') {
+          if (page.detail.reason.includes('keys of bucket'))
+            broken(`an export does not match its counts: ${page.detail.reason}`)
+          stage.totals.add('backups: exports lost')
+          return over()
+        }
+        if (page?.kind !== 'page') return stage.isClosing ? over() : read(cursor)
+        const saved = decodeSavedKeys(page.keys)
+        for (const { key, value } of saved) if (value === undefined) stage.world.onValueLost(textOf(key))
+        keys.push(...saved)
+        if (page.cursor === undefined) over(keys)
+        else read(page.cursor)
       })
     })
   }
-  const calledUs = stage.world.events.nowUs
-  sendRequest({ step: 'hold', bucket }, (held) => {
-    if (held?.kind !== 'held') return over()
-    const keys: SavedKey[] = []
-    const read = (cursor: Uint8Array | undefined): void => {
-      actor.after(stage.isClosing ? 1000 : actor.pick(pausesUs), () => {
-        sendRequest({ step: 'read', id: held.id, cursor }, (page) => {
-          if (page?.kind === 'failed' && page.detail.code === 'export_gone') {
-            if (page.detail.reason.includes('keys of bucket'))
-              broken(`an export does not match its counts: ${page.detail.reason}`)
-            stage.totals.add('backups: exports lost')
-            return over()
-          }
-          if (page?.kind !== 'page') return stage.isClosing ? over() : read(cursor)
-          const saved = decodeSavedKeys(page.keys)
-          for (const { key, value } of saved) if (value === undefined) stage.world.onValueLost(textOf(key))
-          keys.push(...saved)
-          if (page.cursor !== undefined) return read(page.cursor)
-          sendRequest({ step: 'release', id: held.id }, () => over({ calledUs, bucket, held, keys }))
-        })
-      })
-    }
-    read(undefined)
-  })
+  read(undefined)
 }
 
 /**
@@ -82,6 +122,14 @@ export function backUp(
  * @param broken called when a client sees something that the API does not allow
  */
 export function runBackups(stage: WorkloadContext, readExports: ReadExport[], broken: (text: string) => void): void {
+  const client = new SimulatedClient(stage, 'backup of all')
+  if (client.usesUntaggedKeys && !stage.load.workloads.includes('upgrade'))
+    client.loop(1 / 3, (again) =>
+      backUpAll(client, broken, (group) => {
+        readExports.push(...group)
+        again()
+      })
+    )
   for (const name of ['backup1', 'backup2']) {
     const actor = new SimulatedClient(stage, name)
     actor.loop(1 / 10, (again) => {

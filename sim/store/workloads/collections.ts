@@ -219,9 +219,11 @@ export class CollectionWorkload extends SimulatedClient {
 
   #run(space: Space, steps: readonly ProgramStep[], isRead: boolean, over?: (call: ProgramCall) => void): void {
     const isOrdered = !isRead || this.random.chance(1, 8)
-    const marked = withMark(this.unique(), steps)
+    // A read needs no mark. After one, it could neither avoid locks nor have a long reply from the coordinator.
+    const isPlainRead = !isOrdered && !hasWrites(steps)
+    const marked = isPlainRead && space === UNTAGGED_SPACE ? steps : withMark(this.unique(), steps)
     this.withNode((node) => {
-      const request = { ...requestOf(space, marked, !hasWrites(steps) && !isOrdered), isOrdered }
+      const request = { ...requestOf(space, marked, isPlainRead), isOrdered }
       // Scripts and pipelines would otherwise stop after their mark, and never reach the transaction coordinator.
       if (space === UNTAGGED_SPACE && this.random.chance(1, 2)) request.hasUntaggedKeys = true
       this.stage.clients.run(node, request, this.options(), (call) => {
@@ -439,7 +441,7 @@ export class CollectionWorkload extends SimulatedClient {
 
   #step(space: Space, isRead: boolean): ProgramStep {
     const { random } = this
-    if (space === UNTAGGED_SPACE && random.chance(1, 8)) return this.#divisibleStep(isRead)
+    if (space === UNTAGGED_SPACE && random.chance(1, isRead ? 3 : 8)) return this.#divisibleStep(isRead)
     const commands = Array.from({ length: this.pick([1, 1, 2, 4]) }, () =>
       this.#commands(space, isRead || random.chance(1, 5))
     ).flat()
@@ -463,10 +465,12 @@ export class CollectionWorkload extends SimulatedClient {
     }
   }
 
-  /** An `MGET` or `MSET` outside `MULTI`, as the Redis endpoint sends it to a cluster of one partition. */
+  /** An `MGET`, `EXISTS` or `MSET` outside `MULTI`. */
   #divisibleStep(isRead: boolean): ProgramStep {
     const keys = [this.pick(['spare', 'first']), 'second', this.pick(['spare', 'flag1'])]
-    const words = isRead ? ['mget', ...keys] : ['mset', ...keys.flatMap((key) => [key, this.#element('')])]
+    const words = isRead
+      ? [this.pick(['mget', 'exists']), ...keys, this.pick(NAMES)]
+      : ['mset', ...keys.flatMap((key) => [key, this.#element('')])]
     return { ...stepOf(UNTAGGED_SPACE, [words]), allowsAnyKey: true }
   }
 

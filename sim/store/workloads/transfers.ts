@@ -118,7 +118,7 @@ export class TransferWorkload extends SimulatedClient {
   }
 
   #audit(): void {
-    const kind = this.pick(['transaction', 'local', 'multi', 'mget', 'script'] as const)
+    const kind = this.pick(['transaction', 'local', 'multi', 'mget', 'mget', 'script'] as const)
     if (kind === 'transaction' || kind === 'local') this.#auditByTransaction(kind === 'local')
     else this.#auditByProgram(kind)
   }
