@@ -94,7 +94,7 @@ export const accessMutants: readonly Mutant[] = [
     about: 'A read is served although the node has learned of the revocation while the read waited.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
     file: 'src/node/requests/gateway.ts',
-    find: 'else if (request.write !== undefined || !this.#dropIfInvalidated(request))\n      this',
+    find: 'else if (request.isWrite || !this.#dropIfInvalidated(request)) this',
     replace: 'else this',
     scenario: 'token-revoked-unheard',
     seedsMax: 100,

@@ -34,6 +34,7 @@ import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
 import { storeMutants } from './store.js'
+import { twoPhaseStoreMutants } from './two-phase-store.js'
 import { untaggedMutants } from './untagged.js'
 import { writeBackMutants } from './write-back.js'
 import { zoneMutants } from './zones.js'
@@ -77,6 +78,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...patchMutants,
   ...batchMutants,
   ...groupMutants,
+  ...twoPhaseStoreMutants,
   ...untaggedMutants,
   ...pubSubMutants,
   ...determinismMutants

@@ -31,8 +31,8 @@ export const programMutants: readonly Mutant[] = [
     id: 'program-runs-again',
     about: 'A master does not look whether a program has run before.',
     file: QUEUE,
-    find: 'this.#proposer.admission.precheck(work) ??',
-    replace: "[this.#proposer.admission.precheck(work)].find((each) => each?.kind !== 'repeat') ??"
+    find: 'this.#proposer.admission.precheck(work) ??\n      (result',
+    replace: "[this.#proposer.admission.precheck(work)].find((each) => each?.kind !== 'repeat') ?? (result"
   },
   {
     ...ATOMIC,

@@ -32,8 +32,8 @@ export const storeMutants: readonly Mutant[] = [
       'The logged time is not written to the disk, so a replica that restarts shows keys that have ended at the others.',
     breaks: 'visible-state: replicas with the same applied index show the same keys',
     file: 'src/core/kv/partition-counters.ts',
-    find: '{ forgottenMs }), timeMs, ...this.entries',
-    replace: '{ forgottenMs }), timeMs: 0, ...this.entries',
+    find: '{ forgottenMs }),\n        timeMs,',
+    replace: '{ forgottenMs }), timeMs: 0,',
     scenario: 'store-expiry',
     scenarioKind: 'store=expiry',
     seedsMax: 20

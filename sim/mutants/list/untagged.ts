@@ -129,7 +129,7 @@ export const untaggedMutants: readonly Mutant[] = [
     file: EVALUATION,
     find: '!situation.counts.hasAllBuckets',
     replace:
-      '![...transaction.checks, ...transaction.operations].every(({ key }) => situation.counts.holds(situation.bucketOf(key)))',
+      '![...transaction.checks, ...transaction.operations].every(({ key }) => (situation.counts as PartitionCounters).holds(situation.bucketOf(key)))',
     scenario: 'untagged-across-a-split'
   },
   {
@@ -184,7 +184,7 @@ export const untaggedMutants: readonly Mutant[] = [
   {
     ...TRUTH,
     id: 'keys-apart-under-idempotency-key',
-    about: 'The result `keys_apart` is stored under the idempotency key, so a retry fails even after a merge.',
+    about: 'The result `keys_apart` is stored under the idempotency key, so the coordinator returns it too.',
     file: APPLIER,
     find: "if (result.kind === 'rejected') return result",
     replace: "if (result.kind === 'rejected' && timeMs < 0) return result"
@@ -199,23 +199,6 @@ export const untaggedMutants: readonly Mutant[] = [
     find: '!replica.hasUnappliedSlice && ',
     replace: '',
     testFile: 'test/node/repair/clusters.test.ts'
-  },
-  {
-    ...TRUTH,
-    id: 'origin-rejects-a-retry',
-    about: 'After a split, the node that receives a retry responds `keys_apart` itself.',
-    file: 'src/node/operations/transact.ts',
-    find: 'if (isOpen || mayBeRetry)',
-    replace: 'if (isOpen || (mayBeRetry && untagged.isSinglePartition))'
-  },
-  {
-    ...TRUTH,
-    id: 'keys-apart-before-deduplication',
-    about: "After a split, a partition rejects a retry without looking for its idempotency key's result.",
-    file: APPLIER,
-    find: 'if (repeated !== undefined) return repeated',
-    replace:
-      'if (repeated !== undefined && (this.#counts.hasAllBuckets || transaction.operations.length === 1)) return repeated'
   },
   {
     ...KIND,
@@ -262,8 +245,8 @@ export const untaggedMutants: readonly Mutant[] = [
     about: 'An offer delays only the programs with the routing bucket of its blocked command.',
     breaks: 'a client that left before a push never gets its element',
     file: 'src/node/replicas/proposals/blocked-command-table.ts',
-    find: 'database === 0 && this.#machine.counts.hasAllBuckets',
-    replace: 'database < 0 && this.#machine.counts.hasAllBuckets',
+    find: 'return counts.hasAllBuckets ? WHOLE_DATABASE',
+    replace: 'return database < 0 && counts.hasAllBuckets ? WHOLE_DATABASE',
     testFile: 'test/node/replicas/untagged-transactions.test.ts'
   },
   {
@@ -281,8 +264,8 @@ export const untaggedMutants: readonly Mutant[] = [
     id: 'split-keeps-waiters',
     about: 'The blocked commands of the only partition stay with its left half.',
     file: QUEUE,
-    find: 'reroutesAll || !(hasAllBuckets || machine.owns(toBucket(scope)))',
-    replace: 'scope < 1024 && (reroutesAll || !(hasAllBuckets || machine.owns(toBucket(scope))))',
+    find: 'reroutesAll || !(hasAllBuckets || machine.owns(bucketOfScope(scope)))',
+    replace: 'scope !== 1024 && (reroutesAll || !(hasAllBuckets || machine.owns(bucketOfScope(scope))))',
     liveness: true
   },
   {
