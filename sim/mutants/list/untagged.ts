@@ -24,7 +24,7 @@ const APART = { ...KIND, breaks: 'nothing spans buckets on a partition that lack
 const BLOCKED = {
   ...KIND,
   scenario: 'waiters-across-a-split',
-  breaks: 'no command keeps waiting for keys that a split has separated'
+  breaks: 'a command is woken even if a split has separated its keys'
 }
 /** Simulated clients call the node's API, so they use neither the Redis endpoint nor the client library. */
 const LANES = {

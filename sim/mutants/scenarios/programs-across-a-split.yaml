@@ -1,7 +1,7 @@
 about: |-
   Given one partition, and programs and blocking commands on keys without a common tag,
   when it splits while the master gets no requests, and stays split,
-  then no program spans buckets after the split, and no command keeps waiting for keys that it has separated.
+  then only the transaction coordinator runs programs that span buckets, and no command misses its wake-up.
 store: {workloads: [untagged, collections], rate: 40/s}
 duration: 1200ms
 steps:

@@ -1,7 +1,7 @@
 about: |-
   Given more workers than jobs, and workers that name different empty lists before the one with the jobs,
   when the only partition splits,
-  then the workers whose keys it has separated are rejected, and the others are still served.
+  then all workers are still served, even those whose keys it has separated.
 nodes: 1
 store: {workloads: [untagged, queues], rate: 20/s}
 duration: 2s
