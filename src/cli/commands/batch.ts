@@ -27,8 +27,8 @@ export interface BatchAction {
 export const batchCommand = defineDataCommand({
   usage: 'batch [FILE]',
   summary: 'runs checks and operations as one transaction, from JSON',
-  details: `The JSON is that of POST /v1/batch, from FILE or stdin. If the cluster has several partitions, keys
-of database 0 need the same {tag}.
+  details: `The JSON is that of POST /v1/batch, from FILE or stdin. If the cluster has several partitions, it is
+faster if its keys of database 0 have the same {tag}.
   {"checks": [{"key": "owner", "absent": true}],
    "operations": [{"op": "set", "key": "owner", "value": "me", "ttl": 60},
                   {"op": "add", "key": "claims", "by": 1}]}`,

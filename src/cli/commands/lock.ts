@@ -69,7 +69,7 @@ A process can be paused for longer than any ttl, so only writes that check the l
 --fenced in COMMAND, or pass on the fencing token. COMMAND gets GOKEYDB_LOCK_TOKEN,
 GOKEYDB_LOCK_KEY, GOKEYDB_LOCK_DB and GOKEYDB_URL.
 A write with --fenced is in the database of the lock; all other commands still need their own --db.
-If the cluster has several partitions, a lock and a key of database 0 need the same {tag}.
+If the cluster has several partitions, it is faster if the lock and the key have the same {tag}.
   gokeydb lock report:lock -- sh -c 'make-report | gokeydb set report:text --fenced'`,
   completes: 'command',
   flags: {

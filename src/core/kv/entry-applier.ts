@@ -257,7 +257,7 @@ export class EntryApplier {
       return { kind: 'rejected', reason: 'idempotency_full' }
     const result = this.#transact(transaction, bucket)
     // Do not store a rejection for keys in different buckets (`keys_apart`) under the idempotency key. A retry can then
-    // succeed once the cluster has a single partition.
+    // succeed at the transaction coordinator.
     if (result.kind === 'rejected') return result
     const mayGrow = reused === undefined || idempotencyBytes < SLOT_GROWTH_SHARE * idempotencyBytesMax
     const first = {

@@ -134,7 +134,7 @@ export const ASSIGNMENT_COMMANDS: readonly Command[] = [
   writeCommand('GETSET key value', 3, 'Sets a key and returns its old value', (key, [, value], context) =>
     set(key, value, { wantsOld: true }, context)
   ),
-  multiSetCommand('MSET', 'Sets several keys; in database 0 atomically only if they share a {tag}', (args, context) => {
+  multiSetCommand('MSET', 'Sets several keys', (args, context) => {
     setAll(parsePairs(args, 'mset'), {}, context)
     return OK
   }),
@@ -144,7 +144,7 @@ export const ASSIGNMENT_COMMANDS: readonly Command[] = [
   writeCommand(
     'MSETEX numkeys key value [key value ...] [NX|XX] [EX seconds|PX ms|EXAT unix-seconds|PXAT unix-ms|KEEPTTL]',
     -4,
-    'Sets several keys with one expiry; in database 0 atomically only if they share a {tag}',
+    'Sets several keys with one expiry',
     (_key, args, context) => {
       const pairs = countedPairs(args)
       return Number(setAll(parsePairs(pairs, 'msetex'), parseOptions(args.slice(1 + pairs.length), 'msetex'), context))
