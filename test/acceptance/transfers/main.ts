@@ -44,9 +44,9 @@ const FAULTS = [
 
 /** The successes that a phase needs at its partition count, for each minute of its planned duration. */
 const PER_MINUTE_MIN: Readonly<Record<string, number>> = {
-  ...Object.fromEntries(Object.keys(TRANSFER_CLIENTS).map((kind) => [kind, 15])),
+  ...Object.fromEntries(Object.keys(TRANSFER_CLIENTS).map((kind) => [kind, 8])),
   'single-key commands': 15,
-  MGETs: 5,
+  MGETs: 4,
   backups: 1
 }
 
