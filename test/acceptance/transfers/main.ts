@@ -52,7 +52,8 @@ const PER_MINUTE_MIN: Readonly<Record<string, number>> = {
 
 /** How long a busy machine may prolong a phase or a recovery. */
 const GRACE_MS = 180_000
-const CALM_MS = 3000
+/** The pause after a fault. It limits the CPU time of restarts and restores on a fast machine. */
+const CALM_MS = 10_000
 
 const say = (line: string): void => console.log(`${(performance.now() / 1000).toFixed(0).padStart(4)} s  ${line}`)
 const formatCounts = (counts: Iterable<readonly [string, number]>): string =>
