@@ -16,6 +16,7 @@ const SLOW: readonly string[] = [
   'client/backup/commands.',
   'client/backup/round-trip.',
   'client/backup/untagged.',
+  'node/transactions/backup.',
   'client/database/conformance.',
   'client/transfer/commands.',
   'embedded/thread.',
@@ -95,6 +96,8 @@ const SLOW: readonly string[] = [
 /** The files of `npm run suite -- long`, which is part of the tier `rest`. */
 const LONG: readonly string[] = [
   'client/backup/collections.',
+  'client/backup/transactions.',
+  'node/transactions/damage.',
   'core/cluster-map/bootstrap-exploration.',
   'core/cluster-map/bootstrap-expected-exploration.',
   'embedded/host.',

@@ -55,4 +55,4 @@ export { COORDINATOR_BUCKET, spansBuckets, transactionBucket, writeBucket } from
 export { KeyBloomFilter } from './key-bloom-filter.js'
 export { isReadLocked, isRemovalLocked, isWriteLocked, type LockScope } from './locks.js'
 export { applyPatch } from './patches.js'
-export { loadCommit } from './pending-commits.js'
+export { loadCommit, MissingCommitError } from './pending-commits.js'

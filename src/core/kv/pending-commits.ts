@@ -42,15 +42,17 @@ export function applyCommitRecord(
   return after
 }
 
+export class MissingCommitError extends DecodeError {}
+
 /**
  * Reads a pending commit from its chunks.
  * @param read reads a record of `COORDINATOR_BUCKET`
- * @throws what `read` throws, and {DecodeError} if the chunks are missing or belong to another commit
+ * @throws what `read` throws, and {MissingCommitError} if the chunks are missing or belong to another commit
  */
 export function loadCommit(pending: PendingCommit, read: (record: Uint8Array) => StoredValue | undefined): Commit {
   const chunks = chunkKeys(pending).map((key) => read(key)?.value)
   const commit = chunks.every((chunk) => chunk !== undefined) ? decodeCommit(Buffer.concat(chunks)) : undefined
   if (commit === undefined || !isSameLock(commit.lockId, pending.lockId))
-    throw new DecodeError('the effects of a pending commit are missing: the replica state is damaged')
+    throw new MissingCommitError('the effects of a pending commit are missing: the replica state is damaged')
   return commit
 }

@@ -1,6 +1,6 @@
 import { isSameLock, type Bucket, type LockId, type PendingCommit } from '../../base/index.js'
 import type { Commit, TwoPhaseRequest } from '../../../protocols/kv/index.js'
-import { COORDINATOR_BUCKET, loadCommit } from '../../core/kv/index.js'
+import { COORDINATOR_BUCKET, loadCommit, MissingCommitError } from '../../core/kv/index.js'
 import type { StoreContext } from '../operations/bucket-requests.js'
 import { awaitRepair, type RequestResult } from '../replicas/proposals/pending-request.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
@@ -58,21 +58,28 @@ export class CommitSender {
         this.#send(delivery, { kind: 'commit', commit })
       } catch (error) {
         delivery.sendAtMs = Infinity
-        awaitRepair(
-          { settle: (result) => this.#onUnreadable(delivery, result) },
-          error,
-          replica,
-          () => (delivery.sendAtMs = 0)
-        )
+        // Missing chunks take a resync, which the only voter cannot get.
+        if (error instanceof MissingCommitError && replica.group.configuration.voters.length === 1)
+          this.#onLost(delivery)
+        else
+          awaitRepair(
+            { settle: (result) => this.#onUnreadable(delivery, result) },
+            error,
+            replica,
+            () => (delivery.sendAtMs = 0)
+          )
       }
     }
   }
 
-  /** If no replica has a commit's effects any more, they cannot be applied, and keeping the lock would help nobody. */
   #onUnreadable(delivery: Delivery, result: RequestResult): void {
+    if (result.kind === 'failed' && result.code === 'value_lost') this.#onLost(delivery)
+    else delivery.sendAtMs = this.#node.turn.nowMs + RETRY_MS
+  }
+
+  /** If no replica has a commit's effects any more, they cannot be applied, and keeping the lock would help nobody. */
+  #onLost(delivery: Delivery): void {
     const { lockId } = delivery
-    delivery.sendAtMs = this.#node.turn.nowMs + RETRY_MS
-    if (result.kind !== 'failed' || result.code !== 'value_lost') return
     this.#node.log.error(
       'the effects of committed transactions are damaged on every replica, so a partition may lack its part of them',
       { partition: lockId.partition }
