@@ -56,6 +56,7 @@ suite('gokeydb recover', ({ test }) => {
       '2 partitions had lost most replicas, and continue with the newest one that is left',
       'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node',
       '1 partition had no replica left, and is empty now',
+      'if writes were lost, half of a transaction across partitions may remain',
       'every partition takes writes again'
     ])
     expect.equal(requests, [

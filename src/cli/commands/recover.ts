@@ -128,7 +128,8 @@ function formatSummary(
             : 'the logs of the nodes say which writes were left out, and "gokeydb scrub" lists lost values'
         ]
       : []),
-    ...(empty > 0 ? [`${count(empty)} had no replica left, and ${empty > 1 ? 'are' : 'is'} empty now`] : [])
+    ...(empty > 0 ? [`${count(empty)} had no replica left, and ${empty > 1 ? 'are' : 'is'} empty now`] : []),
+    ...(recovered.length > 0 ? ['if writes were lost, half of a transaction across partitions may remain'] : [])
   ]
 }
 

@@ -1,3 +1,4 @@
+import { hasBucket } from '../../base/index.js'
 import type { BucketRange, MemberId, PartitionId } from '../../base/index.js'
 import { isMergedAway, partitionById, rolesOf } from '../../core/cluster-map/index.js'
 import { dataKey, describeKey, installingKey } from '../../core/disk-format/index.js'
@@ -34,6 +35,8 @@ export class QuorumLossRecovery {
    * repair (`KvMachine.shouldSkip`).
    */
   readonly #leavingOut = new Map<Replica, KvMachine>()
+  /** The partitions whose salvaged logs lack entries before their last one. */
+  readonly #withGaps = new Set<PartitionId>()
 
   constructor(parts: SplitAndMergeParts) {
     this.#parts = parts
@@ -82,6 +85,8 @@ export class QuorumLossRecovery {
       intactUpTo: salvage.intact.index,
       reason: replica.failure
     })
+    if (salvage.boot.group.entries.some(({ index }) => index > salvage.intact.index))
+      this.#withGaps.add(replica.partition)
     for (const key of salvage.staleKeys) commit.delete(key)
     replicas.reopen(replica, salvage.boot)
     return true
@@ -104,7 +109,7 @@ export class QuorumLossRecovery {
       else
         this.#parts.log.error('a recovery leaves out a logged transaction, because it needs a lost value', {
           ...fields,
-          alsoLeftOut: `later Redis commands and scripts in bucket ${bucket}`,
+          alsoLeftOut: `later Redis commands, scripts and parts of transactions across partitions in bucket ${bucket}`,
           ...('keys' in write
             ? { blockBytes: write.keys.length }
             : {
@@ -220,7 +225,12 @@ export class QuorumLossRecovery {
     if (sources === undefined || (replica === undefined && buckets.at(range.first) === id)) return
     const states = sources.map((source) => this.#take(source, range))
     if (replica !== undefined) {
-      replicas.queue(id)?.machine.continueWith(range.last, states)
+      const machine = replicas.queue(id)?.machine
+      if (machine !== undefined)
+        this.#reportDroppedLock(machine, () => {
+          if (this.#withGaps.delete(id)) machine.state.dropLock()
+          machine.continueWith(range.last, states)
+        })
       replica.recover(term, nowMs)
       // The replica may have been waiting for a snapshot. The recovery keeps its state instead, so delete the on-disk
       // marker that says the state is to be replaced.
@@ -279,6 +289,7 @@ export class QuorumLossRecovery {
     const { replicas } = this.#parts
     const machine = replicas.queue(source.partition)?.machine
     if (machine === undefined) throw new Error('a replica with buckets has a state machine')
+    this.#reportDroppedLock(machine, () => machine.state.dropLock())
     machine.endAt(last)
     const isComplete = machine.slice.range.first >= first
     const state = isComplete ? machine.state : machine.splitFrom(first)
@@ -286,6 +297,19 @@ export class QuorumLossRecovery {
     if (isComplete) replicas.retireWithoutBuckets(source)
     else if (this.#outdated.has(source)) this.#donors.push(source)
     return state
+  }
+
+  /** Runs `change`, and logs the locked buckets if it has dropped the machine's lock. */
+  #reportDroppedLock({ partition, counts }: KvMachine, change: () => void): void {
+    const { lock, first, last } = counts
+    change()
+    if (lock === undefined || counts.lock !== undefined) return
+    const own = Array.from({ length: last - first + 1 }, (_, at) => first + at)
+    const locked = own.filter((bucket) => hasBucket(lock.buckets, bucket))
+    this.#parts.log.error(
+      'a recovery drops a lock, so its buckets may lack their part of transactions across partitions',
+      { partition, buckets: locked.length === own.length ? `${first} to ${last}` : locked.join() }
+    )
   }
 
   /** Deletes a replica that has no usable data. When that is done, the recovery from quorum loss is tried again. */

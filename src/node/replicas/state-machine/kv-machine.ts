@@ -80,7 +80,7 @@ import type { DatabaseBloomFilters } from '../../persistence/database-filters.js
 import type { GroupCommit } from '../../persistence/group-commit.js'
 import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, Machine } from './machine.js'
-import { recoverablePart } from './recoverable-part.js'
+import { applyRecoverable } from './recoverable-part.js'
 import type { RecoveringMachine } from './recoverable-part.js'
 import { peekStored, readOrPeekStored, readStored } from './stored-values.js'
 import { decodeEntry } from './undecodable-entry.js'
@@ -472,7 +472,7 @@ export class KvMachine implements Machine {
       case 'commands': {
         const commands = decodeEntry(entry, decodeCommandEntry)
         if (this.shouldSkip === undefined && this.#skippedBuckets.size === 0) this.#applyCommands(commands)
-        else this.#applyOneByOne(commands)
+        else applyRecoverable(commands, this, this.#skippedBuckets, (part) => this.#applyCommands(part))
         if (commands.compare !== undefined) this.#parts.results.compare(this.partition, entry, commands.compare)
         return true
       }
@@ -481,22 +481,6 @@ export class KvMachine implements Machine {
       default:
         return true
     }
-  }
-
-  /**
-   * Applies an entry's commands one at a time during a recovery from quorum loss, skipping the writes that need a value
-   * which is damaged beyond repair. Each command is checked just before it is applied, because an earlier one may have
-   * overwritten the damaged value.
-   */
-  #applyOneByOne(entry: CommandEntry): void {
-    const { aheadMs = 0 } = entry
-    this.#applyCommands({ ...entry, origins: [] })
-    for (const origin of entry.origins)
-      for (const command of origin.commands) {
-        const write = recoverablePart(command.write, this, this.#skippedBuckets)
-        const commands = write === undefined ? [] : [{ ...command, write }]
-        this.#applyCommands({ aheadMs, origins: [{ ...origin, commands }] })
-      }
   }
 
   /** Applies clients' commands. This is the only place that sees every change of a key. */
@@ -560,6 +544,8 @@ export class KvMachine implements Machine {
     if (isOpen && command.kind === 'absorb' && command.last > last) {
       right = neighbours.takeOver(command, last)
       if (right === undefined && !this.isLastReplica) return false
+      // Later entries and locks count on the neighbour's buckets.
+      if (right === undefined) for (let at = last + 1; at <= command.last; at++) this.#skippedBuckets.add(toBucket(at))
     }
     if (
       isOpen &&
@@ -650,6 +636,7 @@ export class KvMachine implements Machine {
    */
   continueWith(last: Bucket, states: readonly KvState[]): void {
     this.endAt(last)
+    if (this.#skippedBuckets.size > 0) this.#state.dropLock()
     this.#skippedBuckets.clear()
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(states, last)) this.#changedSessions.add(peer)

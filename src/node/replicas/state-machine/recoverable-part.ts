@@ -1,11 +1,18 @@
 /** Determines which parts of logged writes a recovery can apply when they need lost values (`KvMachine.shouldSkip`). */
-import { toRevision } from '../../../base/index.js'
+import { isSameLock, toRevision } from '../../../base/index.js'
 import type { Bucket, Revision } from '../../../base/index.js'
 import { locateKey, treeRecordKey, writeBucket } from '../../../core/kv/index.js'
 import type { PartitionCounters, RetryableWrite, StoredValue } from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { countRevisions } from '../../../../protocols/kv/index.js'
-import type { BucketEffects, Effects, LoggedWrite, Patch, Transaction } from '../../../../protocols/kv/index.js'
+import type {
+  BucketEffects,
+  CommandEntry,
+  Effects,
+  LoggedWrite,
+  Patch,
+  Transaction
+} from '../../../../protocols/kv/index.js'
 import { UnreadableRecord } from './stored-values.js'
 import { repeatableOf } from './write-needs.js'
 
@@ -20,6 +27,37 @@ export interface RecoveringMachine {
   owns(bucket: Bucket): boolean
   prepare(bucket: Bucket, write: LoggedWrite): void
   peekRecord(bucket: Bucket, record: Uint8Array): StoredValue | undefined
+}
+
+/**
+ * Applies an entry's writes one at a time, without the parts that need a lost value. Each is checked just before it is
+ * applied, because an earlier one may have overwritten that value.
+ * @param skipped as in `recoverablePart`
+ */
+export function applyRecoverable(
+  entry: CommandEntry,
+  machine: RecoveringMachine,
+  skipped: Set<Bucket>,
+  apply: (part: CommandEntry) => void
+): void {
+  const { aheadMs = 0, twoPhase } = entry
+  const { lock } = machine.counts
+  if (twoPhase?.kind === 'commit' && isSameLock(lock?.id, twoPhase.commit.lockId)) {
+    const { commit } = twoPhase
+    for (const effects of commit.effects) {
+      const write = recoverablePart({ op: 'effects', effects }, machine, skipped)
+      if (write?.op !== 'effects') continue
+      const part = { ...commit, effects: [write.effects], idempotency: [], revision: toRevision(0) }
+      apply({ origins: [], twoPhase: { kind: 'commit', commit: part } })
+      machine.counts.lock = lock // only the last part releases it
+    }
+    apply({ ...entry, origins: [], twoPhase: { kind: 'commit', commit: { ...commit, effects: [] } } })
+  } else apply({ ...entry, origins: [] })
+  for (const origin of entry.origins)
+    for (const command of origin.commands) {
+      const write = recoverablePart(command.write, machine, skipped)
+      apply({ aheadMs, origins: [{ ...origin, commands: write === undefined ? [] : [{ ...command, write }] }] })
+    }
 }
 
 /**
