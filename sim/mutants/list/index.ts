@@ -39,6 +39,7 @@ import { untaggedMutants } from './untagged.js'
 import { writeBackMutants } from './write-back.js'
 import { zoneMutants } from './zones.js'
 import { withoutReplicasMutants } from './without-replicas.js'
+import { twoPhaseRecoveryMutants } from './two-phase-recovery.js'
 
 /** All mutants (planted bugs that the simulator must find), by area. */
 export const MUTANTS: readonly Mutant[] = [
@@ -72,6 +73,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...storeMutants,
   ...accessMutants,
   ...damageMutants,
+  ...twoPhaseRecoveryMutants,
   ...blockMutants,
   ...programMutants,
   ...longProgramMutants,

@@ -1,0 +1,125 @@
+/**
+ * Bugs of transactions across partitions in backups, under damage and in recoveries. Test files detect them: they need
+ * the backup command, or a fault in one particular record or phase.
+ */
+import type { Mutant } from '../mutant.js'
+
+const detectedBy = (testFile: string, breaks: string) => ({ area: 'damage', breaks, seedsMax: 0, testFile }) as const
+
+const BACKUP = detectedBy('test/node/transactions/backup.test.ts', 'a backup never has half a transaction')
+const CLIENT = detectedBy('test/client/backup/transactions.test.ts', BACKUP.breaks)
+const DAMAGE = detectedBy('test/node/transactions/damage.test.ts', 'damage never decides the outcome of a transaction')
+const RECOVERY = detectedBy(
+  'test/node/transactions/recovery.test.ts',
+  'after a recovery, every lock is released, and exactly the effects that fit are applied'
+)
+
+export const twoPhaseRecoveryMutants: readonly Mutant[] = [
+  {
+    ...BACKUP,
+    id: 'backup-without-commit-record',
+    about: 'A backup gets its exports without a commit record.',
+    file: 'src/node/transactions/transaction-coordinator.ts',
+    find: "=== 'exported') return this.#decide(batch)",
+    replace: "=== 'exported') return this.#endBatch(batch)"
+  },
+  {
+    ...BACKUP,
+    id: 'merge-forgets-coordinated-writes',
+    about: 'A merged partition forgets that its backups need locks.',
+    file: 'src/core/kv/partition-counters.ts',
+    find: 'this.hasCoordinatedWrites ||= right.hasCoordinatedWrites',
+    replace: ''
+  },
+  {
+    ...CLIENT,
+    id: 'backup-ignores-first-transaction',
+    about: 'A backup without locks continues after the first transaction across partitions.',
+    file: 'src/client/backup/backup.ts',
+    find: 'if (coordinatedWrites === true)',
+    replace: 'if (coordinatedWrites === true && first < 0)'
+  },
+  {
+    ...DAMAGE,
+    id: 'damaged-commit-aborted',
+    about: 'A commit is aborted although an absent member has a good copy of it.',
+    file: 'src/node/transactions/commit-sender.ts',
+    find: " && result.code === 'value_lost'",
+    replace: ''
+  },
+  {
+    ...DAMAGE,
+    id: 'missing-commit-aborted',
+    about: 'A commit that is missing on one replica is aborted.',
+    file: 'src/node/transactions/commit-sender.ts',
+    find: 'voters.length === 1',
+    replace: 'voters.length >= 1'
+  },
+  {
+    ...DAMAGE,
+    id: 'damaged-fetch-is-absent',
+    about: 'A fetch reports an unreadable record as absent.',
+    file: 'src/node/transactions/read-records.ts',
+    find: '{ ...ABSENT_RECORD, failure }',
+    replace: 'ABSENT_RECORD'
+  },
+  {
+    ...DAMAGE,
+    id: 'scrub-ignores-locks',
+    about: 'The scrub compares neither the lock nor the pending commits.',
+    file: 'src/node/scrub/bucket-scan.ts',
+    find: "writer.finish().toString('hex')",
+    replace: "''"
+  },
+  {
+    ...RECOVERY,
+    id: 'recovery-keeps-lock-after-skip',
+    about: 'A recovery that has skipped a write keeps the lock.',
+    file: 'src/node/replicas/state-machine/kv-machine.ts',
+    find: 'if (this.#skippedBuckets.size > 0) this.#state.dropLock()',
+    replace: ''
+  },
+  {
+    ...RECOVERY,
+    id: 'recovery-drops-every-lock',
+    about: 'A recovery drops a lock whose commit would still fit.',
+    file: 'src/node/replicas/state-machine/kv-machine.ts',
+    find: 'if (this.#skippedBuckets.size > 0) this.#state.dropLock()',
+    replace: 'this.#state.dropLock()'
+  },
+  {
+    ...RECOVERY,
+    id: 'recovery-keeps-lock-of-other-range',
+    about: 'A recovery that takes buckets from a partition keeps its lock.',
+    file: 'src/core/kv/state.ts',
+    find: '    this.dropLock()\n    return {',
+    replace: '    return {',
+    more: [
+      { file: 'src/node/replicas/quorum-loss-recovery.ts', find: '() => machine.state.dropLock()', replace: '() => {}' }
+    ]
+  },
+  {
+    ...RECOVERY,
+    id: 'recovery-applies-commit-after-skip',
+    about: 'A recovery applies a logged commit that builds on a skipped write.',
+    file: 'src/node/replicas/state-machine/recoverable-part.ts',
+    find: 'effects }, machine, skipped)',
+    replace: 'effects }, machine, new Set())'
+  },
+  {
+    ...RECOVERY,
+    id: 'recovery-reuses-term',
+    about: 'A second recovery without replicas ignores the term of the first.',
+    file: 'src/node/coordinator/recovery-planner.ts',
+    find: 'recovery?.term ?? toTerm(0))',
+    replace: 'toTerm(recovery === undefined ? 0 : 1))'
+  },
+  {
+    ...RECOVERY,
+    id: 'batch-ignores-recovery',
+    about: 'An open batch commits although a recovery has dropped one of its locks.',
+    file: 'src/node/transactions/transaction-batch.ts',
+    find: '!== this.#recoveryCount)',
+    replace: '< this.#recoveryCount)'
+  }
+]
