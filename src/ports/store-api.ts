@@ -281,7 +281,7 @@ export type ExportRequest =
   | { readonly step: 'release'; readonly id: string }
 
 /** An open export: a partition's data, frozen for a backup. */
-export interface HeldResponse extends Omit<HoldResult, 'kind' | 'exportNumber'> {
+export interface HeldResponse extends Omit<HoldResult, 'exportNumber'> {
   readonly kind: 'held'
   readonly id: string
   readonly clusterId: string

@@ -56,10 +56,12 @@ const CURSOR_HEAD_BYTES = 18
 const NOTHING = new Uint8Array(0)
 const FOREIGN_CURSOR = 'the cursor is not one of this export'
 
+type Held = HoldResult & { readonly kind: 'hold' }
+
 /** Exports that are renewed and released together: a single one, or all that one batch has opened on this node. */
 interface ExportGroup {
   readonly batch: BatchId | undefined
-  readonly exports: HoldResult[]
+  readonly exports: Held[]
   releaseAtMs: number
 }
 
@@ -130,11 +132,7 @@ export class ExportRegistry {
    * @param batch given if that batch has locked the partition. A repeated call then returns the same export
    * @throws {DiskError}
    */
-  hold(
-    queue: RequestQueue,
-    first: Bucket,
-    batch?: BatchId
-  ): HoldResult | (RequestResult & { readonly kind: 'failed' }) {
+  hold(queue: RequestQueue, first: Bucket, batch?: BatchId): Held | (RequestResult & { readonly kind: 'failed' }) {
     const {
       cluster: { selfMember },
       ranges,
@@ -171,7 +169,7 @@ export class ExportRegistry {
       onDamage,
       ownCursors: new Map()
     })
-    const result: HoldResult = {
+    const result: Held = {
       kind: 'hold',
       member: selfMember,
       exportNumber,

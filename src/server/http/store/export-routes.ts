@@ -138,8 +138,8 @@ function requestExport(exchange: Exchange, request: ExportRequest, timeoutMs: nu
   })
 }
 
-function toJson({ api }: Exchange, { kind: _, keyCount, hasCoordinatedWrites = false, ...rest }: HeldResponse): object {
+function toJson({ api }: Exchange, { kind: _, keyCount, hasCoordinatedWrites, ...rest }: HeldResponse): object {
   const isWhole = rest.buckets.first === 0 && rest.buckets.last === BUCKET_COUNT - 1
   const untaggedTransactions = isWhole && api.status()?.partitioning.untaggedTransactions === true
-  return { ...rest, keys: keyCount, untaggedTransactions, coordinatedWrites: hasCoordinatedWrites && !isWhole }
+  return { ...rest, keys: keyCount, untaggedTransactions, coordinatedWrites: hasCoordinatedWrites === true && !isWhole }
 }
