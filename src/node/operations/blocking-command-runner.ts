@@ -62,6 +62,8 @@ interface BlockedCommand {
   isWaiting: boolean
   /** Whether the transaction coordinator has found nothing for the command. A timeout is linearized at that instant. */
   hasFoundNothing: boolean
+  /** The epoch of a map that has proved outdated: it has one partition, but the command needed the coordinator. */
+  staleEpoch: number | undefined
   isCancelled: boolean
   /**
    * When this command began to miss the master's time-limited offers of an element, by trying to pop too late.
@@ -115,6 +117,7 @@ export class BlockingCommandRunner {
       after: undefined,
       isWaiting: false,
       hasFoundNothing: false,
+      staleEpoch: undefined,
       isCancelled: false,
       lateSinceMs: undefined
     }
@@ -143,8 +146,9 @@ export class BlockingCommandRunner {
   }
 
   /** Whether the command needs the transaction coordinator at the moment. */
-  #isCoordinated({ byBucket }: BlockedCommand): boolean {
-    return byBucket.length > 0 && !this.#node.untagged.isSinglePartition && hasTwoPhaseCommit(this.#node)
+  #isCoordinated({ byBucket, staleEpoch }: BlockedCommand): boolean {
+    if (byBucket.length === 0 || !hasTwoPhaseCommit(this.#node)) return false
+    return !this.#node.untagged.isSinglePartition || staleEpoch === this.#node.cluster.epoch
   }
 
   #start(blocked: BlockedCommand): void {
@@ -312,13 +316,15 @@ export class BlockingCommandRunner {
     const program = { database, protocol, steps: [step], isOrdered, hasUntaggedKeys: isCoordinated }
     const onResult = (response: ProgramResponse): void => {
       this.#claiming.delete(whole.ticket)
-      whole.isQueued = !isCoordinated && (response.kind === 'failed' || response.stop !== undefined)
+      const isRerouted = !isCoordinated && this.#programs.coordinated.has(program)
+      if (isRerouted) blocked.staleEpoch = this.#node.cluster.epoch
+      whole.isQueued = !isCoordinated && (isRerouted || response.kind === 'failed' || response.stop !== undefined)
       if (response.kind === 'failed') return this.#end(blocked, response)
       if (response.stop?.kind === 'key')
         return this.#end(blocked, failure(keysApart(request.keys[0]!, response.stop.words[0]!)))
       if (response.stop?.kind === 'offer') return this.#acceptRenewedOffer(blocked)
       // The coordinator cannot tell that `XREADGROUP` has not blocked yet. Without a ticket, it gives the proper error.
-      if (isFirst && isCoordinated && response.replies[0]?.startsWith('-UNBLOCKED') === true)
+      if (isFirst && (isCoordinated || isRerouted) && response.replies[0]?.startsWith('-UNBLOCKED') === true)
         return this.#programs.run(program, options, onResult)
       blocked.hasFoundNothing ||= isCoordinated // or else the command ends now
       // A null reply to `XREADGROUP` means that it has only created its consumer, so the command still has to wait.

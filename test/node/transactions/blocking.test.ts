@@ -112,6 +112,20 @@ suite('a blocking command across partitions', ({ test }) => {
     expect.equal(lastIndexes(world), before)
   })
 
+  test('does not poll while its node has not learned of a split', async () => {
+    const world = await startPartitioned('a')
+    const { untagged, gateway } = partsOf(world, 'a')
+    Object.defineProperties(untagged, { isSinglePartition: { value: true }, isOpen: { value: true } })
+    untagged.open = (_timeoutMs, callback) => callback('open')
+    const worker = block(world, 'a', 'blpop', K1, K2, '0')
+    await world.run(500)
+    const { nextSequence } = gateway
+    await world.run(500)
+    expect.is(gateway.nextSequence, nextSequence)
+    await execute(world, 'a', 'rpush', K2, 'job')
+    await expectWoken(world, worker, [K2, 'job'])
+  })
+
   test('keeps waiting through a split and a merge', async () => {
     const world = await startGrownCluster('blocking', 'ab', 1)
     await world.run(2000)
