@@ -35,6 +35,7 @@ import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
 import { storeMutants } from './store.js'
 import { twoPhaseStoreMutants } from './two-phase-store.js'
+import { twoPhaseReadMutants } from './two-phase-reads.js'
 import { untaggedMutants } from './untagged.js'
 import { writeBackMutants } from './write-back.js'
 import { zoneMutants } from './zones.js'
@@ -82,6 +83,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...groupMutants,
   ...twoPhaseStoreMutants,
   ...untaggedMutants,
+  ...twoPhaseReadMutants,
   ...pubSubMutants,
   ...determinismMutants
 ]

@@ -169,15 +169,6 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       ])
     ))
 
-  test('EXEC fails if a recovery has come after the first WATCH', () =>
-    withRedis({}, async ({ connect, node }) => {
-      const client = connect()
-      await client.call('WATCH a')
-      node.recoveryCount = () => 1
-      for (const reply of ['nil[]', '[1]'])
-        expect.is((await client.pipeline(['WATCH b', 'MULTI', 'INCR a', 'EXEC'])).at(-1), reply)
-    }))
-
   test('EXEC is rejected after a WATCH that failed, even if another succeeded', () =>
     withRedis({}, async ({ connect, node }) => {
       const client = connect()

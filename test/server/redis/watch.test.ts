@@ -54,4 +54,11 @@ suite('EXEC after WATCH k', ({ test, before, after }) => {
         expect.is((await client.pipeline(['MULTI', 'INCR {k}count', 'EXEC'])).at(-1), reply, select)
       }
     })
+
+  test('aborts if a recovery has come after the first WATCH', async () => {
+    await client.call('WATCH a')
+    fixture.node.recoveryCount = () => 1
+    for (const reply of ['nil[]', '[1]'])
+      expect.is((await client.pipeline(['WATCH b', 'MULTI', 'INCR a', 'EXEC'])).at(-1), reply)
+  })
 })
