@@ -7,6 +7,11 @@ import { decodeClusterMap } from '../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect } from '../harness.js'
 
+export type ClusterOptions = Partial<WorldOptions> & {
+  readonly replicas?: number
+  readonly knownClusterVersion?: number
+}
+
 /**
  * Starts a cluster with one node for each letter of `names`: `a` bootstraps it, and the others join. Waits until each
  * partition is on `replicas` nodes, or on every node if there are fewer.
@@ -15,9 +20,10 @@ export async function startGrownCluster(
   seed: string,
   names: string,
   partitions: number,
-  { replicas = 3, ...options }: Partial<WorldOptions> & { readonly replicas?: number } = {}
+  { replicas = 3, knownClusterVersion, ...options }: ClusterOptions = {}
 ): Promise<World> {
   const world = new World({ seed, ...options })
+  world.knownClusterVersion = knownClusterVersion
   for (const name of names) {
     if (name === 'a') world.add(name, { kind: 'lone', partitions, replicas })
     else world.add(name, { kind: 'joiner' }, [world.node('a').address])

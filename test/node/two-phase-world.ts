@@ -1,7 +1,7 @@
 /** Fixtures for transactions across partitions. */
 import { createHash } from 'node:crypto'
 import type { Words } from '../../protocols/kv/index.js'
-import type { World, WorldOptions } from '../../sim/world/world.js'
+import type { World } from '../../sim/world/world.js'
 import { BUCKET_COUNT } from '../../src/base/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import { keysOfCommand, type Reply } from '../../src/core/redis/index.js'
@@ -9,7 +9,7 @@ import type { RequestQueue } from '../../src/node/replicas/proposals/request-que
 import type { ProgramRequest } from '../../src/ports/index.js'
 import { expect } from '../harness.js'
 import { OPTIONS, partsOf, queuesOf, replyOf, stepOf } from './program-world.js'
-import { startGrownCluster } from './scaling-world.js'
+import { startGrownCluster, type ClusterOptions } from './scaling-world.js'
 
 const PARTITION_COUNT = 4
 
@@ -25,10 +25,7 @@ export function keyIn(position: number, prefix = 'k'): string {
 export const [K0, K1, K2, K3] = [keyIn(0), keyIn(1), keyIn(2), keyIn(3)]
 
 /** Starts four partitions on one node for each letter of `names`, and lets their masterships settle. */
-export async function startPartitioned(
-  names: string,
-  options: Partial<WorldOptions> & { readonly replicas?: number } = {}
-): Promise<World> {
+export async function startPartitioned(names: string, options: ClusterOptions = {}): Promise<World> {
   const world = await startGrownCluster('two-phase', names, PARTITION_COUNT, options)
   await world.run(names.length === 1 ? 1000 : 5000)
   return world

@@ -3,15 +3,16 @@ import { decodeRecordHeader, encodeHole, isDataKey, isHole } from '../../../src/
 import type { ScanResponse } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { requestScaling, startGrownCluster, waitForPlanEnd } from '../scaling-world.js'
+import { requestScaling, startGrownCluster, waitForPlanEnd, type ClusterOptions } from '../scaling-world.js'
 import { nodeWith, recordOn, recordsOn, valueOn } from '../scrub/scrub-world.js'
 import { callStore, transact, valueAt } from '../store-world.js'
 
 const X = Buffer.from('x')
 
 /** A cluster without caches, with the keys w, x and y on all its disks. */
-async function startFilledCluster(names: string, lazyFlushMs = 10): Promise<World> {
+async function startFilledCluster(names: string, lazyFlushMs = 10, options: ClusterOptions = {}): Promise<World> {
   const world = await startGrownCluster(`repair-${names}`, names, 1, {
+    ...options,
     tuning: { lazyFlushMs, valueCacheBytes: 0, scrubIntervalMs: 0 }
   })
   for (const key of 'wxy') expect.is((await world.set('a', key, '1')).kind, 'set')
@@ -103,7 +104,8 @@ suite('a damaged record with a good copy', ({ test }) => {
 
 suite('a record without a good copy', ({ test }) => {
   test('fails a transaction that is routed to the other half of a merge, and stops no replica', async () => {
-    const world = await startFilledCluster('abc')
+    // In later versions, only a race with the merge sends such a transaction to a partition.
+    const world = await startFilledCluster('abc', 10, { knownClusterVersion: 4 })
     await requestScaling(world, 'a', 2)
     await world.run(100)
     await waitForPlanEnd(world)

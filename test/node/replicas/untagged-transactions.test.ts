@@ -28,8 +28,20 @@ async function scale(world: World, partitions: number): Promise<void> {
 }
 
 suite('a transaction on keys without a common tag', ({ test }) => {
-  test('that is retried after a split gets its first result, and a new one is rejected until a merge', async () => {
+  test('that is retried after a split or merge gets its first result', async () => {
     const world = await startGrownCluster('untagged', 'ab', 1)
+    await world.run(2000)
+    const first = await countBoth(world, 'a', 'first')
+    await scale(world, 4)
+    expect.equal(await countBoth(world, 'b', 'first'), first)
+    const second = await countBoth(world, 'b', 'second')
+    await scale(world, 1)
+    expect.equal(await countBoth(world, 'a', 'second'), second)
+    expect.equal(await counts(world), ['2', '2'])
+  })
+
+  test('is rejected between a split and a merge in cluster version 4, unless it is a retry', async () => {
+    const world = await startGrownCluster('untagged', 'ab', 1, { knownClusterVersion: 4 })
     await world.run(2000)
     const first = await countBoth(world, 'a', 'first')
     expect.is(first.kind, 'committed')
