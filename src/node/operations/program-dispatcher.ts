@@ -110,9 +110,15 @@ export class ProgramDispatcher {
       if (response.kind === 'failed' || response.stop?.kind !== 'key') return callback(response)
       if (request.steps[response.replies.length]!.tag === undefined) callback(response)
       else if (response.replies.length > 0) callback({ ...response, stop: { kind: 'full' } })
-      else this.#coordinate(request, shortenTimeout(options, node.turn.nowMs - beganMs), callback, ticket)
+      else this.#coordinate(request, this.#optionsSince(beganMs, options), callback, ticket)
     }
     this.#runInPartition(request, options, onResponse, ticket)
+  }
+
+  /** The options for a program's next stage. Only a firm timeout is shortened: others have to outlast long programs. */
+  #optionsSince(beganMs: number, options: StoreOptions): StoreOptions {
+    const isFirm = options.timeoutMs < this.#node.options.tuning.renewedTimeoutMsMin
+    return isFirm ? shortenTimeout(options, this.#node.turn.nowMs - beganMs) : options
   }
 
   #coordinate(
@@ -124,12 +130,11 @@ export class ProgramDispatcher {
     const program = buildProgram(request, request.steps.map(allowAnyKey), ticket)
     const excess = validateSize(program, sizeLimitsOf(this.#node.cluster.clusterVersion))
     if (excess !== undefined) return callback(failure(excess))
-    const { turn } = this.#node
-    const beganMs = turn.nowMs
+    const beganMs = this.#node.turn.nowMs
     this.#readOptimistically(this.#node, request, options, (response) => {
       if (response !== undefined) return callback(response)
       this.coordinated.add(request)
-      this.#sendWithoutScripts(program, 'coordinate', shortenTimeout(options, turn.nowMs - beganMs), callback)
+      this.#sendWithoutScripts(program, 'coordinate', this.#optionsSince(beganMs, options), callback)
     })
   }
 

@@ -1,6 +1,6 @@
 import type { World } from '../../../sim/world/world.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
-import { STEP_WORK_MAX } from '../../../src/core/redis/index.js'
+import { OK, STEP_WORK_MAX } from '../../../src/core/redis/index.js'
 import type { Reply } from '../../../src/core/redis/index.js'
 import { defaultTuning } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
@@ -106,8 +106,8 @@ suite('a long program', ({ test }) => {
     const keys = ELEMENTS.slice(0, 50).sort((a, b) => bucketOf(Buffer.from(a)) - bucketOf(Buffer.from(b)))
     const write = await send(world, 'a', ['mset', ...keys.flatMap((key) => [key, 'x'])], 5000, 0)
     expect.is(await requestScaling(world, 'a', 2, { isConfirmed: true }), undefined)
-    expect.equal(await awaitReplies(world, write), ['key'])
-    expect.is((await world.get('a', keys[0]!)).kind, 'missing')
+    expect.equal(await awaitReplies(world, write), [OK])
+    for (const key of [keys[0]!, keys.at(-1)!]) expect.is((await world.get('a', key)).kind, 'value')
   })
 
   test("runs again after a merge, so that its revision follows the other half's", async () => {
