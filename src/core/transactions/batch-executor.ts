@@ -101,7 +101,7 @@ export class BatchExecutor {
   /** The outcomes of the first requests. The others have not run. */
   readonly outcomes: Outcome[] = []
   readonly work = new WorkMeter()
-  readonly #requests: readonly BatchRequest[]
+  #requests: readonly BatchRequest[]
   readonly #participants: ParticipantSet
   readonly #cache: RecordCache
   readonly #options: ExecutorOptions
@@ -153,12 +153,23 @@ export class BatchExecutor {
     }
     const { isSpeculative } = state
     state.rollBack()
-    if (!isSpeculative) return true
-    const { passCount, work, cachedBytes } = BATCH_MAX
-    if (++this.#passCount < passCount && this.work.spent < work && this.#cache.sizeBytes < cachedBytes) return false
-    const mayUseWorker = this.#options.hasWorker === true && this.#requests[0]?.request.kind === 'program'
-    if (this.outcomes.length === 0) this.outcomes.push(mayUseWorker ? { kind: 'long' } : TOO_MANY_READS)
-    return true
+    return !isSpeculative || this.#endAtLimit()
+  }
+
+  /** Ends the batch if it has reached a limit, and its first request has an outcome. @returns whether it has ended */
+  #endAtLimit(): boolean {
+    const mayFetch = ++this.#passCount < BATCH_MAX.passCount && this.#cache.sizeBytes < BATCH_MAX.cachedBytes
+    if (mayFetch && this.work.spent < BATCH_MAX.work) return false
+    if (this.outcomes.length > 0) return true
+    if (this.#options.hasWorker === true && this.#requests[0]?.request.kind === 'program')
+      this.outcomes.push({ kind: 'long' })
+    else if (this.#requests.length > 1) {
+      // Later requests may have used up the limits, so the first one starts again without them.
+      this.#requests = this.#requests.slice(0, 1)
+      this.#passCount = 0
+      this.#cache.clear()
+    } else if (!mayFetch) this.outcomes.push(TOO_MANY_READS)
+    return this.outcomes.length > 0
   }
 
   /** @returns undefined if the run was speculative */
