@@ -80,7 +80,7 @@ export const TREE_ID_SIZE_BYTES_MAX = 10
 /** The most records that the transaction coordinator fetches in one request. The participant reads them in one turn. */
 export const FETCH_RECORD_COUNT_MAX = 4096
 
-/** The bytes of values that the transaction coordinator fetches at a time, plus one value for each participant. */
+/** The bytes of values that the transaction coordinator fetches at a time. The last value may exceed it. */
 export const FETCH_BYTES_MAX = 4 * MIB
 /** The most keys in one query of an optimistic read. The replica reads them in one turn. */
 export const KEYS_QUERY_COUNT_MAX = 1024

@@ -1,5 +1,5 @@
 import { DecodeError, type Bucket } from '../../base/index.js'
-import { FETCH_RECORD_COUNT_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { FETCH_BYTES_MAX, FETCH_RECORD_COUNT_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString, LockedRecord, RecordName, RecordType } from '../../../protocols/kv/index.js'
 import { decodeRoot, TreeNode } from '../redis/index.js'
 
@@ -57,7 +57,8 @@ export class RecordCache {
       this.#records.set(id, record)
       this.sizeBytes += OVERHEAD_BYTES + id.length + (text?.length ?? 0)
       if (text === undefined && sizeBytes !== undefined && !isLost) this.#withoutValues.set(id, name)
-      else if (text !== undefined && (typeTag !== undefined || name.type === 'tree')) this.#unparsed.push([name, text])
+      else this.#withoutValues.delete(id)
+      if (text !== undefined && (typeTag !== undefined || name.type === 'tree')) this.#unparsed.push([name, text])
     }
   }
 
@@ -73,24 +74,35 @@ export class RecordCache {
     const id = recordId(name.type, name.bucket, name.name)
     if (this.#misses.has(id)) return
     this.#misses.set(id, name)
-    if (this.#withoutValues.delete(id)) this.#prefetchValues()
-    else if (name.type === 'tree') this.#prefetchSiblings(id, name)
+    if (!name.needsValue && name.type === 'tree') this.#prefetchSiblings(id, name)
   }
 
-  /** Removes the misses, and returns as many as one request may name. */
+  /** Removes the misses, and returns as many as may be fetched at a time, beginning with the first. */
   takeMisses(): RecordName[] {
+    if ([...this.#misses.values()].some(({ needsValue }) => needsValue)) this.#prefetchValues()
     for (const [id, name] of this.#prefetches) if (!this.#misses.has(id)) this.#misses.set(id, name)
-    const names = [...this.#misses.values()].slice(0, FETCH_RECORD_COUNT_MAX)
+    const names: RecordName[] = []
+    let bytes = 0
+    for (const [id, name] of this.#misses) {
+      if (names.length === FETCH_RECORD_COUNT_MAX || bytes >= FETCH_BYTES_MAX) break
+      names.push(name)
+      bytes += this.#sizeOf(id)
+    }
     this.#misses.clear()
     this.#prefetches.clear()
     return names
   }
 
+  #sizeOf(id: string): number {
+    return this.#records.get(id)?.sizeBytes ?? 0
+  }
+
+  /** Prefetches the smallest values, which save the most passes for their bytes. */
   #prefetchValues(): void {
     let bytes = 0
-    for (const [id, name] of this.#withoutValues) {
-      if ((bytes += this.#records.get(id)?.sizeBytes ?? 0) > VALUE_SIZE_BYTES_MAX) return
-      this.#withoutValues.delete(id)
+    for (const [id, name] of [...this.#withoutValues].sort(([a], [b]) => this.#sizeOf(a) - this.#sizeOf(b))) {
+      if (this.#misses.has(id)) continue
+      if ((bytes += this.#sizeOf(id)) > VALUE_SIZE_BYTES_MAX) return
       this.#prefetches.set(id, { ...name, needsValue: true })
     }
   }
