@@ -14,7 +14,7 @@ import {
 } from '../kv/index.js'
 import type { FreeSpace } from '../../../protocols/replication/index.js'
 import { bucketOf } from '../placement/index.js'
-import { ANY_TAG, bytesOf, UnknownTimeError, type Keyspace } from '../redis/index.js'
+import { ANY_TAG, bytesOf, COST, UnknownTimeError, type Keyspace, type WorkMeter } from '../redis/index.js'
 import type { BatchState } from './batch-state.js'
 import type { ParticipantSet } from './participant-set.js'
 
@@ -65,7 +65,7 @@ function evaluate(transaction: Transaction, { state, participants, keys, bucket 
     counts: WHOLE_DATABASE,
     bucket,
     bucketOf,
-    read: (keyBucket, record) => readValue(state, keyBucket, record),
+    read: (keyBucket, record) => readValue(state, keys.work, keyBucket, record),
     revision: toRevision(state.revision),
     timeMs: 0,
     aheadMs: 0,
@@ -86,11 +86,16 @@ function evaluate(transaction: Transaction, { state, participants, keys, bucket 
   return evaluation.result
 }
 
-function readValue(state: BatchState, bucket: Bucket, record: Uint8Array): StoredValue | undefined {
+function readValue(state: BatchState, work: WorkMeter, bucket: Bucket, record: Uint8Array): StoredValue | undefined {
+  work.spend(COST.read)
   const parsed = parseRecordKey(record)
   const found = parsed.kind === 'value' ? state.read('key', bucket, keyText(parsed.key)) : undefined
   if (found === undefined) return undefined
   const withValue = (value: Uint8Array): StoredValue =>
     storedValue(value, toRevision(found.revision), found.expiresAtMs, found.typeTag)
-  return new UnloadedValue(withValue(NO_BYTES), found.sizeBytes, () => withValue(bytesOf(found.read())))
+  return new UnloadedValue(withValue(NO_BYTES), found.sizeBytes, () => {
+    const text = found.read()
+    work.spend(COST.byte * text.length)
+    return withValue(bytesOf(text))
+  })
 }
