@@ -7,8 +7,8 @@ import { REQUEST_TIMEOUT_MS, RETRY_MS, sendToMaster } from './two-phase-rpc.js'
 /** No log entry has this position, so an abort that names it only shows that a partition can commit entries. */
 const PROBE = { kind: 'abort', lockId: { partition: 0, term: 0, index: 0 } } as const
 
-/** The share of the slowest latency that still counts after the next batch. */
-const LATENCY_DECAY = 7 / 8
+/** The share of a partition's timeout that remains after a fast prepare. A fetch says nothing about its log. */
+const TIMEOUT_DECAY = 7 / 8
 
 interface Unresponsive {
   readonly range: BucketRange
@@ -23,23 +23,25 @@ interface Unresponsive {
 export class ParticipantMonitor {
   readonly #node: StoreContext
   readonly #unresponsive = new Map<Bucket, Unresponsive>()
-  #slowestMs = 0
+  /** By each partition's first bucket. */
+  readonly #timeoutsMs = new Map<Bucket, number>()
 
   constructor(node: StoreContext) {
     this.#node = node
   }
 
-  /** How long a batch waits for a response, in ms. It adapts, so that a slow participant is not always skipped. */
-  get timeoutMs(): number {
-    return Math.max(this.#node.options.tuning.electionTimeoutMsMin, Math.min(REQUEST_TIMEOUT_MS, 2 * this.#slowestMs))
+  /** How long a batch waits for a partition's response, in ms. It adapts, so that a slow one is not always skipped. */
+  timeoutMsAt(bucket: Bucket): number {
+    const { range } = partitionAt(this.#node.cluster.map!, bucket)
+    return Math.max(this.#node.options.tuning.electionTimeoutMsMin, this.#timeoutsMs.get(range.first) ?? 0)
   }
 
-  recordLatency(latencyMs: number): void {
-    this.#slowestMs = Math.max(this.#slowestMs, latencyMs)
-  }
-
-  onBatchCommitted(): void {
-    this.#slowestMs *= LATENCY_DECAY
+  /** The timeout at most doubles, because a response may be late from an outage, and others wait under their locks. */
+  recordLatency(bucket: Bucket, latencyMs: number, isPrepare: boolean): void {
+    const { range } = partitionAt(this.#node.cluster.map!, bucket)
+    const beforeMs = this.timeoutMsAt(bucket)
+    const neededMs = Math.min(REQUEST_TIMEOUT_MS, 2 * latencyMs, 2 * beforeMs)
+    this.#timeoutsMs.set(range.first, Math.max((isPrepare ? TIMEOUT_DECAY : 1) * beforeMs, neededMs))
   }
 
   markUnresponsive(bucket: Bucket): void {

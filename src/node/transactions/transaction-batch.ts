@@ -141,10 +141,11 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
   #send(bucket: Bucket, request: TwoPhaseRequest, callback: (response: TwoPhaseResponse | undefined) => void): void {
     const { node, monitor, onResponse } = this.#context
     const sentMs = node.turn.nowMs
+    if (this.#awaited.size === 0) this.#deadlineMs = 0
     this.#awaited.add(bucket)
-    this.#deadlineMs = sentMs + monitor.timeoutMs
+    this.#deadlineMs = Math.max(this.#deadlineMs, sentMs + monitor.timeoutMsAt(bucket))
     sendToMaster(node, bucket, request, (response) => {
-      if (response !== undefined) monitor.recordLatency(node.turn.nowMs - sentMs)
+      if (response !== undefined) monitor.recordLatency(bucket, node.turn.nowMs - sentMs, request.kind === 'prepare')
       callback(response)
       if (this.#awaited.size === 0) onResponse()
     })

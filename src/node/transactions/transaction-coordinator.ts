@@ -247,7 +247,6 @@ export class TransactionCoordinator {
       if (!this.#isApplied(this.#decision.index)) return
       this.#commits.sendBatch(this.#decision.commits)
       this.#committedMs = nowMs
-      this.#monitor.onBatchCommitted()
       const results = [...batch.outcomes.values()].filter(({ kind }) => kind === 'result')
       this.#node.replicas.queues.transactionMeter.recordCommit(results.length, nowMs)
       return this.#endBatch(batch)
