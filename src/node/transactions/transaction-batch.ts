@@ -49,6 +49,7 @@ function queryFor(range: BucketRange, all: readonly RecordName[]): RecordQuery {
 export class TransactionBatch<Request extends BatchRequest & { readonly work: { readonly peer: PeerId } }> {
   readonly id: BatchId
   readonly requests: readonly Request[]
+  readonly isLong: boolean
   readonly participants = new ParticipantSet()
   /** Once the batch is executed: the outcome of each request that should not simply be in the next batch. */
   readonly outcomes = new Map<Request, Outcome>()
@@ -72,21 +73,20 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
 
   /**
    * Sends the prepares.
-   * @param worker given if the only request is a long program. The batch releases it
-   * @param isBackup whether the batch locks all buckets, and exports them as they are before its requests
+   * @param kind.isLong whether the only request is a program for the worker thread
+   * @param kind.isBackup whether the batch locks all buckets, and exports them as they are before its requests
    */
   constructor(
     context: BatchContext,
     id: BatchId,
     requests: readonly Request[],
-    worker: ProgramWorker | undefined,
-    isBackup: boolean
+    { isLong, isBackup }: { readonly isLong: boolean; readonly isBackup: boolean }
   ) {
     this.id = id
     this.isBackup = isBackup
     this.requests = requests
     this.#context = context
-    this.#worker = worker
+    this.isLong = isLong
     const sets = requests.map(({ footprint }) => footprint.buckets)
     this.#buckets =
       !isBackup && sets.every((set) => set !== 'all') ? toBucketSet(sets.flatMap((set) => [...set])) : FULL_BUCKET_SET
@@ -94,10 +94,6 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
     this.#recoveryCount = recoveryCountOf(context.node.cluster.map!)
     if (this.#buckets === FULL_BUCKET_SET) context.node.replicas.queues.transactionMeter.totals.batchesLockingAll++
     this.#prepare(0, BUCKET_COUNT - 1)
-  }
-
-  get isLong(): boolean {
-    return this.#worker !== undefined
   }
 
   /** The newest revision that the batch has used. */
@@ -221,8 +217,8 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
 
   #execute(nowMs: number): void {
     const { executor, requests } = this.#execution!
-    const { programThrottle, transactionMeter } = this.#context.node.replicas.queues
-    if (this.#worker === undefined) {
+    const { programThrottle, transactionMeter, longPrograms } = this.#context.node.replicas.queues
+    if (!this.isLong) {
       if (nowMs < programThrottle.pausedUntilMs) return
       const spentBefore = executor.work.spent
       const isComplete = executor.runPass()
@@ -230,6 +226,9 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
       programThrottle.spend(executor.work.spent - spentBefore, nowMs)
       if (!isComplete) return this.#fetch()
     } else {
+      // The locks come first: a prepare waits for its partition's long program, which needs the worker.
+      this.#worker ??= longPrograms.acquireWorker()
+      if (this.#worker === undefined) return
       programThrottle.excuseLongTurns(nowMs)
       const progress = executor.pollJob(this.#worker)
       if (progress === 'missing') this.#fetch()
@@ -268,7 +267,7 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
   }
 
   #releaseWorker(): void {
-    if (this.#worker !== undefined) this.#context.node.replicas.queues.longPrograms.releaseWorker()
+    this.#context.node.replicas.queues.longPrograms.releaseWorker()
     this.#worker = undefined
   }
 }

@@ -9,7 +9,6 @@ import type {
   OriginCommands,
   Script
 } from '../../../protocols/kv/index.js'
-import type { ProgramWorker } from '../../core/redis/index.js'
 import {
   footprintOf,
   isReadRequest,
@@ -191,26 +190,20 @@ export class TransactionCoordinator {
   #beginBatch(nowMs: number): void {
     const isBackup = this.#admitBackup(nowMs)
     const requests: QueuedRequest[] = []
-    let worker: ProgramWorker | undefined
+    let isLong = false
     let bytes = 0
     for (const request of this.#requests.values()) {
-      if (worker !== undefined || requests.length === BATCH_MAX.count || bytes >= BATCH_MAX.bytes) break
+      if (isLong || requests.length === BATCH_MAX.count || bytes >= BATCH_MAX.bytes) break
       if (!this.#admit(request, nowMs)) continue
-      if (request.isLong && requests.length === 0 && !isBackup)
-        worker = this.#node.replicas.queues.longPrograms.acquireWorker()
-      if (request.isLong && worker === undefined) continue
+      if (request.isLong && (requests.length > 0 || isBackup)) continue
+      isLong = request.isLong
       requests.push(request)
       bytes += coordinatedRequestBytes(request.request)
     }
     if (requests.length === 0 && !isBackup) return
     const context = { node: this.#node, queue: this.queue, monitor: this.#monitor, onResponse: this.#onResponse }
-    this.#batch = new TransactionBatch(
-      context,
-      { term: this.#term, counter: ++this.#batchCount },
-      requests,
-      worker,
-      isBackup
-    )
+    const id = { term: this.#term, counter: ++this.#batchCount }
+    this.#batch = new TransactionBatch(context, id, requests, { isLong, isBackup })
   }
 
   /** Rejects the backups that cannot run now. @returns whether one is left for the next batch */

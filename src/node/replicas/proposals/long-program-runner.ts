@@ -89,11 +89,10 @@ export class LongProgramRunner {
     return this.#run === undefined && !this.#isAcquired
   }
 
-  /** Gives the worker to the transaction coordinator until `releaseWorker`. Undefined while a partition needs it. */
+  /** Reserves the worker for the transaction coordinator until `releaseWorker`. Undefined until its job has ended. */
   acquireWorker(): ProgramWorker | undefined {
-    if (this.#programs.size > 0) return undefined
     this.#isAcquired = true
-    return this.#worker
+    return this.#run === undefined ? this.#worker : undefined
   }
 
   releaseWorker(): void {
