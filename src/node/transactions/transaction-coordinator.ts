@@ -184,6 +184,8 @@ export class TransactionCoordinator {
       this.#commits.acknowledged.length > 0
     )
       this.#proposeRecord([], [])
+    // A batch that waited for the throttle would run before this node's other programs, and pause them again.
+    if (this.queue.isPaused) return
     if (this.#commits.isLastBatchAcknowledged || nowMs >= this.#committedMs + GATHER_MS_MAX) this.#beginBatch(nowMs)
   }
 
