@@ -40,6 +40,19 @@ export function masterFor(world: World, key: string): { readonly name: string; r
   throw new Error(`the partition of ${key} has no master`)
 }
 
+/** In a cluster `abc`: the coordinator, a key whose master is on another node, that node, and the third one. */
+export function rolesIn(world: World): { coordinator: string; key: string; participant: string; third: string } {
+  const coordinator = masterFor(world, K0).name
+  const key = [K1, K2, K3].find((each) => masterFor(world, each).name !== coordinator)!
+  const participant = masterFor(world, key).name
+  return {
+    coordinator,
+    key,
+    participant,
+    third: [...'abc'].find((name) => name !== coordinator && name !== participant)!
+  }
+}
+
 /** A command on any keys of database 0. `eval` takes the script's text. */
 export function requestOf(words: Words): ProgramRequest {
   const [name, text = '', ...rest] = words

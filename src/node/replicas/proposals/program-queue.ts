@@ -69,6 +69,7 @@ export interface ProgramLimits extends WriteLimits {
   readonly programThrottle: ProgramThrottle
   readonly longPrograms: LongProgramRunner
   readonly services: QueueServices
+  wantsTurn: boolean
 }
 
 /**
@@ -332,10 +333,13 @@ export class ProgramQueue {
    */
   run(nowMs: number): void {
     const at = this.#findLongRead()
-    if (at < 0 || !this.#isLongReadNext) this.#runBatch(nowMs)
-    const read = at < 0 || this.hasLongProgram ? undefined : this.#longReads.splice(at, 1)[0]
+    const read = at >= 0 && this.#isLongReadNext ? this.#longReads.splice(at, 1)[0] : undefined
     this.#isLongReadNext = read === undefined
-    if (read !== undefined) this.#limits.longPrograms.add(this.#queue, read)
+    this.#queue.locks.releasedIndex = -1 // the resumed programs have had their turn, even if they log nothing
+    if (read !== undefined) return this.#limits.longPrograms.add(this.#queue, read)
+    this.#runBatch(nowMs)
+    // The next long read waits for another turn, so that two-phase commit can propose its entries in between.
+    if (at >= 0) this.#limits.wantsTurn = true
   }
 
   #beginBatch(nowMs: number): ProgramBatch {
