@@ -74,6 +74,9 @@ function evaluate(transaction: Transaction, { state, participants, keys, bucket 
       return { timeMs: passedMs, aheadMs }
     }
   })
+  // A check that fails on an assumption hides the later keys, which would then take a pass each.
+  if (state.isSpeculative)
+    state.prefetch([...transaction.checks, ...transaction.operations].map(({ key }) => keyText(key)))
   keys.beginStep(ANY_TAG)
   for (const { place, stored, now, written, isChanged } of evaluation.keys) {
     const hasExpiry = (stored?.expiresAtMs ?? now?.expiresAtMs) !== undefined
