@@ -3,6 +3,7 @@ import {
   CLUSTER_PROTOCOL,
   decodeClusterFrame,
   decodeClusterMap,
+  decodeCommandEntry,
   decodeHardState,
   decodeKvFrame,
   decodeLogEntries,
@@ -13,6 +14,7 @@ import {
   decodeSnapshotFrame,
   encodeClusterFrame,
   encodeClusterMap,
+  encodeCommandEntry,
   encodeHardState,
   encodeKvFrame,
   encodeMapCommand,
@@ -47,6 +49,7 @@ import {
   sliceCommands,
   snapshotSamples
 } from './samples.js'
+import { lockedHeader, twoPhaseEntries, twoPhaseMessages } from './two-phase-samples.js'
 
 function kvName(message: KvMessage): string {
   if (message.kind === 'request')
@@ -98,6 +101,10 @@ suite('the golden bytes', ({ test, after }) => {
       decodeReplicationFrame
     )
   for (const message of kvSamples) golden(`kv ${kvName(message)}`, [message], encodeKvFrame, decodeKvFrame)
+  for (const [name, message] of twoPhaseMessages) golden(`two-phase ${name}`, [message], encodeKvFrame, decodeKvFrame)
+  for (const entry of twoPhaseEntries)
+    golden(`two-phase entry ${entry.twoPhase?.kind}`, entry, encodeCommandEntry, decodeCommandEntry)
+  golden('two-phase catalog', lockedHeader, encodeSnapshotFrame, decodeSnapshotFrame)
   for (const message of clusterSamples)
     golden(
       `cluster ${message.kind}${message.kind === 'hello' && message.lineage !== undefined ? ' with a lineage' : ''}${message.kind === 'placement-report' && message.placements.length === 1 ? ' of a seal under way' : ''}${message.kind === 'activity-reply' && message.id === 0 ? ' of an idle node' : ''}`,

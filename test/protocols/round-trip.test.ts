@@ -1,10 +1,11 @@
-import { decodeReplicationFrame } from '../../protocols/index.js'
+import { decodeReplicationFrame, encodeCommandEntry, encodeKvFrame, kvMessageSizeGuess } from '../../protocols/index.js'
 import fc from 'fast-check'
 import { expect, suite } from '../harness.js'
 import { replicationMessage } from './arbitraries.js'
 import { codecCases } from './codecs.js'
 import { expectSame } from './same.js'
 import { replicationPlain, schemaDecode, schemaEncode, schemaType } from './schema.js'
+import { twoPhaseEntries, twoPhaseMessages } from './two-phase-samples.js'
 
 const SEED = 20_240_601
 const RUNS = 80
@@ -48,6 +49,18 @@ suite('every codec', ({ test }) => {
       })
     })
   }
+
+  test('two-phase commit: protobufjs writes the same bytes, and no message exceeds its estimated size', () => {
+    const expectKnown = (name: string, bytes: Buffer): void => {
+      const type = schemaType('kv', name)
+      expect.is(schemaEncode(type, schemaDecode(type, bytes)).toString('hex'), bytes.toString('hex'))
+    }
+    for (const entry of twoPhaseEntries) expectKnown('CommandEntry', encodeCommandEntry(entry))
+    for (const [name, message] of twoPhaseMessages) {
+      expectKnown('KvFrame', encodeKvFrame([message]))
+      expect.ok(encodeKvFrame([message]).length <= kvMessageSizeGuess(message), name)
+    }
+  })
 
   test('an append has the same meaning if every entry contains its term', () => {
     const type = schemaType('replication', 'ReplicationFrame')

@@ -24,6 +24,14 @@ const RELATIONS: Readonly<Record<string, readonly [inner: number, outer: number]
   'a program fits into a frame': [protocols.PROGRAM_SIZE_BYTES_MAX, protocols.KV_FRAME_SIZE_BYTES_MAX],
   'an output fits into a frame': [output, protocols.KV_FRAME_SIZE_BYTES_MAX],
   'a program batch fits into an entry': [BATCH_MAX.bytes + output, entry],
+  'the names of a fetch fit into a frame': [
+    protocols.FETCH_RECORD_COUNT_MAX * protocols.RECORD_KEY_SIZE_BYTES_MAX,
+    protocols.KV_FRAME_SIZE_BYTES_MAX
+  ],
+  'fetched records fit into a frame': [
+    protocols.FETCH_BYTES_MAX + protocols.RECORD_SIZE_BYTES_MAX + KIB * protocols.FETCH_RECORD_COUNT_MAX,
+    protocols.KV_FRAME_SIZE_BYTES_MAX
+  ],
   'an entry fits into an append': [entry, append],
   'an entry fits into the frame of a log repair': [entry, protocols.KV_FRAME_SIZE_BYTES_MAX],
   'an append fits into a frame': [append + entryHeaders, protocols.REPLICATION_FRAME_SIZE_BYTES_MAX],
