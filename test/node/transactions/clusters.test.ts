@@ -1,0 +1,117 @@
+import { CLUSTER_VERSION_TWO_PHASE, type Operation } from '../../../protocols/kv/index.js'
+import { MIB } from '../../../src/base/index.js'
+import { OK } from '../../../src/core/redis/index.js'
+import { expect, suite } from '../../harness.js'
+import { OPTIONS, replyOf } from '../program-world.js'
+import { waitUntilReady } from '../scaling-world.js'
+import { transact } from '../store-world.js'
+import {
+  awaitLock,
+  awaitNoLocks,
+  awaitReplies,
+  execute,
+  K0,
+  K1,
+  K2,
+  K3,
+  keyIn,
+  masterFor,
+  requestOf,
+  rolesIn,
+  send,
+  startPartitioned,
+  type Call
+} from '../two-phase-world.js'
+
+const KEYS = [K0, K1, K2, K3]
+/** Increments all `KEYS`, and returns their sum. */
+const COUNT = [
+  'eval',
+  "local n = 0 for _, k in ipairs(KEYS) do n = n + redis.call('incr', k) end return n",
+  '4',
+  ...KEYS
+]
+
+suite('a transaction across partitions', ({ test }) => {
+  test('is applied once, and strands no request, if a master crashes under its lock', async () => {
+    for (const role of ['coordinator', 'participant'] as const) {
+      const world = await startPartitioned('abc')
+      const roles = rolesIn(world)
+      await execute(world, roles.third, ...COUNT)
+      await awaitNoLocks(world)
+      const call = send(world, roles.third, COUNT, { timeoutMs: 5000 })
+      await awaitLock(world, roles.key)
+      world.crash(roles[role])
+      expect.equal(await awaitReplies(world, call, send(world, roles.third, ['strlen', roles.key])), [8, 1], role)
+      await awaitNoLocks(world)
+    }
+  })
+
+  test('with 8 MiB for one participant is completed after all nodes have crashed', async () => {
+    const world = await startPartitioned('abc')
+    const { third, key } = rolesIn(world)
+    const keys = [...'abcdefgh'].map((prefix) => keyIn(KEYS.indexOf(key), prefix))
+    const values = keys.map((each) => each[0]!.repeat(MIB))
+    send(world, third, ['mset', K0, 'x', ...keys.flatMap((each, at) => [each, values[at]!])])
+    const { counts } = masterFor(world, K0).queue.machine
+    expect.ok(await world.until(() => counts.pendingCommits.some(({ chunkCount }) => chunkCount === 9), 10_000))
+    for (const name of 'abc') world.crash(name)
+    for (const name of 'abc') world.start(name)
+    await waitUntilReady(world, third)
+    const read = await execute(world, third, 'mget', K0, ...keys)
+    expect.ok(JSON.stringify(read) === JSON.stringify(['x', ...values]))
+    await awaitNoLocks(world)
+  })
+
+  test('runs while the coordinator and a participant cannot reach each other', async () => {
+    const world = await startPartitioned('abc')
+    const { coordinator, participant } = rolesIn(world)
+    world.partition([coordinator], [participant])
+    let sum = 0
+    for (const at of 'abcabc') {
+      expect.equal(
+        await awaitReplies(world, send(world, at, COUNT, { timeoutMs: sum === 0 ? 10_000 : 5000 })),
+        [(sum += 4)],
+        at
+      )
+      await world.run(500)
+    }
+  })
+
+  test('is served in several batches if more than 512 arrive, from a member without replicas', async () => {
+    const world = await startPartitioned('a')
+    const app = world.startWithoutReplicas('app')
+    expect.ok(await world.until(() => app.driver?.readiness().ready === true, 10_000))
+    const calls = Array.from({ length: 600 }, (): Call => ({}))
+    for (const call of calls) app.driver!.store.run(requestOf(COUNT), OPTIONS, (done) => (call.reply = replyOf(done)))
+    const sums = (await awaitReplies(world, ...calls)) as number[]
+    expect.equal(
+      sums.toSorted((a, b) => a - b),
+      calls.map((_, at) => 4 * (at + 1))
+    )
+  })
+
+  test('is rejected until the last member is upgraded from cluster version 4', async () => {
+    const world = await startPartitioned('abc', { knownClusterVersion: 4 })
+    const operations = KEYS.map((key): Operation => ({ op: 'add', key: Buffer.from(key), by: 1n }))
+    for (const name of 'abc') {
+      expect.match(JSON.stringify(await transact(world, 'a', operations)), 'keys_apart')
+      world.crash(name)
+      world.node(name).knownClusterVersion = undefined
+      world.start(name)
+      await waitUntilReady(world, name)
+    }
+    const { driver } = world.node('a')
+    for (let count = 0; count < 600 && driver!.status().clusterVersion?.current !== CLUSTER_VERSION_TWO_PHASE; count++)
+      await world.run(100)
+    expect.is((await transact(world, 'a', operations)).kind, 'committed')
+    expect.is(await execute(world, 'c', ...COUNT), 8)
+  })
+
+  test('may have more keys than one prepare returns', async () => {
+    const world = await startPartitioned('a')
+    const keys = Array.from({ length: 5000 }, (_, at) => `key ${at}`)
+    expect.equal(await execute(world, 'a', 'mset', ...keys.flatMap((key) => [key, 'x'])), OK)
+    expect.is(await execute(world, 'a', 'del', ...keys), 5000)
+  })
+})
