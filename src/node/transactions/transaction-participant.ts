@@ -200,6 +200,7 @@ export class TransactionParticipant {
     if (this.#proposed === undefined || replica.group.appliedIndex < this.#proposed.index) return false
     const { work, request } = this.#proposed
     this.#proposed = locks.proposed = undefined
+    this.#acknowledgeStaleAborts()
     if (request.kind === 'prepare') {
       // The prepare has had no effect if an entry of an earlier master has taken a lock before it.
       if (!this.#respondAtOnce({ work, request }, nowMs)) this.#prepares.unshift({ work, request })
@@ -212,6 +213,18 @@ export class TransactionParticipant {
     const hasWork = this.hasWaiting || this.#queue.isBusy
     locks.release()
     return hasWork
+  }
+
+  /**
+   * Lets the entry just applied serve for the waiting probes and duplicate aborts, which would each delay the next
+   * prepare. If a newer master has such a lock, presumed abort releases it. That does not hold for a commit.
+   */
+  #acknowledgeStaleAborts(): void {
+    this.#releases = this.#releases.filter(({ work, request }) => {
+      if (request.kind === 'commit' || isSameLock(this.#lock?.id, request.lockId)) return true
+      respond(work, { kind: 'acknowledged' })
+      return false
+    })
   }
 
   #serveRecords(
