@@ -23,6 +23,7 @@ import { otherClusterMutants } from './other-clusters.js'
 import { nameMutants } from './names.js'
 import { patchMutants } from './patches.js'
 import { longProgramMutants } from './long-programs.js'
+import { twoPhaseLivenessMutants } from './two-phase-liveness.js'
 import { programMutants } from './programs.js'
 import { pubSubMutants } from './pubsub.js'
 import { readMutants } from './reads.js'
@@ -78,6 +79,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...blockMutants,
   ...programMutants,
   ...longProgramMutants,
+  ...twoPhaseLivenessMutants,
   ...patchMutants,
   ...batchMutants,
   ...groupMutants,
