@@ -4,6 +4,7 @@ import {
   isSameBatch,
   isSameLock,
   toBucket,
+  type BatchId,
   type BucketLock,
   type LockId
 } from '../../base/index.js'
@@ -51,6 +52,9 @@ interface Waiting<Request> {
   readonly work: Pick<PendingWrite, 'bucket' | 'deadlineMs' | 'settle'>
   readonly request: Request
 }
+
+const precedes = (left: BatchId, right: BatchId): boolean =>
+  (left.term - right.term || left.counter - right.counter) < 0
 
 const lockIdOf = (request: Release): LockId => (request.kind === 'commit' ? request.commit : request).lockId
 
@@ -157,6 +161,8 @@ export class TransactionParticipant {
     if (!machine.counts.holds(work.bucket)) work.settle(failed('misrouted', MOVED))
     else if (lock !== undefined && isSameBatch(lock.batch, request.batch))
       this.#serveRecords(prepare, lock.id, new Map())
+    else if (this.#prepares.some((other) => precedes(request.batch, other.request.batch)))
+      respond(work, { kind: 'rejected', reason: 'a later batch of transactions has begun' })
     else if (machine.sealed !== undefined || locks.isReserved(nowMs))
       respond(work, { kind: 'rejected', reason: RESLICING })
     else if (replica.group.needsFullLog)
