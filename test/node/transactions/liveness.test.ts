@@ -66,6 +66,20 @@ suite('constant locks', ({ test }) => {
     expect.ok(await world.until(() => counts.expiryBytes === 0, 3000), 'the expired key is removed')
   })
 
+  test('let a write pass before the next lock, even while the disk is busy', async () => {
+    const world = await startPartitioned('a', { flushUsMin: 30_000, flushUsMax: 40_000 })
+    const { machine } = masterFor(world, K1).queue
+    startLoad(world, 'a', mset(K1, K2), 60)
+    startLoad(world, 'a', ['incr', K3])
+    for (let count = 0; count < 5; count++) {
+      await awaitLock(world, K1)
+      const { revisionLimit } = machine.counts.lock!
+      const response = await world.set('a', K1, '1')
+      // A second batch would have skipped the thousands of revisions up to its own limit.
+      expect.ok(response.kind === 'set' && response.revision < revisionLimit + 1000, JSON.stringify(response))
+    }
+  })
+
   test('starve no merge or split', async () => {
     const world = await startPartitioned('a', { flushUsMin: 30_000, flushUsMax: 40_000 })
     startLoad(world, 'a', mset(K0, K1, K2, K3), 60)
