@@ -31,6 +31,8 @@ const RELEASE_TIMEOUT_MS = 3000
  * than this many ms is ignored as ordinary clock skew.
  */
 const AHEAD_MS_MIN = 5000
+/** The deadline of one attempt to open all exports, in ms. Locking 1,024 partitions takes seconds on a busy machine. */
+const OPEN_ALL_DEADLINE_MS = 15_000
 
 /** The partition that begins at this bucket keeps its id until the cluster merges into a single partition. */
 const MIDDLE_BUCKET = BUCKET_COUNT / 2
@@ -94,7 +96,7 @@ export async function openExport(
 /** Opens exports of all partitions at one point in time. Those on one member are renewed and released together. */
 export async function openAllExports(cluster: Cluster, clusterId: string, signal: AbortSignal): Promise<HeldExport[]> {
   const { body } = await cluster
-    .request({ method: 'POST', path: '/v1/exports/all', effect: 'read' }, { signal })
+    .request({ method: 'POST', path: '/v1/exports/all', effect: 'read', deadlineMs: OPEN_ALL_DEADLINE_MS }, { signal })
     .catch(throwWithAdvice)
   const listed = parseObject(body)?.['exports']
   const exports: HeldExport[] = []
