@@ -112,7 +112,7 @@ export const twoPhaseRecoveryMutants: readonly Mutant[] = [
     about: 'A second recovery without replicas ignores the term of the first.',
     file: 'src/node/coordinator/recovery-planner.ts',
     find: 'recovery?.term ?? toTerm(0))',
-    replace: 'toTerm(recovery === undefined ? 0 : 1))'
+    replace: 'toTerm(Math.min(0, recovery?.term ?? 0)))'
   },
   {
     ...RECOVERY,
