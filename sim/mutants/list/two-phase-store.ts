@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.js'
 
 const KIND = { area: 'untagged', scenarioKind: 'untagged', seedsMax: 40 } as const
+const QUEUE = 'src/node/replicas/proposals/program-queue.ts'
 const LOCKS = 'src/core/kv/locks.ts'
 
 const TIME = { ...KIND, scenario: 'expiry-under-locks', breaks: 'each key expires by the clock of its own partition' }
@@ -46,7 +47,12 @@ export const twoPhaseStoreMutants: readonly Mutant[] = [
     replace: 'effects.database === 0 && effects.keys.length > 0 &&',
     more: [
       {
-        file: 'src/node/replicas/proposals/program-queue.ts',
+        file: QUEUE,
+        find: '!held.has(this.#waiters.scopeOf(work)) &&',
+        replace: '(!held.has(this.#waiters.scopeOf(work)) || programOf(work).collectCount !== undefined) &&'
+      },
+      {
+        file: QUEUE,
         find: '        held.has(scope) ||',
         replace: '        (held.has(scope) && programOf(work).collectCount === undefined) ||'
       }

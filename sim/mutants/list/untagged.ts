@@ -129,7 +129,7 @@ export const untaggedMutants: readonly Mutant[] = [
     file: EVALUATION,
     find: '!situation.counts.hasAllBuckets',
     replace:
-      '![...transaction.checks, ...transaction.operations].every(({ key }) => (situation.counts as PartitionCounters).holds(situation.bucketOf(key)))',
+      '!situation.counts.hasAllBuckets && ![...transaction.checks, ...transaction.operations].every(({ key }) => (situation.counts as PartitionCounters).holds(situation.bucketOf(key)))',
     scenario: 'untagged-across-a-split'
   },
   {
@@ -187,7 +187,8 @@ export const untaggedMutants: readonly Mutant[] = [
     about: 'The result `keys_apart` is stored under the idempotency key, so the coordinator returns it too.',
     file: APPLIER,
     find: "if (result.kind === 'rejected') return result",
-    replace: "if (result.kind === 'rejected' && timeMs < 0) return result"
+    replace: "if (result.kind === 'rejected' && timeMs < 0) return result",
+    scenario: 'reads-with-an-old-map'
   },
   {
     // Needs a value that no replica has, which the simulator allows only for keys that no transaction uses.
