@@ -138,8 +138,14 @@ export class DecidedBatch {
       if (writes.length === this.writes.length) this.#mismatches.add(mismatch)
       return false
     }
-    if (origins.every(({ results }, at) => counts[at] === results.length))
-      return left.flat().length === 0 || reject(`no request has the effects ${show(left.flat())}`)
+    if (origins.every(({ results }, at) => counts[at] === results.length)) {
+      if (left.flat().length > 0) return reject(`no request has the effects ${show(left.flat())}`)
+      const { revision } = this.#stateAfter(writes)
+      return (
+        participants.every(({ commit }) => commit.revision === revision) ||
+        reject(`its last revision is not ${revision}`)
+      )
+    }
     const next = left.flatMap(([part]) => (part !== undefined && 'keys' in part ? [part] : []))
     return origins.some(({ peer, results }, at) => {
       const result = results[counts[at]!]
@@ -219,8 +225,9 @@ export class DecidedBatch {
     const items = changedItems(written, state.find)
     if (repeated !== undefined || (items.size === 0 && name === undefined))
       return { revision: state.revision, items, parts: [] }
-    const revision = result.kind === 'committed' ? result.revision : state.revision
     const effects = next.filter(({ keys }) => keys.some(({ key }) => items.has(textOf(key))))
+    // As in a program, a new expiry may use up a revision that no key gets, so that `WATCH` notices it.
+    const revision = state.revision + Number(effects.some((each) => each.result.revision > state.revision))
     const found = effects.flatMap((each) => each.keys.map((key) => describeEffect(key, each.result.revision, state)))
     const due = [...items].map(([key, item]) => canonical([key, item && [item.value, item.revision, item.expiresAtMs]]))
     if (String(found.sort()) !== String(due.sort())) return `has the effects ${show(found)} instead of ${show(due)}`

@@ -385,6 +385,12 @@ export class StoreModel {
         if (write.op === 'result') continue
         if (partition.lock !== undefined && isLockedOut(partition.lock, write, partition.revision)) {
           this.#totals.add('across partitions: logged writes rejected by a lock')
+          // A master runs programs only once it has applied its whole log, so it knows of every lock.
+          if (write.op === 'effects')
+            this.programViolations.push({
+              loggedUs: partition.loggedUs,
+              text: `a program has run in spite of ${partition.lock.name}`
+            })
           continue
         }
         const name = `${origin.peer} ${origin.generation} ${sequence}`
