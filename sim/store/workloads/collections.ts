@@ -195,8 +195,10 @@ export class CollectionWorkload extends SimulatedClient {
       if (stop !== 'failed' && stop !== 'full' && stop !== 'key') return void this.#openCount--
       this.after(50_000, () => {
         this.#openCount--
-        // If the keys were rejected for having no common hash tag, retry with one transaction per key.
-        const parts = stop === 'key' ? groupBy(commands, ([, key]) => key).values() : [commands]
+        // If the keys were rejected for having no common hash tag, retry with one transaction per key. Likewise
+        // if a read's reply is too long for the transaction coordinator to return it after the marker.
+        const parts =
+          stop === 'key' || (stop === 'full' && isRead) ? groupBy(commands, ([, key]) => key).values() : [commands]
         for (const part of parts) this.#runWithRetry(space, part, isRead)
       })
     })
