@@ -11,8 +11,8 @@ import type { DrawnStep } from './steps.js'
 import { addUntaggedClients } from './untagged.js'
 
 /** Maximum duration of a seed's faults, in µs. Short, so that thousands of seeds can be run. */
-const DURATION_US_MAX = 2_000_000
-const OPERATIONS_PER_SECOND = 36
+const DURATION_US_MAX = { short: 1_400_000, long: 2_000_000 }
+const OPERATIONS_PER_SECOND = 44
 /** The transaction coordinator. In a step that waits for a phase, `it` is mostly a participant. */
 const COORDINATOR = 'master of 0'
 const PHASES = PHASE_EVENTS.filter((event) => event !== 'abort-appended')
@@ -31,9 +31,12 @@ const scale = (partitions: number): Action => ({ do: 'scale', partitions, throug
 /** Draws a scenario in which faults strike transactions across partitions at each phase of two-phase commit. */
 export function twoPhaseScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/two-phase`)
-  const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const variant = random.pick(
     Object.entries(VARIANTS).flatMap(([name, share]) => Array.from({ length: share }, () => name as Variant))
+  )
+  const durationUs = Math.min(
+    options.durationUs,
+    variant === 'scaling' || variant === 'store' ? DURATION_US_MAX.long : DURATION_US_MAX.short
   )
   const nodes = options.nodes ?? (variant === 'moving' || (variant === 'recover' && random.chance(1, 2)) ? 4 : 3)
   const drawn = withWideLinks(drawScenario(seed, { ...options, durationUs, nodes }))

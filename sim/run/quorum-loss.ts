@@ -5,7 +5,7 @@ import type { VirtualNode, World } from '../world/world.js'
 const RETRY_US = 250_000
 const COMMAND_TIMEOUT_MS = 20_000
 /** How long a healed cluster may take to recover, in virtual ms. */
-const SETTLE_MS = 120_000
+const SETTLE_MS = 60_000
 /** How long clients continue on the recovered cluster, in virtual ms. */
 const AFTERWARDS_MS = 500
 
@@ -30,7 +30,7 @@ export class QuorumLossRunner {
     this.#obstacle = 'no response'
     this.#twoPhase?.onQuorumLost()
     const hasLostMember = ({ driver }: VirtualNode): boolean =>
-      driver?.map()?.members.some(({ name }) => lost.includes(name)) !== false
+      driver?.map()?.members.some(({ peer }) => lost.some((name) => world.node(name).peer === peer)) !== false
     let asked: VirtualNode['driver']
     const poll = (): void => {
       const driver = world.running()[0]?.driver

@@ -33,7 +33,7 @@ interface Snapshot {
 const QUARTERS = { string: [0, 1, 2, 3, 3], list: [1, 2] } as const
 /** An element of this size gets a tree record of its own, which the coordinator has to fetch. */
 const LARGE_ELEMENT_BYTES = 600
-const BURST_COUNT_MEAN = 8
+const BURST_COUNT_MEAN = 12
 
 /** Finds a key with this prefix in a quarter (0 to 3) of the buckets. */
 export function findKey(prefix: string, quarter: number): string {
@@ -149,7 +149,7 @@ export class ListAppendWorkload extends SimulatedClient {
     const step = { ...stepOf(UNTAGGED_SPACE, commands, kind === 'multi' || kind === 'watch'), checks }
     const transaction = this.#begin(kind, operations)
     const onReply = (reply: Reply): void => {
-      const replies = kind !== 'command' && Array.isArray(reply) ? (reply as Reply[]) : [reply]
+      const replies: Reply[] = kind !== 'command' && Array.isArray(reply) ? (reply as Reply[]) : [reply]
       if (replies.some((each) => isError(each) && !show(each).includes('OOM')))
         this.#broken(`${transaction.name} got ${show(reply)}`)
       if (kind === 'command' ? isError(reply) : !Array.isArray(reply)) return this.#end(transaction, 'unchanged')

@@ -1,6 +1,6 @@
 /** Checks the invariants of `src/core/transactions/DESIGN.md`, and detects the phases that steps can wait for. */
 import { hasBucket, isSameLock } from '../../src/base/index.js'
-import type { BucketLock, LockId, PendingCommit } from '../../src/base/index.js'
+import type { Bucket, BucketLock, LockId, PendingCommit } from '../../src/base/index.js'
 import { locateKey, writeBucket } from '../../src/core/kv/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
@@ -17,7 +17,6 @@ import type { World } from '../world/world.js'
 export interface ProtocolContext {
   readonly world: World
   readonly observer: ClusterObserver
-  readonly lockedRevisionCount: number
   readonly totals: EventCounters
   readonly violate: (invariant: string, text: string) => void
   readonly onPhase: (event: PhaseEvent, node: string, partition: number) => void
@@ -38,8 +37,6 @@ interface SeenState {
 const nameOf = ({ partition, term, index }: LockId): string => `lock ${index} (term ${term}) of partition ${partition}`
 
 export class ProtocolChecker {
-  /** The keys that are checked not to change under a lock. */
-  watchedKeys: readonly string[] = []
   readonly #context: ProtocolContext
   readonly #archive = new LogEntryArchive(() => undefined)
   readonly #steps: LoggedStep[] = []
@@ -50,10 +47,20 @@ export class ProtocolChecker {
   readonly #lastBuckets = new Map<string, number>()
   /** For each lock, the lowest applied index at which a replica had released it. */
   readonly #releasedIndexes = new Map<string, number>()
+  /** The locks for which any log has a commit or an abort. */
+  readonly #releasing = new Set<string>()
   readonly #sequenceBuckets = new Map<string, number | undefined>()
+  /** The sizes of the watched keys when a replica was first seen with a lock. */
+  readonly #lockedSizes = new WeakMap<BucketLock, ReadonlyArray<number | undefined>>()
+  #watched: ReadonlyArray<{ readonly bucket: Bucket; readonly key: Buffer }> = []
 
   constructor(context: ProtocolContext) {
     this.#context = context
+  }
+
+  /** Checks from now on that these keys, whose values grow with each write, do not change under a lock. */
+  watchKeys(keys: readonly string[]): void {
+    this.#watched = keys.map(bytesOf).map((key) => ({ bucket: bucketOf(key), key }))
   }
 
   onSubmitted(atUs: number, node: string, operations: readonly DiskOperation[]): void {
@@ -61,6 +68,8 @@ export class ProtocolChecker {
       if (kind !== 'commands') continue
       const { twoPhase: step, origins } = decodeCommandEntry(payload)
       if (step === undefined) continue
+      if (step.kind === 'commit' || step.kind === 'abort')
+        this.#releasing.add(nameOf((step.kind === 'commit' ? step.commit : step).lockId))
       const resultCount = origins.reduce((sum, { commands }) => sum + commands.length, 0)
       this.#steps.push({ partition, index, term, step, loggedUs: atUs, resultCount })
       if (step.kind !== 'decide' || step.commits.length > 0)
@@ -105,6 +114,8 @@ export class ProtocolChecker {
       if (lock !== undefined) this.#checkLocked(name, view, lock)
       if (before?.lock !== undefined && !isSameLock(lock?.id, before.lock.id)) {
         const released = nameOf(before.lock.id)
+        if (!this.#releasing.has(released))
+          this.#context.violate('lock-release', `${name} has dropped ${released}, which no commit or abort names`)
         this.#releasedIndexes.set(released, Math.min(appliedIndex, this.#releasedIndexes.get(released) ?? Infinity))
       }
       if (before === undefined || !view.replica.isMaster) continue
@@ -114,7 +125,8 @@ export class ProtocolChecker {
     }
   }
 
-  #checkLocked(node: string, { machine }: ReplicaView, { id, buckets, revisionLimit }: BucketLock): void {
+  #checkLocked(node: string, { machine }: ReplicaView, lock: BucketLock): void {
+    const { id, buckets, revisionLimit } = lock
     const { counts, revision, sealed } = machine
     const violate = (invariant: string, text: string): void =>
       this.#context.violate(invariant, `under ${nameOf(id)} on ${node}, ${text}`)
@@ -124,14 +136,16 @@ export class ProtocolChecker {
     if (revision === revisionLimit) this.#context.totals.add('two-phase: states at the revision limit')
     if (sealed !== undefined || counts.last !== last || machine.partition !== id.partition)
       violate('locked-range', 'the partition was split, sealed or merged')
-    const lockedAt = revisionLimit - this.#context.lockedRevisionCount
     // Only the write buffer is inspected, because a read would change the cache, and so the run.
-    for (const key of revision > lockedAt ? this.watchedKeys : []) {
-      const bucket = bucketOf(bytesOf(key))
-      if (!counts.holds(bucket) || !hasBucket(buckets, bucket)) continue
-      const written = machine.unflushedWrite(locateKey(counts, bucket, 0, bytesOf(key)).text)
-      if ((written?.value?.revision ?? 0) > lockedAt) violate('locked-bucket', `${key} has changed`)
-    }
+    const sizes = this.#watched.map(({ bucket, key }) =>
+      counts.holds(bucket) && hasBucket(buckets, bucket)
+        ? machine.unflushedWrite(locateKey(counts, bucket, 0, key).text)?.valueBytes
+        : undefined
+    )
+    const before = this.#lockedSizes.get(lock) ?? sizes
+    this.#lockedSizes.set(lock, before)
+    const changed = this.#watched.find((_, at) => sizes[at] !== undefined && sizes[at] !== before[at])
+    if (changed !== undefined) violate('locked-bucket', `${changed.key.toString()} has changed`)
   }
 
   /** Compares the coordinator's committed decisions with the participants' committed entries. */

@@ -1,6 +1,5 @@
 import { parseDataKey } from '../../src/core/disk-format/index.js'
 import { parseRecordKey } from '../../src/core/kv/index.js'
-import { defaultTuning } from '../../src/ports/index.js'
 import type { ClusterObserver } from '../observe/index.js'
 import { PHASE_EVENTS } from '../scenario/index.js'
 import type { PhaseEvent, Scenario } from '../scenario/index.js'
@@ -48,14 +47,12 @@ export class TwoPhaseRun {
   readonly #loss = { fromUs: Infinity, keys: new Set<string>() }
 
   constructor(context: TwoPhaseContext) {
-    const { world, observer, scenario } = context
-    const { lockedRevisionCount } = { ...defaultTuning, ...scenario.tuning }
+    const { world, observer } = context
     this.#context = context
     this.#clients = new RecordingStoreClient(world, this.#broken)
     this.protocol = new ProtocolChecker({
       world,
       observer,
-      lockedRevisionCount,
       totals: this.totals,
       violate: this.#violate,
       onPhase: this.#onPhase
@@ -85,14 +82,15 @@ export class TwoPhaseRun {
 
   /** Starts the clients, unless they run already. */
   start(operationsPerSecond: number): void {
-    const { world, seed } = this.#context
+    const { world, seed, scenario } = this.#context
     const load = { operationsPerSecond, workloads: [], timeoutUsMin: 200_000, timeoutUsMax: 3_000_000 }
     const shared = { world, seed, load, clients: this.#clients, totals: this.totals }
     this.#workload ??= new ListAppendWorkload(
       { ...shared, paddedOneIn: 0, racers: [], isClosing: false, busyCount: 0 },
       this.#broken
     )
-    if (this.protocol !== undefined) this.protocol.watchedKeys = this.#workload.allKeys
+    // A repair puts an unchanged value into the write buffer.
+    if (!scenario.steps.some(({ action }) => action.do === 'damage')) this.protocol?.watchKeys(this.#workload.allKeys)
   }
 
   /** Lets the clients begin nothing new. */
