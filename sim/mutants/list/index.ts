@@ -35,6 +35,7 @@ import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
 import { storeMutants } from './store.js'
+import { twoPhaseMutants } from './two-phase.js'
 import { twoPhaseStoreMutants } from './two-phase-store.js'
 import { twoPhaseReadMutants } from './two-phase-reads.js'
 import { untaggedMutants } from './untagged.js'
@@ -83,6 +84,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...patchMutants,
   ...batchMutants,
   ...groupMutants,
+  ...twoPhaseMutants,
   ...twoPhaseStoreMutants,
   ...untaggedMutants,
   ...twoPhaseReadMutants,

@@ -1,0 +1,57 @@
+import type { TwoPhaseRequest, TwoPhaseResponse } from '../../../protocols/kv/index.js'
+import type { World } from '../../../sim/world/world.js'
+import { toRevision } from '../../../src/base/index.js'
+import { isMasterIn } from '../../../src/node/transactions/two-phase-rpc.js'
+import { expect, suite } from '../../harness.js'
+import { OPTIONS, partsOf } from '../program-world.js'
+import { execute, K0, K1, K2, masterFor, startPartitioned } from '../two-phase-world.js'
+
+const UNKNOWN_LOCK = { partition: 0, term: 99, index: 99 }
+
+/** Sends a request of the protocol to the coordinator's partition. */
+async function call(world: World, request: TwoPhaseRequest): Promise<TwoPhaseResponse | undefined> {
+  const bucket = masterFor(world, K0).queue.machine.counts.first
+  let response: TwoPhaseResponse | undefined
+  partsOf(world, 'a').gateway.command(
+    bucket,
+    { op: 'two_phase', bucket, request },
+    OPTIONS,
+    (done) => {
+      if (done.kind !== 'failed') response = done.result.response
+    },
+    world.nowMs
+  )
+  await world.until(() => response !== undefined, 10_000)
+  return response
+}
+
+suite('a master in two-phase commit, which may have been deposed', ({ test }) => {
+  test('responds to a read of other partitions only after a commit record', async () => {
+    const world = await startPartitioned('a')
+    expect.equal(await execute(world, 'a', 'sintercard', '2', K1, K2), 0)
+    expect.is(masterFor(world, K0).queue.machine.counts.pendingCommits.length, 2)
+  })
+
+  test('acknowledges the commit of an unknown lock only after a log entry', async () => {
+    const world = await startPartitioned('a')
+    const { group } = masterFor(world, K0).queue.replica
+    const { lastIndex } = group
+    const commit = { lockId: UNKNOWN_LOCK, revision: toRevision(1), effects: [], idempotency: [] }
+    expect.equal(await call(world, { kind: 'commit', commit }), { kind: 'acknowledged' })
+    expect.ok(group.commitIndex > lastIndex)
+  })
+
+  test('aborts no batch of a later term, and continues none of an earlier term', async () => {
+    const world = await startPartitioned('a')
+    const { queue } = masterFor(world, K0)
+    const { term } = queue.replica.group
+    for (const [batchTerm, status] of [
+      [term, 'abort'],
+      [term + 1, 'wait']
+    ] as const) {
+      const batch = { term: batchTerm, counter: 1 }
+      expect.equal(await call(world, { kind: 'status', lockId: UNKNOWN_LOCK, batch }), { kind: 'status', status })
+    }
+    expect.equal([isMasterIn(queue, term - 1), isMasterIn(queue, term)], [false, true])
+  })
+})
