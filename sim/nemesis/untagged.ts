@@ -93,7 +93,7 @@ const on = (event: TriggerEvent, fromUs: number, delayUs: number, action: Action
 function addPlans(random: Prng, base: Scenario): Scenario {
   const steps: DrawnStep[] = []
   const endsSplit = random.chance(1, 4)
-  const partitions = random.pick([1, 1, 1, 1, 2, 4])
+  const partitions = base.auto ? 1 : random.pick([1, 1, 1, 1, 2, 4])
   let atUs = random.between(200_000, 700_000)
   if (partitions === 4) {
     if (!endsSplit && atUs < base.durationUs)
