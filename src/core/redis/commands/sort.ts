@@ -52,8 +52,14 @@ function keysOf(args: Args, mayStore: boolean): Args {
 }
 
 /** Finds what a pattern names for an element: the element itself (`#`), a string (`w_*`) or a field (`h_*->field`). */
-function lookup(pattern: ByteString, { keys }: Context): (element: ByteString) => ByteString | undefined {
+function lookup(
+  pattern: ByteString,
+  elements: Args,
+  { keys, host }: Context
+): (element: ByteString) => ByteString | undefined {
   const [, prefix, suffix = '', field] = /^([^*]*)\*(.*?)(?:->(.+))?$/s.exec(pattern) ?? []
+  // Lets the worker thread prefetch the keys. Across partitions, each would otherwise take a round trip.
+  if (prefix !== undefined) host.observe?.(elements.map((element) => prefix + element + suffix))
   return (element) => {
     keys.work.spend(COST.command)
     if (prefix === undefined) return pattern === '#' ? element : undefined
@@ -89,7 +95,7 @@ function numberOf(text: ByteString | undefined): number {
  */
 function inOrder(elements: Args, by: ByteString, isAlpha: boolean, context: Context): ByteString[] {
   context.keys.work.spendOnSort(elements.length, 2 * COST.item)
-  const weightOf = lookup(by, context)
+  const weightOf = lookup(by, elements, context)
   return elements
     .map((element) => {
       const text = weightOf(element)
@@ -110,12 +116,12 @@ function sort(key: ByteString, options: Options, context: Context): Reply {
       ? inOrder(buildList(size, elementAt), isWeighted ? (by ?? '#') : '#', isAlpha || !isWeighted, context)
       : undefined
   const offset = Math.max(0, options.offset)
-  const lookups = (gets.length === 0 ? ['#'] : gets).map((pattern) => lookup(pattern, context))
-  const values = buildList(Math.min(size - offset, count < 0 ? size : count), (at) => {
+  const chosen = buildList(Math.min(size - offset, count < 0 ? size : count), (at) => {
     const rank = isDescending ? size - 1 - offset - at : offset + at
-    const element = sorted?.[rank] ?? elementAt(rank)
-    return lookups.map((valueOf) => valueOf(element) ?? null)
-  }).flat()
+    return sorted?.[rank] ?? elementAt(rank)
+  })
+  const columns = (gets.length === 0 ? ['#'] : gets).map((pattern) => chosen.map(lookup(pattern, chosen, context)))
+  const values = chosen.flatMap((_, at) => columns.map((column) => column[at] ?? null))
   if (destination === undefined) return values
   context.keys.delete(destination)
   const items = values.map((value) => ({ key: '', value: value ?? '' }))
