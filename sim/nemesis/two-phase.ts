@@ -18,7 +18,7 @@ const COORDINATOR = 'master of 0'
 const PHASES = PHASE_EVENTS.filter((event) => event !== 'abort-appended')
 
 /** What a seed has besides faults at the phases, with its share in percent. */
-const VARIANTS = { plain: 42, scaling: 16, moving: 5, random: 15, damage: 5, recover: 10, store: 7 } as const
+const VARIANTS = { plain: 48, scaling: 16, moving: 5, random: 15, damage: 5, recover: 4, store: 7 } as const
 type Variant = keyof typeof VARIANTS
 
 const on = (event: TriggerEvent, fromUs: number, action: Action, delayUs = 0): DrawnStep => ({
