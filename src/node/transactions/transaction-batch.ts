@@ -1,4 +1,4 @@
-import { BUCKET_COUNT, FULL_BUCKET_SET, hasBucket, toBucket, toBucketSet } from '../../base/index.js'
+import { BUCKET_COUNT, FULL_BUCKET_SET, hasBucket, isSameLock, toBucket, toBucketSet } from '../../base/index.js'
 import type { BatchId, Bucket, BucketRange, BucketSet, PeerId } from '../../base/index.js'
 import { FETCH_BYTES_MAX, FETCH_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type {
@@ -26,6 +26,7 @@ import type { StoreContext } from '../operations/bucket-requests.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import type { ParticipantMonitor } from './participant-monitor.js'
 import { sendToMaster } from './two-phase-rpc.js'
+import { readRecords } from './read-records.js'
 
 export interface BatchContext {
   readonly node: StoreContext
@@ -244,12 +245,27 @@ export class TransactionBatch<Request extends BatchRequest & { readonly work: { 
     for (const { prepared } of new Set(misses.map(({ bucket }) => this.participants.at(bucket)))) {
       const { lockId, range } = prepared
       const query = queryFor(range, misses)
+      if (this.isLong && this.#fetchLocally(prepared, query)) continue
       this.#send(range.first, { kind: 'fetch', lockId, query }, (response) => {
         if (response?.kind !== 'fetched') return
         this.#awaited.delete(range.first)
         this.#cache.add(query.names, response.records)
       })
     }
+  }
+
+  /**
+   * Reads from this node's replica if that has applied the lock, which saves a long program a round trip for each miss.
+   * @returns false if the master has to be queried
+   */
+  #fetchLocally({ lockId, range }: Prepared, query: RecordQuery): boolean {
+    const queue = this.#context.node.replicas.queueAt(range.first)
+    if (queue?.replica.serves !== true || !isSameLock(queue.machine.counts.lock?.id, lockId)) return false
+    const records = readRecords(queue, query, new Map(), () => {})
+    if (records === undefined) return false
+    this.#cache.add(query.names, records)
+    this.#context.onResponse()
+    return true
   }
 
   /** Releases the locks. Must not be called once the commit record has been proposed. */
