@@ -30,7 +30,7 @@ export class RedisConnection {
     const { hostname: host, port } = this.#url
     const client = (this.#client ??= new RespClient(connect({ host, port: Number(port), noDelay: true })))
     const replies = await client.pipeline(commands)
-    const error = replies.find((reply) => reply === CLOSED || reply.startsWith('-'))
+    const error = replies.find((reply) => reply === CLOSED || /^-[A-Z]/.test(reply)) // a balance may be negative
     if (error === undefined) return replies.at(-1)!
     client.socket.destroy()
     this.#client = undefined
