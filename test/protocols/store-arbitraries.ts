@@ -238,6 +238,7 @@ export const query: fc.Arbitrary<Query> = oneof(
     arrivedBeforeMs: fc.nat(),
     endsBeforeMs: fc.nat(),
     isRenewed: fc.boolean(),
+    isCoordinated: fc.constantFrom(true, undefined),
     group: maybe(record({ name: fc.string(), count: fc.nat() }))
   }),
   record({

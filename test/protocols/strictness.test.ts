@@ -71,7 +71,8 @@ interface Part {
 }
 
 /** Repeated numbers use protobuf's packed encoding: one field holds them all. */
-const isPacked = (schema: protobuf.Field): boolean => schema.repeated && schema.type.startsWith('uint')
+const isPacked = ({ repeated, type, options }: protobuf.Field): boolean =>
+  repeated && type.startsWith('uint') && options?.['packed'] !== false
 
 function parse(type: protobuf.Type, reader: Reader): Part[] {
   const parts: Part[] = []
@@ -145,11 +146,11 @@ suite('strictness, at every field of every golden message', ({ test }) => {
     return { name, codec, tree: parse(codec.type, new Reader(Buffer.from(golden, 'hex'))) }
   })
 
-  function rejectedWhere(change: WritePart, applies: (part: Part) => boolean): number {
+  function rejectedWhere(change: WritePart, applies: (part: Part, sample: string) => boolean): number {
     let count = 0
     for (const { name, codec, tree } of samples) {
       for (const part of allParts(tree)) {
-        if (!applies(part)) continue
+        if (!applies(part, name)) continue
         count++
         const writer = new Writer()
         writeParts(writer, tree, part, change)
@@ -185,7 +186,8 @@ suite('strictness, at every field of every golden message', ({ test }) => {
   })
 
   test('a missing field is rejected unless the schema allows its absence', () => {
-    const applies = (part: Part): boolean =>
+    const applies = (part: Part, sample: string): boolean =>
+      !(sample.startsWith('two-phase') && part.schema.options?.['(absent)'] !== undefined) &&
       (!part.schema.repeated || isPacked(part.schema)) &&
       !(part.schema.partOf?.name === 'kind') &&
       !MAY_BE_ABSENT.has(nameOf(part))
@@ -216,6 +218,8 @@ suite('strictness, at every field of every golden message', ({ test }) => {
 })
 
 function codecName(golden: string): string {
+  if (golden === 'two-phase catalog') return 'snapshot SnapshotFrame'
+  if (golden.startsWith('two-phase')) return golden.startsWith('two-phase entry') ? 'kv CommandEntry' : 'kv KvFrame'
   switch (golden) {
     case 'log run':
       return 'replication LogRun'
