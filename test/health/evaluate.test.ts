@@ -174,6 +174,15 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     surveyed(told('n1', { limitErrors: 2 }), told('n2', { limitErrors: 1 })),
     'warning limits_exceeded'
   ],
+  ['a lock persists', surveyed(told('n3', { stalledLocks: [toPartitionId(3)] })), 'critical locks_stalled'],
+  [
+    'a lock waits for a partition 0 without a master',
+    factsOf(withPartition(seven, 0, { master: undefined }), {
+      surveyed: [told('n3', { stalledLocks: [toPartitionId(3)] })],
+      overdue: new Set([0])
+    }),
+    'critical no_master locks_blocked'
+  ],
   ['a disk hangs', factsOf(withMembers(seven, 'n5', { diskHangs: true })), 'warning disk_hangs no_tolerance'],
   [
     'disks fill up',

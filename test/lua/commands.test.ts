@@ -45,13 +45,13 @@ suite('EVAL', ({ test, before, after }) => {
       [['EVAL', 'return 1', 1], /^-ERR Number of keys/]
     ]))
 
-  test('in database 0 reaches the keys with one tag, declared or not', () =>
+  test('in database 0 reaches any key, declared or not', () =>
     converse(fixture.connect(), [
       ['SELECT 0', '+OK'],
       [script("return redis.call('INCR', '{t}b')", '{t}a'), '1'],
       [script("return redis.call('INCR', '{t}b')"), '2'],
-      [script("redis.call('INCR', '{t}b') pcall(redis.call, 'GET', 'other')", '{t}a'), /^-CROSSSLOT/],
-      ['GET {t}b', '"2"']
+      [script("redis.call('INCR', '{t}b') pcall(redis.call, 'GET', 'other')", '{t}a'), 'nil'],
+      ['GET {t}b', '"3"']
     ]))
 
   test('is undone, like a transaction, if it fails where Redis would not', () =>
