@@ -119,7 +119,8 @@ export class PeerRequestHandler {
         response: request.isTraced === true ? this.#withTrace(request, result, nowMs) : toResponse(id, result)
       })
     }
-    const isTwoPhase = request.op === 'write' && request.command.write.op === 'two_phase'
+    const write = request.op === 'write' ? request.command.write : undefined
+    const isTwoPhase = write?.op === 'two_phase' && write.request.kind !== 'backup' // any node may request a backup
     if (isTwoPhase && !this.#node.cluster.isMember(from))
       return settle(failed('misrouted', 'only members take part in two-phase commit'))
     if (this.waiting > this.requestsMax && !isTwoPhase) {
