@@ -302,7 +302,9 @@ export class TransactionCoordinator {
   #onUndeclaredKey(request: QueuedRequest): void {
     this.#escalate(request)
     if (this.#undeclaredScripts.size >= UNDECLARED_SCRIPT_COUNT_MAX) this.#undeclaredScripts.clear()
-    for (const { sum } of scriptsOf(request.request)) this.#undeclaredScripts.add(sum)
+    // Among several scripts, it is unknown which one has left its keys. The others must not lock everything later.
+    const scripts = scriptsOf(request.request)
+    if (scripts.length === 1) this.#undeclaredScripts.add(scripts[0]!.sum)
   }
 
   #respond({ id, work }: QueuedRequest, response: RequestResult): void {

@@ -2,7 +2,7 @@ import { CLUSTER_VERSION_TWO_PHASE, type Operation } from '../../../protocols/kv
 import { MIB } from '../../../src/base/index.js'
 import { OK } from '../../../src/core/redis/index.js'
 import { expect, suite } from '../../harness.js'
-import { OPTIONS, replyOf } from '../program-world.js'
+import { OPTIONS, partsOf, replyOf } from '../program-world.js'
 import { waitUntilReady } from '../scaling-world.js'
 import { transact } from '../store-world.js'
 import {
@@ -89,6 +89,32 @@ suite('a transaction across partitions', ({ test }) => {
       sums.toSorted((a, b) => a - b),
       calls.map((_, at) => 4 * (at + 1))
     )
+  })
+
+  test('for a backup may come from a member without replicas', async () => {
+    const world = await startPartitioned('a')
+    const app = world.startWithoutReplicas('app')
+    expect.ok(await world.until(() => app.driver?.readiness().ready === true, 10_000))
+    let kind: string | undefined
+    app.driver!.store.export({ step: 'hold-all' }, OPTIONS, (response) => (kind = response.kind))
+    await world.until(() => kind !== undefined, 60_000)
+    expect.is(kind, 'held-all')
+  })
+
+  test("does not lock everything because its script once shared a program with another's undeclared key", async () => {
+    const world = await startPartitioned('a')
+    const [declared, undeclared] = [requestOf(COUNT), requestOf(['eval', "redis.call('incr', 'other')", '1', KEYS[0]!])]
+    const both = {
+      ...declared,
+      steps: [...declared.steps, ...undeclared.steps],
+      scripts: [...declared.scripts!, ...undeclared.scripts!]
+    }
+    for (const request of [both, declared]) {
+      const call: Call = {}
+      world.node('a').driver!.store.run(request, OPTIONS, (done) => (call.reply = replyOf(done)))
+      await awaitReplies(world, call)
+      expect.is(partsOf(world, 'a').transactions.measurement.batchesLockingAll, 1)
+    }
   })
 
   test('is rejected until the last member is upgraded from cluster version 4', async () => {
