@@ -54,6 +54,8 @@ interface BlockedCommand {
   readonly whole: Wait
   /** Otherwise, there is a wait for each bucket. Empty if the keys have a common tag. */
   readonly byBucket: readonly Wait[]
+  /** How many queries the command counts against the limit on blocked commands. */
+  waitCount: number
   readonly arrivedMs: number
   step: ProgramStep
   /** For a blocking stream read: the revision at which it last found nothing. It waits for a later write. */
@@ -73,7 +75,6 @@ interface BlockedCommand {
 }
 
 const NO_WAITS: readonly Wait[] = []
-const waitCountOf = ({ byBucket }: BlockedCommand): number => Math.max(1, byBucket.length)
 
 /**
  * Executes blocking Redis commands such as `BLPOP` (`StoreApi.runBlocking`). A command waits at the partition's master
@@ -112,6 +113,7 @@ export class BlockingCommandRunner {
       callback,
       whole: this.#createWait(stepBucket(database, step), request.keys),
       byBucket: request.hasUntaggedKeys === true ? this.#divideWait(request) : NO_WAITS,
+      waitCount: 0,
       arrivedMs: this.#node.turn.nowMs,
       step,
       after: undefined,
@@ -122,7 +124,7 @@ export class BlockingCommandRunner {
       lateSinceMs: undefined
     }
     this.#all.set(request, blocked)
-    this.#waitCount += waitCountOf(blocked)
+    this.#countWaits(blocked)
     if (request.hasUntaggedKeys !== true) return this.#start(blocked)
     const fail = (response: Failed): void => this.#end(blocked, response)
     openUntaggedGate(this.#node, options, fail, (isOpen) => {
@@ -149,6 +151,12 @@ export class BlockingCommandRunner {
   #isCoordinated({ byBucket, staleEpoch }: BlockedCommand): boolean {
     if (byBucket.length === 0 || !hasTwoPhaseCommit(this.#node)) return false
     return !this.#node.untagged.isSinglePartition || staleEpoch === this.#node.cluster.epoch
+  }
+
+  #countWaits(blocked: BlockedCommand): void {
+    const count = this.#isCoordinated(blocked) ? blocked.byBucket.length : 1
+    this.#waitCount += count - blocked.waitCount
+    blocked.waitCount = count
   }
 
   #start(blocked: BlockedCommand): void {
@@ -255,6 +263,7 @@ export class BlockingCommandRunner {
     const { whole, byBucket } = blocked
     const isCoordinated = this.#isCoordinated(blocked)
     for (const wait of isCoordinated ? [whole] : byBucket) this.#leaveQueue(blocked, wait)
+    this.#countWaits(blocked)
     blocked.isWaiting = true
     for (const wait of isCoordinated ? byBucket : [whole])
       if (blocked.isWaiting && wait.request === undefined) this.#sendWait(blocked, wait)
@@ -375,7 +384,7 @@ export class BlockingCommandRunner {
     this.#leaveQueue(blocked, blocked.whole)
     for (const wait of blocked.byBucket) this.#leaveQueue(blocked, wait)
     this.#all.delete(blocked.request)
-    this.#waitCount -= waitCountOf(blocked)
+    this.#waitCount -= blocked.waitCount
     blocked.callback(given)
   }
 }

@@ -40,6 +40,16 @@ suite('a blocking command across partitions', ({ test }) => {
     expect.ok([...queuesOf(world, 'a').all()].every(({ workCount }) => workCount === 0))
   })
 
+  test('counts as one blocked command while the cluster has one partition', async () => {
+    const world = await startGrownCluster('one', 'a', 1, { tuning: { requestsMax: 20 } })
+    await world.run(1000)
+    const workers = Array.from({ length: 8 }, () => block(world, 'a', 'blpop', K0, K1, K2, K3, '1'))
+    expect.equal(
+      await awaitReplies(world, ...workers),
+      workers.map(() => NO_ARRAY)
+    )
+  })
+
   test('is the only one of 100 that one push wakes', async () => {
     const world = await startPartitioned('abc')
     const at = masterFor(world, K0).name === 'a' ? 'b' : 'a'
