@@ -236,7 +236,7 @@ export class CommandLane {
     if (stop.kind === 'key') {
       if (this.#tryFanOut(0)) return
       const [known, found] = [firstKey(job), bytesOf(stop.words[0] ?? '')]
-      if (known !== undefined && node.allowsUntaggedKeys()) {
+      if (known !== undefined && job.hasUntaggedKeys !== true && node.allowsUntaggedKeys()) {
         job.hasUntaggedKeys = true
         job.replies = job.scriptCommandCount = undefined // a listing may lack the writes of earlier commands
         return this.#host.reroute(this, this.#jobs)
