@@ -271,6 +271,7 @@ async function write(
       clusterId: header.clusterId,
       first: before.first,
       isPointInTime,
+      extraAttempts: () => broken.length,
       saved: () => readChainPages(chain),
       held: async () => {
         // Abort the backup if a restore has begun since the backup started, because the restore may have changed this

@@ -47,6 +47,8 @@ export interface Walk {
   readonly selection?: KeySelection
   /** Reads all buckets as of one point in time. If an export is lost, all of them are visited again. */
   readonly isPointInTime?: boolean
+  /** How many restarts `visit` may have caused on purpose, which do not count as failures. */
+  readonly extraAttempts?: () => number
   /** Opens a stream of the backup's keys. Called again if reading a partition has to restart. */
   saved?(): Pages
   /**
@@ -193,8 +195,8 @@ export async function walk(
           continue
         }
         const what = isPointInTime ? 'the whole cluster' : sectionName(exported)
-        if (attempt++ === ATTEMPTS_MAX)
-          throw new BackupError(`${what} was begun ${ATTEMPTS_MAX} times in vain: ${loss.message}`, { cause: loss })
+        if (attempt++ >= ATTEMPTS_MAX + (plan.extraAttempts?.() ?? 0))
+          throw new BackupError(`${what} was begun ${attempt - 1} times in vain: ${loss.message}`, { cause: loss })
         observer.note(`${what} is read again: ${loss.message}`)
         if (isPointInTime) first = 0
         break
