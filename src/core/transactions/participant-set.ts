@@ -40,7 +40,7 @@ export class ParticipantSet {
     const time = { passedMs: timeMs, timeMs: aheadMs === undefined ? undefined : timeMs, aheadMs: aheadMs ?? 0 }
     const participant = { prepared, time, clock: writeClock(time), effects: [], idempotency: [], idempotencyBytesLeft }
     this.all.push(participant)
-    this.#byBucket.fill(participant, range.first, range.last + 1)
+    for (let bucket: number = range.first; bucket <= range.last; bucket++) this.#byBucket[bucket] = participant
     this.#bucketCount += range.last - range.first + 1
     return true
   }

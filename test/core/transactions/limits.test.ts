@@ -100,7 +100,7 @@ suite('a batch', ({ test }) => {
   test('fetches a bounded number of bytes at a time, however many participants it has', () => {
     const cluster = withLargeValues()
     cluster.runBatch(LARGE.map((key) => transactionOf([get(key)])))
-    expect.ok(Math.max(...cluster.fetchedBytes) <= FETCH_BYTES_MAX + MIB, `${cluster.fetchedBytes}`)
+    expect.ok(Math.max(...cluster.fetchedBytes) <= FETCH_BYTES_MAX + MIB, cluster.fetchedBytes.join())
   })
 
   test('counts the values that transactions read as work', () => {

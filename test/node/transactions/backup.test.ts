@@ -36,7 +36,8 @@ async function read(world: World, exports: readonly HeldResponse[]): Promise<str
   for (const { id } of exports) {
     const page = await request(world, { step: 'read', id, cursor: undefined })
     if (page.kind === 'failed') values.push(page.detail.code)
-    if (page.kind === 'page') values.push(...decodeSavedKeys(page.keys).map(({ value }) => `${Buffer.from(value!)}`))
+    if (page.kind === 'page')
+      values.push(...decodeSavedKeys(page.keys).map(({ value }) => Buffer.from(value!).toString()))
   }
   return values.join()
 }
