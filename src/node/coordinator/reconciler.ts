@@ -443,6 +443,8 @@ export class PlacementReconciler {
       if (!isInstalling && appliedIndex < commitIndex) return
       if (this.#node.replicas.quorumLossRecovery.mayHaveLastKeys(replica)) return
       if (this.#node.cluster.isBehind) return // the newer map may have a split that this replica has missed
+      // The replicas get that map only once it is stored.
+      if (this.#node.cluster.map?.partitionIdMax !== this.#node.replicas.map?.partitionIdMax) return
       this.#retryAtMs.delete(replica.partition)
       this.#node.replicas.retireKeepingOthers(replica, retiredIndex)
       return
