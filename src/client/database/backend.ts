@@ -73,6 +73,31 @@ export type TransactionResponse =
   /** The check with this index failed. `revision` is that of its key, or 0 if the key is absent. */
   | { readonly kind: 'conflict'; readonly check: number; readonly revision: number }
 
+/** A Redis command: its name, and then its arguments. */
+export type Command = readonly [name: string, ...Bytes[]]
+
+/** A reply to a Redis command, as in RESP2. An integer is a bigint only if a number cannot hold it. */
+export type RawReply = null | number | bigint | Bytes | readonly RawReply[]
+
+/** Redis commands on keys of one database that take effect together, or not at all. No command blocks. */
+export interface Program {
+  readonly database: number
+  /** The revisions that keys must have. 0 means that the key must be absent. */
+  readonly checks: ReadonlyArray<{ readonly key: Bytes; readonly revision: number }>
+  /** May be empty if there are checks. */
+  readonly commands: readonly Command[]
+  /** Whether the caller knows that no command writes. Otherwise the program is sent as a write. */
+  readonly isReadOnly: boolean
+}
+
+export type ProgramResponse =
+  /** `replies` is undefined if this was a retry, and the cluster has not kept the replies of the original attempt. */
+  | { readonly kind: 'committed'; readonly replies: readonly RawReply[] | undefined }
+  /** A check has failed, and no command has run. */
+  | { readonly kind: 'conflict' }
+  /** The command with this index replied with an error, such as `WRONGTYPE …`. The earlier ones were rolled back. */
+  | { readonly kind: 'rolled-back'; readonly command: number; readonly message: string }
+
 /** One end of a range of keys. */
 export interface Bound {
   readonly key: Bytes
@@ -204,6 +229,8 @@ export interface Backend {
   readonly timeoutMs?: number
   /** Executes a transaction, at most once. An impossible operation, such as adding to a text, is an error. */
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse>
+  /** Executes a program, at most once. An unknown command, or an exceeded limit, is an error. */
+  run(program: Program, options: RequestOptions): Promise<ProgramResponse>
   scan(request: ScanRequest, options: RequestOptions): Promise<Page>
   /**
    * Deletes the keys with a prefix. An empty prefix stands for the whole database. @returns how many keys were deleted
