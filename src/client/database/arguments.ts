@@ -113,6 +113,11 @@ export function checkList<Item>(name: string, given: Iterable<Item>): Item[] {
   return [...given]
 }
 
+/** @param parts what the pair consists of, such as `key and value` */
+export function checkPair(name: string, given: unknown, parts: string): void {
+  if (!Array.isArray(given)) throw mustBe(name, `a pair of ${parts}`, given)
+}
+
 /** Validates an option that may be one name, an array of names, or absent. Returns an array. */
 export function checkEach(name: string, given: unknown, check: (name: string, given: unknown) => Bytes): Bytes[] {
   if (given === undefined) return []

@@ -1,9 +1,19 @@
 import { isWrite } from './backend.js'
-import type { Backend, RequestOptions, ScanRequest, StoredEntry, Transaction, TransactionResponse } from './backend.js'
+import type {
+  Backend,
+  Program,
+  ProgramResponse,
+  RequestOptions,
+  ScanRequest,
+  StoredEntry,
+  Transaction,
+  TransactionResponse
+} from './backend.js'
 import { abortError, closedError, unchangedError } from './errors.js'
 import type { GoKeyDbError, Outcome } from './errors.js'
 import { MessagePublisher } from './message-publisher.js'
 import { abortable } from './time.js'
+import { UpdateQueue } from './update-queue.js'
 
 /** The maximum number of keys in one page of a listing. */
 const PAGE_KEY_COUNT = 1000
@@ -11,8 +21,7 @@ const PAGE_KEY_COUNT = 1000
 /** An open backend, which all views of a `Database` share. It tracks the calls that `close` has to wait for. */
 export class BackendHandle {
   readonly backend: Backend
-  /** The last queued `update` call for each database and key. The next update of that key waits for it. */
-  readonly updates = new Map<string, Promise<unknown>>()
+  readonly updates = new UpdateQueue()
   readonly publisher: MessagePublisher
   readonly #closing = new AbortController()
   #pendingCount = 0
@@ -56,6 +65,10 @@ export class BackendHandle {
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
     const outcome = isWrite(transaction) ? 'unknown' : 'unchanged'
     return this.request(options, outcome, () => this.backend.transact(transaction, options))
+  }
+
+  run(program: Program, options: RequestOptions): Promise<ProgramResponse> {
+    return this.request(options, program.isReadOnly ? 'unchanged' : 'unknown', () => this.backend.run(program, options))
   }
 
   /**

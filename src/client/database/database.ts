@@ -1,5 +1,4 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { exponentialDelays, withJitter } from '../../base/backoff.js'
 import {
   checkAmount,
   checkChoice,
@@ -10,30 +9,49 @@ import {
   checkList,
   checkNotUndefined,
   checkOptions,
+  checkPair,
   checkPrefix,
   checkInteger,
   parseExpiry,
   invalidArgument,
-  mustBe,
   parseRequestOptions,
   parseTtl
 } from './arguments.js'
 import { Atomic, parseSetExpiry, wasFound } from './atomic.js'
 import { TIMEOUT_MS_DEFAULT } from './backend.js'
-import type { Backend, Bound, Member, Operation, OperationResult, RequestOptions, StoredEntry } from './backend.js'
+import type {
+  Backend,
+  Bound,
+  Check,
+  Member,
+  Operation,
+  OperationResult,
+  RequestOptions,
+  StoredEntry
+} from './backend.js'
 import { bytesOf, compareBytes, identityOf, quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
+import { openCollection } from './collections/collection.js'
+import { Hash } from './collections/hash.js'
+import { ListView } from './collections/list-view.js'
+import { SetView } from './collections/set-view.js'
+import { SortedSet } from './collections/sorted-set.js'
+import { runCommand } from './commands.js'
 import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.js'
 import type { Schema } from './encodings.js'
-import { abortError, closedError, GoKeyDbError, isTemporary, messageOf, unchangedError } from './errors.js'
+import { closedError, GoKeyDbError, isTemporary, messageOf, unchangedError } from './errors.js'
 import { BackendHandle } from './backend-handle.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
 import { andThen, resolveAll } from './maybe-promise.js'
 import { Subscription } from './subscription.js'
-import { abortable, linkSignals, nowMs, sleep, within } from './time.js'
+import { conflictBackoffMs, linkSignals, nowMs, sleep, within } from './time.js'
+import type { Attempt } from './transactions/attempt.js'
+import { runTransaction } from './transactions/run-transaction.js'
+import { Transaction } from './transactions/transaction.js'
 import type {
   CallOptions,
+  CommandArgument,
   CollectionEntry,
   Entry,
   ExpiryOptions,
@@ -41,6 +59,7 @@ import type {
   KeyInput,
   ListOptions,
   ReadOptions,
+  Reply,
   SetExpiryOptions,
   SubscribeOptions,
   WatchOptions,
@@ -59,8 +78,6 @@ const LIST = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', '
 
 /** The maximum number of keys in flight for `getMany`, `setMany` and `deleteMany`. */
 const BATCH_KEY_COUNT = 1000
-/** The backoff of `update` after conflicts, in ms. It stays short, so that the oldest callers do not starve. */
-const conflictBackoff = exponentialDelays(2, 64)
 /** How often `watchMembers` polls, in ms. Gossip does not spread changes any faster. */
 const MEMBERS_POLL_MS = 500
 
@@ -224,7 +241,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const expiry = parseSetExpiry(given)
       const pairs = checkList('entries', entries).map((pair, index) => {
         const name = `entries[${index}]`
-        if (!Array.isArray(pair)) throw mustBe(name, 'a pair of key and value', pair)
+        checkPair(name, pair, 'key and value')
         const key = checkKey(`${name}[0]`, pair[0])
         return andThen(encoding.encode(`${name}[1]`, pair[1]), (value) => ({ key, value }))
       })
@@ -321,24 +338,73 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       checkFunction('change', change)
       const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
       const { signal, timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = parseRequestOptions(given)
-      // This client's updates of one key run one after the other, so that they do not conflict. An update delays the
-      // next one for at most its timeout, because its `change` callback may hang, or wait for another update of this
-      // key.
-      const name = `${database} ${identityOf(checked)}`
-      const before = handle.updates.get(name) ?? Promise.resolve()
-      const updated = abortable(before, signal, (aborted) => abortError(aborted, 'unchanged')).then(() =>
+      const updated = handle.updates.enqueue({ database, keys: [checked], timeoutMs, signal }, () =>
         this.#update(checked, change, given)
       )
-      const done: Promise<unknown> = before
-        .then(() => within(updated, timeoutMs, () => new Error('the turn is over')))
-        .catch(() => false)
-        .then(() => handle.updates.get(name) === done && handle.updates.delete(name))
-      handle.updates.set(name, done)
       return updated as Promise<Next extends typeof DELETE ? undefined : Value>
     })
   }
 
-  /** Begins a transaction: `await db.atomic().check(entry).set('a', '1').delete('b').commit()`. */
+  /**
+   * Runs `body` as a serializable transaction: its writes through `tx` take effect together or not at all, and only if
+   * no key that it has read, present or absent, has changed. After a conflict it runs again, so it must have no other
+   * effects. An attempt may see keys from different moments; its result or exception is then discarded. The limits are
+   * 10,000 reads, and 10,000 writes with 8 MiB.
+   * @returns the result of `body`, whose exceptions propagate
+   * @throws {GoKeyDbError} `contended` if conflicts continue until the timeout; `wrong_type` or `operation_invalid` if
+   * a write fails, which undoes the others; `lock_lost` if `fence` is no longer held
+   */
+  transaction<Result>(
+    body: (tx: Transaction<Value, Input>) => Result | Promise<Result>,
+    options?: FenceOptions
+  ): Promise<Result> {
+    return this.#call(() => {
+      checkFunction('body', body)
+      return runTransaction(this.#view, (tx: Transaction<Value, Input>) => body(tx), options)
+    })
+  }
+
+  /** @hidden */
+  '~bind'(attempt: unknown): Transaction<Value, Input> {
+    const current = attempt as Attempt
+    current.checkScope(this.#view)
+    return new Transaction(current, this.#view.encoding)
+  }
+
+  /**
+   * The hash at a key, with values of this view's type. Like every collection, it exists while it has an element, and
+   * `delete` and `expire` apply to its key. Its calls reject with `wrong_type` if the key holds something else.
+   */
+  hash(key: KeyInput): Hash<Value, Input, Key> {
+    return new Hash(openCollection(this.#view, key))
+  }
+
+  /** The sorted set at a key: see `hash`. */
+  sortedSet(key: KeyInput): SortedSet<Key> {
+    return new SortedSet(openCollection(this.#view, key))
+  }
+
+  /** The list at a key, with elements of this view's type: see `hash`. */
+  listView(key: KeyInput): ListView<Value, Input> {
+    return new ListView(openCollection(this.#view, key))
+  }
+
+  /** The set at a key: see `hash`. */
+  setView(key: KeyInput): SetView<Key> {
+    return new SetView(openCollection(this.#view, key))
+  }
+
+  /**
+   * Runs a Redis command on keys, at most once: `await db.command(['PFADD', 'visitors', 'ada'])`. A blocking command
+   * replies at once, as in `MULTI`.
+   * @throws {GoKeyDbError} `wrong_type` or `operation_invalid` for an error reply; `invalid_argument` for an unknown
+   * command, a script, or a command of connections or servers
+   */
+  command(command: readonly CommandArgument[], options?: CallOptions): Promise<Reply> {
+    return this.#call(() => runCommand(this.#view, command, options))
+  }
+
+  /** Begins a transaction without a callback: `await db.atomic().check(entry).set('a', '1').delete('b').commit()`. */
   atomic(): Atomic<Value, Input, Key> {
     return new Atomic(this.#view)
   }
@@ -536,7 +602,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   ): Promise<{ readonly revision: number; readonly results: readonly OperationResult[] | undefined }> {
     const { handle, database } = this.#view
     const { key } = operation
-    const checks = fenceChecks(database, given)
+    const checks: Check[] = [...fenceChecks(database, given)]
     const [fence] = checks
     checkNotUndefined(given, 'ifAbsent', 'give true or false')
     checkNotUndefined(given, 'ifRevision', 'give a revision, or 0 if the key must not exist: entry?.revision ?? 0')
@@ -596,7 +662,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
             error
           )
       }
-      await sleep(withJitter(conflictBackoff(conflicts), Math.random()), options.signal)
+      await sleep(conflictBackoffMs(conflicts), options.signal)
     }
   }
 

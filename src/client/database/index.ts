@@ -14,6 +14,8 @@ export {
   mustBe
 } from './arguments.js'
 export * from './backend.js'
+// Other modules implement backends, so they get the backend's type of this name, not the public one.
+export type { Transaction } from './backend.js'
 export * from './bytes.js'
 export { followChanges } from './changes.js'
 export type { FollowedEvent } from './changes.js'

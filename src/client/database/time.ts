@@ -145,3 +145,10 @@ const backoff = exponentialDelays(50, 1000)
 
 /** The backoff after `failureCount` failures, in ms, with jitter so that clients do not retry in step. */
 export const backoffMs = (failureCount: number): number => withJitter(backoff(failureCount), Math.random())
+
+/** The backoff after conflicts. It stays short, so that the oldest callers do not starve. */
+const conflictBackoff = exponentialDelays(2, 64)
+
+/** The backoff after `conflictCount` conflicts of an optimistic write, in ms, with jitter. */
+export const conflictBackoffMs = (conflictCount: number): number =>
+  withJitter(conflictBackoff(conflictCount), Math.random())

@@ -212,3 +212,39 @@ export type SubscriptionEvent<Value = string, Key = string> =
   | { readonly type: 'message'; readonly channel: Key; readonly pattern: Key | undefined; readonly value: Value }
   /** Earlier messages may have been missed: reload what depends on them. One failure may cause several gaps. */
   | { readonly type: 'gap'; readonly channel?: undefined; readonly pattern?: undefined; readonly value?: undefined }
+
+/** What a write of a collection returns: a promise of its result, or in a transaction nothing. */
+export type WriteResult<InTransaction extends boolean, Result> = InTransaction extends true ? void : Promise<Result>
+
+/** Which elements of a list or sorted set to read. */
+export interface RangeOptions extends CallOptions {
+  /** Begins with the last element, or the highest score. */
+  readonly reverse?: boolean | undefined
+  /** The number of elements to skip. Default: 0. */
+  readonly offset?: number | undefined
+  /** The maximum number of elements. Default: no limit. */
+  readonly limit?: number | undefined
+}
+
+/** A range of scores, with both ends included. */
+export interface ScoreRangeOptions extends CallOptions {
+  /** Default: -Infinity. */
+  readonly min?: number | undefined
+  /** Default: Infinity. */
+  readonly max?: number | undefined
+}
+
+/** An element of a sorted set. */
+export interface ScoredMember<Key = string> {
+  readonly member: Key
+  readonly score: number
+}
+
+/** The name or an argument of a Redis command. Numbers are sent in decimal. */
+export type CommandArgument = string | number | bigint | Uint8Array
+
+/**
+ * The reply to a Redis command, as in RESP2. An integer beyond 2^53 is a bigint. A string comes as bytes if it is not
+ * UTF-8, and always through `db.bytes()`.
+ */
+export type Reply = null | number | bigint | string | Uint8Array | Reply[]

@@ -1,5 +1,5 @@
 import { invalidArgument, checkKey, checkNotUndefined, checkInteger, mustBe } from './arguments.js'
-import type { Check, OperationResult, StoredEntry } from './backend.js'
+import type { OperationResult, Program, StoredEntry } from './backend.js'
 import { quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import type { Encoding } from './encodings.js'
@@ -7,10 +7,14 @@ import { GoKeyDbError, unchangedError } from './errors.js'
 import type { BackendHandle } from './backend-handle.js'
 import type { CollectionEntry, CollectionType, Entry, FenceOptions } from './types.js'
 
-/** A database number with the encodings of its keys and values. */
-export interface View<Value, Key> {
+/** One database of one client. */
+export interface Scope {
   readonly handle: BackendHandle
   readonly database: number
+}
+
+/** A database number with the encodings of its keys and values. */
+export interface View<Value, Key> extends Scope {
   readonly encoding: Encoding<Value>
   readonly decodeKey: (stored: Bytes) => Key
 }
@@ -23,14 +27,22 @@ export const decodeEntry = async <Value, Key>(
     ? { key: decodeKey(key), value: await encoding.decode(value, key), revision, expiresAt }
     : { key: decodeKey(key), value: undefined, type, revision, expiresAt }
 
+const READERS: Readonly<Record<CollectionType, string>> = {
+  hash: 'db.hash(key)',
+  list: 'db.listView(key)',
+  set: 'db.setView(key)',
+  zset: 'db.sortedSet(key)',
+  stream: 'db.command'
+}
+
 export const wrongType = (key: Bytes, type: CollectionType): GoKeyDbError =>
   unchangedError(
     'wrong_type',
-    `the key ${quoteKey(key)} holds a ${type}, not a plain value; read it with a Redis client, or with POST /v1/commands`
+    `the key ${quoteKey(key)} holds a ${type}, not a plain value; read it with a Redis client, or with ${READERS[type]}`
   )
 
 /** The transaction checks for the `fence` option: that the lock is still held. They go before all other checks. */
-export function fenceChecks(database: number, given: FenceOptions): Check[] {
+export function fenceChecks(database: number, given: FenceOptions): Program['checks'] {
   checkNotUndefined(given, 'fence', 'give a lock, or omit the option to write without one')
   const { fence } = given
   if (fence === undefined) return []

@@ -1,0 +1,144 @@
+import { checkBoolean, checkInteger, checkKey, checkList, checkValue } from '../arguments.js'
+import type { Command, RawReply } from '../backend.js'
+import { textOf } from '../bytes.js'
+import type { Bytes } from '../bytes.js'
+import { asArray, asBytes } from '../commands.js'
+import { GoKeyDbError } from '../errors.js'
+import { andThen, resolveAll } from '../maybe-promise.js'
+import type { MaybePromise } from '../maybe-promise.js'
+import type { Attempt } from '../transactions/attempt.js'
+import { createDirectExecutor, createTransactionExecutor } from '../transactions/executor.js'
+import type { Executor } from '../transactions/executor.js'
+import type { CallOptions, KeyInput, RangeOptions, WriteResult } from '../types.js'
+import type { View } from '../view.js'
+
+/** The number of elements that an iteration requests at once. */
+export const PAGE_ELEMENT_COUNT = 256
+/** The smallest page. This many elements of any size fit. */
+const SMALL_PAGE_ELEMENT_COUNT = 4
+
+/** A command's name, and the arguments that follow its key. */
+type Words<Argument> = readonly [name: string, ...Argument[]]
+
+/** A key with its view and executor: what the classes of the four collection types share. */
+export class Collection<Value, Key, InTransaction extends boolean> {
+  readonly view: View<Value, Key>
+  readonly key: Bytes
+  readonly executor: Executor<InTransaction>
+
+  constructor(view: View<Value, Key>, key: Bytes, executor: Executor<InTransaction>) {
+    this.view = view
+    this.key = key
+    this.executor = executor
+  }
+
+  /** The same collection in a transaction. */
+  bind(attempt: unknown): Collection<Value, Key, true> {
+    return new Collection(this.view, this.key, createTransactionExecutor(attempt as Attempt, this.view))
+  }
+
+  read<Result>(
+    build: () => Words<Bytes>,
+    decode: (reply: RawReply) => MaybePromise<Result>,
+    options: CallOptions | undefined
+  ): Promise<Result> {
+    return this.executor.read(
+      () => {
+        const [name, ...rest] = build()
+        return [name, this.key, ...rest]
+      },
+      decode,
+      options
+    )
+  }
+
+  write<Result>(
+    build: () => Words<MaybePromise<Bytes>>,
+    decode: (reply: RawReply) => Result,
+    options: CallOptions | undefined
+  ): WriteResult<InTransaction, Result> {
+    const { key } = this
+    return this.executor.write(
+      () => {
+        const [name, ...rest] = build()
+        return { key, commands: andThen(resolveAll(rest), (words): Command[] => [[name, key, ...words]]) }
+      },
+      decode,
+      options
+    )
+  }
+
+  /**
+   * Writes any number of items with one command.
+   * @param commands `none` is a harmless command that replaces `some` if there are no items, which Redis rejects
+   */
+  writeMany<Item>(
+    commands: { readonly some: string; readonly none: string },
+    [name, items]: readonly [string, Iterable<Item>],
+    encode: (name: string, item: Item) => ReadonlyArray<MaybePromise<Bytes>>,
+    options: CallOptions | undefined
+  ): WriteResult<InTransaction, void> {
+    return this.write(
+      () => {
+        const words = checkList(name, items).flatMap((item, at) => encode(`${name}[${at}]`, item))
+        return [words.length === 0 ? commands.none : commands.some, ...words]
+      },
+      ignoreReply,
+      options
+    )
+  }
+
+  /** Decodes a value, or returns undefined for a null reply. */
+  readonly decodeValue = (reply: RawReply): MaybePromise<Value | undefined> =>
+    reply === null ? undefined : this.view.encoding.decode(asBytes(reply), this.key)
+
+  /** Reads a page of an iteration, which shrinks if its elements are too large for one reply. */
+  async readPage(
+    page: { count: number },
+    build: () => Words<Bytes>,
+    options: CallOptions | undefined
+  ): Promise<readonly RawReply[]> {
+    for (;;) {
+      try {
+        return await this.read(build, asArray, options)
+      } catch (error) {
+        const mayBeTooLarge = error instanceof GoKeyDbError && error.code === 'invalid_argument'
+        if (!mayBeTooLarge || page.count <= SMALL_PAGE_ELEMENT_COUNT) throw error
+        page.count = Math.max(SMALL_PAGE_ELEMENT_COUNT, page.count >> 3)
+      }
+    }
+  }
+
+  /** The pages of `HSCAN` or `SSCAN`. */
+  async *scan(name: string, options: CallOptions | undefined): AsyncGenerator<readonly RawReply[], void> {
+    const page = { count: PAGE_ELEMENT_COUNT }
+    let cursor: Bytes = '0'
+    do {
+      const [next, elements] = await this.readPage(page, () => [name, cursor, 'COUNT', String(page.count)], options)
+      yield asArray(elements)
+      cursor = asBytes(next)
+    } while (textOf(cursor) !== '0')
+  }
+}
+
+export const openCollection = <Value, Key>(view: View<Value, Key>, key: KeyInput): Collection<Value, Key, false> =>
+  new Collection(view, checkKey('key', key), createDirectExecutor(view))
+
+export const checkMember = (given: unknown): Bytes => checkValue('member', given)
+export const ignoreReply = (): void => {}
+
+export const RANGE_OPTIONS = ['reverse', 'offset', 'limit', 'signal', 'timeout'] as const
+
+export const parseRange = ({ reverse, offset = 0, limit = Infinity, signal, timeout }: RangeOptions): Range => ({
+  isReverse: checkBoolean('options.reverse', reverse),
+  offset: checkInteger('options.offset', offset, 0),
+  limit: limit === Infinity ? limit : checkInteger('options.limit', limit, 0),
+  callOptions: { signal, timeout }
+})
+
+interface Range {
+  readonly isReverse: boolean
+  readonly offset: number
+  readonly limit: number
+  readonly callOptions: CallOptions
+}

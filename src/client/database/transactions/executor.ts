@@ -1,0 +1,96 @@
+import { checkOptions, invalidArgument, parseRequestOptions } from '../arguments.js'
+import type { Command, RawReply, RequestOptions } from '../backend.js'
+import { runCommands } from '../commands.js'
+import { messageOf } from '../errors.js'
+import type { MaybePromise } from '../maybe-promise.js'
+import type { CallOptions, WriteResult } from '../types.js'
+import { resultLost } from '../view.js'
+import type { Scope } from '../view.js'
+import { readAfterWrite } from './attempt.js'
+import type { Attempt, ReadCommand, Write } from './attempt.js'
+
+type Decode<Result> = (reply: RawReply) => MaybePromise<Result>
+
+/**
+ * Executes the operations of a collection or queue, so that one class serves both direct calls and transactions.
+ * `build` validates the caller's arguments. It is a function, so that an asynchronous call rejects instead of throwing.
+ */
+export interface Executor<InTransaction extends boolean> {
+  read<Result>(build: () => ReadCommand, decode: Decode<Result>, options: CallOptions | undefined): Promise<Result>
+  /** @param decode gets the reply of the last command */
+  write<Result>(
+    build: () => Write,
+    decode: Decode<Result>,
+    options: CallOptions | undefined
+  ): WriteResult<InTransaction, Result>
+  /** Removes an element, and returns it. `peek` must have the same reply as `remove`. */
+  pop<Result>(
+    commands: { readonly peek: ReadCommand; readonly remove: Command },
+    decode: Decode<Result>,
+    options: CallOptions | undefined
+  ): Promise<Result>
+}
+
+const parseOptions = (options: CallOptions | undefined): RequestOptions =>
+  parseRequestOptions(checkOptions(options, ['signal', 'timeout']))
+
+/** Sends each operation as a request of its own. */
+export function createDirectExecutor(scope: Scope): Executor<false> {
+  const write: Executor<false>['write'] = (build, decode, options) =>
+    scope.handle.call(async () => {
+      const { commands, toError } = build()
+      const request = { commands: await commands, isReadOnly: false, toError }
+      const reply = (await runCommands(scope, request, parseOptions(options)))?.at(-1)
+      if (reply === undefined) throw resultLost()
+      try {
+        return await decode(reply)
+      } catch (error) {
+        throw resultLost(`${messageOf(error)}; the undecoded result is in cause.reply`, { reply, error })
+      }
+    })
+  return {
+    read: (build, decode, options) =>
+      scope.handle.call(async () => {
+        const replies = await runCommands(scope, { commands: [build()], isReadOnly: true }, parseOptions(options))
+        return decode(replies![0] ?? null)
+      }),
+    write,
+    pop: ({ peek, remove }, decode, options) => write(() => ({ key: peek[1], commands: [remove] }), decode, options)
+  }
+}
+
+function rejectOptions(options: CallOptions | undefined): void {
+  const { signal, timeoutMs } = parseOptions(options)
+  if (signal !== undefined || timeoutMs !== undefined)
+    throw invalidArgument('options', 'cannot have a signal or a timeout in a transaction; give them to db.transaction')
+}
+
+/** Adds each operation to a transaction. */
+export function createTransactionExecutor(attempt: Attempt, scope: Scope): Executor<true> {
+  attempt.checkScope(scope)
+  const checkReadable = ([, key]: ReadCommand, options: CallOptions | undefined): void => {
+    rejectOptions(options)
+    if (attempt.writesOf(key).length > 0) throw readAfterWrite(key)
+  }
+  return {
+    read: (build, decode, options) =>
+      attempt.track(async () => {
+        const command = build()
+        checkReadable(command, options)
+        return decode(await attempt.read(command))
+      }),
+    write(build, _decode, options) {
+      rejectOptions(options)
+      attempt.write(build())
+    },
+    pop: ({ peek, remove }, decode, options) =>
+      attempt.track(async () => {
+        const reply = await attempt.read(peek)
+        const element = await decode(reply)
+        // Checked after the read, so that concurrent pops cannot return the same element.
+        checkReadable(peek, options)
+        if (reply !== null) attempt.write({ key: peek[1], commands: [remove] })
+        return element
+      })
+  }
+}
