@@ -97,6 +97,7 @@ const SLOW: readonly string[] = [
 const LONG: readonly string[] = [
   'client/backup/collections.',
   'client/backup/transactions.',
+  'client/database/programs.',
   'node/transactions/damage.',
   'core/cluster-map/bootstrap-exploration.',
   'core/cluster-map/bootstrap-expected-exploration.',

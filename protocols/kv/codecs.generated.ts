@@ -101,6 +101,7 @@ import type {
   SliceCommand,
   SliceSeal,
   SliceSplit,
+  StepIdempotency,
   StoreResponse,
   Transaction,
   TreeEffect,
@@ -160,6 +161,7 @@ import {
   SCAN_COUNT_MAX,
   TRANSACTION_OPERATION_COUNT_MAX,
   TREE_ID_SIZE_BYTES_MAX,
+  TREE_RECORD_SIZE_BYTES_MAX,
   WAIT_KEY_COUNT_MAX
 } from './limits.js'
 import type { Effects, ProgramStep, Script } from './programs.js'
@@ -1589,6 +1591,45 @@ export function readOriginReply(reader: Reader): OriginReply {
 
 export const originReplyCodec = messageCodec('origin reply', writeOriginReply, readOriginReply)
 
+export function writeStepIdempotency(writer: Writer, message: StepIdempotency): void {
+  assert(message.key.length >= 1 && message.key.length <= IDEMPOTENCY_KEY_SIZE_BYTES_MAX, 'key out of range')
+  writer.bytes(1, message.key)
+  if (message.sequence !== undefined) {
+    assert(message.sequence >= 1, 'sequence out of range')
+    writer.uint(2, message.sequence)
+  }
+}
+
+export function readStepIdempotency(reader: Reader): StepIdempotency {
+  let seen = 0
+  let key!: Uint8Array
+  let sequence: number | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        const item = new Uint8Array(reader.bytes(IDEMPOTENCY_KEY_SIZE_BYTES_MAX))
+        if (!(item.length >= 1)) throw new DecodeError(`key out of range`)
+        key = item
+        break
+      }
+      case 2: {
+        const item = reader.uint()
+        if (!(item >= 1)) throw new DecodeError(`sequence out of range: ${item}`)
+        sequence = item
+        break
+      }
+      default:
+        throw new DecodeError(`unknown field ${field} in step idempotency`)
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('step idempotency', seen, 0b10)
+  const message: StepIdempotency = { key, sequence }
+  return message
+}
+
+export const stepIdempotencyCodec = messageCodec('step idempotency', writeStepIdempotency, readStepIdempotency)
+
 export function writeProgramStep(writer: Writer, message: ProgramStep): void {
   for (const item of message.commands) {
     const begun1 = writer.begin(1, wordsBytes(item))
@@ -1609,6 +1650,12 @@ export function writeProgramStep(writer: Writer, message: ProgramStep): void {
   }
   if (message.checks.some(hasSince)) for (const item of message.checks.map(encodeSince)) writer.uint(6, item)
   if (message.allowsAnyKey !== undefined) writer.bool(7, message.allowsAnyKey)
+  if (message.rollsBack !== undefined) writer.bool(8, message.rollsBack)
+  if (message.idempotency !== undefined) {
+    const begun9 = writer.begin(9)
+    writeStepIdempotency(writer, message.idempotency)
+    writer.end(begun9)
+  }
 }
 
 export function readProgramStep(reader: Reader): ProgramStep {
@@ -1620,6 +1667,8 @@ export function readProgramStep(reader: Reader): ProgramStep {
   const originReplies: OriginReply[] = []
   let checkedSince: number[] | undefined
   let allowsAnyKey: boolean | undefined
+  let rollsBack: boolean | undefined
+  let idempotency: StepIdempotency | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -1644,12 +1693,28 @@ export function readProgramStep(reader: Reader): ProgramStep {
       case 7:
         allowsAnyKey = reader.bool()
         break
+      case 8:
+        rollsBack = reader.bool()
+        break
+      case 9:
+        idempotency = readStepIdempotency(reader.message())
+        break
       default:
         throw new DecodeError(`unknown field ${field} in program step`)
     }
     seen = markSeen(seen, field)
   }
-  const message = buildStep(commands, checks, isTransaction, tag, originReplies, checkedSince, allowsAnyKey)
+  const message = buildStep(
+    commands,
+    checks,
+    isTransaction,
+    tag,
+    originReplies,
+    checkedSince,
+    allowsAnyKey,
+    rollsBack,
+    idempotency
+  )
   return message
 }
 
@@ -2111,6 +2176,54 @@ export function readBucketEffects(reader: Reader): BucketEffects {
 
 export const bucketEffectsCodec = messageCodec('bucket effects', writeBucketEffects, readBucketEffects)
 
+export function writeIdempotencyEffect(writer: Writer, message: IdempotencyEffect): void {
+  assert(message.bucket <= 1023, 'bucket out of range')
+  writer.uint(1, message.bucket)
+  assert(message.record.length >= 1 && message.record.length <= RECORD_KEY_SIZE_BYTES_MAX, 'record out of range')
+  writer.bytes(2, message.record)
+  assert(message.value.length <= TREE_RECORD_SIZE_BYTES_MAX, 'value out of range')
+  writer.bytes(3, message.value)
+  writer.uint(4, message.expiresAtMs)
+}
+
+export function readIdempotencyEffect(reader: Reader): IdempotencyEffect {
+  let seen = 0
+  let bucket = 0 as Bucket
+  let record!: Uint8Array
+  let value!: Uint8Array
+  let expiresAtMs = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        const item = reader.uint() as Bucket
+        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
+        bucket = item
+        break
+      }
+      case 2: {
+        const item = reader.bytes(RECORD_KEY_SIZE_BYTES_MAX)
+        if (!(item.length >= 1)) throw new DecodeError(`record out of range`)
+        record = item
+        break
+      }
+      case 3:
+        value = reader.bytes(TREE_RECORD_SIZE_BYTES_MAX)
+        break
+      case 4:
+        expiresAtMs = readTimeMs(reader)
+        break
+      default:
+        throw new DecodeError(`unknown field ${field} in idempotency effect`)
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('idempotency effect', seen, 0b11110)
+  const message: IdempotencyEffect = { bucket, record, value, expiresAtMs }
+  return message
+}
+
+export const idempotencyEffectCodec = messageCodec('idempotency effect', writeIdempotencyEffect, readIdempotencyEffect)
+
 export function writeEffects(writer: Writer, message: Effects): void {
   assert(message.bucket <= 1023, 'bucket out of range')
   writer.uint(1, message.bucket)
@@ -2141,6 +2254,14 @@ export function writeEffects(writer: Writer, message: Effects): void {
     writeBucketEffects(writer, item)
     writer.end(begun11)
   }
+  if (message.idempotency !== undefined) {
+    assert(message.idempotency.length <= BATCH_CALL_COUNT_MAX, 'too many idempotency in effects')
+    for (const item of message.idempotency) {
+      const begun12 = writer.begin(12)
+      writeIdempotencyEffect(writer, item)
+      writer.end(begun12)
+    }
+  }
 }
 
 export function readEffects(reader: Reader): Effects {
@@ -2156,6 +2277,7 @@ export function readEffects(reader: Reader): Effects {
   let slot: Uint8Array | undefined
   let slotValue: Uint8Array | undefined
   const otherBuckets: BucketEffects[] = []
+  let idempotency: IdempotencyEffect[] | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -2194,6 +2316,12 @@ export function readEffects(reader: Reader): Effects {
       case 11:
         otherBuckets.push(readBucketEffects(reader.message()))
         continue
+      case 12:
+        if (idempotency?.length === BATCH_CALL_COUNT_MAX)
+          throw new DecodeError(`too many idempotency in effects: more than ${BATCH_CALL_COUNT_MAX}`)
+        idempotency ??= []
+        idempotency.push(readIdempotencyEffect(reader.message()))
+        continue
       default:
         throw new DecodeError(`unknown field ${field} in effects`)
     }
@@ -2211,7 +2339,8 @@ export function readEffects(reader: Reader): Effects {
     result,
     slot,
     slotValue,
-    otherBuckets
+    otherBuckets,
+    idempotency
   )
   return message
 }
@@ -2527,53 +2656,6 @@ export function readFetchRequest(reader: Reader): FetchRequest | undefined {
 }
 
 export const fetchRequestCodec = messageCodec('fetch request', writeFetchRequest, readFetchRequest)
-
-export function writeIdempotencyEffect(writer: Writer, message: IdempotencyEffect): void {
-  assert(message.bucket <= 1023, 'bucket out of range')
-  writer.uint(1, message.bucket)
-  assert(message.record.length >= 1 && message.record.length <= RECORD_KEY_SIZE_BYTES_MAX, 'record out of range')
-  writer.bytes(2, message.record)
-  writeValue(writer, 3, message.value)
-  writer.uint(4, message.expiresAtMs)
-}
-
-export function readIdempotencyEffect(reader: Reader): IdempotencyEffect {
-  let seen = 0
-  let bucket = 0 as Bucket
-  let record!: Uint8Array
-  let value!: Uint8Array
-  let expiresAtMs = 0
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    switch (field) {
-      case 1: {
-        const item = reader.uint() as Bucket
-        if (!(item <= 1023)) throw new DecodeError(`bucket out of range: ${item}`)
-        bucket = item
-        break
-      }
-      case 2: {
-        const item = reader.bytes(RECORD_KEY_SIZE_BYTES_MAX)
-        if (!(item.length >= 1)) throw new DecodeError(`record out of range`)
-        record = item
-        break
-      }
-      case 3:
-        value = readValue(reader)
-        break
-      case 4:
-        expiresAtMs = readTimeMs(reader)
-        break
-      default:
-        throw new DecodeError(`unknown field ${field} in idempotency effect`)
-    }
-    seen = markSeen(seen, field)
-  }
-  requireFields('idempotency effect', seen, 0b11110)
-  const message: IdempotencyEffect = { bucket, record, value, expiresAtMs }
-  return message
-}
-
-export const idempotencyEffectCodec = messageCodec('idempotency effect', writeIdempotencyEffect, readIdempotencyEffect)
 
 export function writeCommit(writer: Writer, message: Commit): void {
   const begun1 = writer.begin(1)

@@ -140,3 +140,5 @@ export const CLUSTER_VERSION_KEYSPACE = 4
 
 /** The first cluster version with transactions across partitions. */
 export const CLUSTER_VERSION_TWO_PHASE = 5
+/** The first cluster version with `ProgramStep.rollsBack` and `ProgramStep.idempotency`. */
+export const CLUSTER_VERSION_ROLLBACK = 5

@@ -271,6 +271,12 @@ export interface ListingScope {
   readonly lastBucket: Bucket | undefined
 }
 
+/** As `Transaction.idempotencyKey` and `idempotencySequence`. */
+export interface StepIdempotency {
+  readonly key: Uint8Array
+  readonly sequence: number | undefined
+}
+
 /** Steps on keys of one bucket and database. They run in order, without interleaving. */
 export interface Program {
   readonly bucket: Bucket
@@ -368,6 +374,14 @@ export interface BucketEffects {
   readonly garbageCount: number
 }
 
+/** The new record of an idempotency key. */
+export interface IdempotencyEffect {
+  readonly bucket: Bucket
+  readonly record: Uint8Array
+  readonly value: Uint8Array
+  readonly expiresAtMs: number
+}
+
 /**
  * A client's request on any keys of database 0, for the transaction coordinator. This and all following messages are
  * those of two-phase commit (`src/core/transactions/DESIGN.md`), from `CLUSTER_VERSION_TWO_PHASE` on.
@@ -408,14 +422,6 @@ export interface FetchRequest {
   readonly kind: 'fetch'
   readonly lockId: LockId
   readonly query: RecordQuery
-}
-
-/** The new record of a transaction's idempotency key. */
-export interface IdempotencyEffect {
-  readonly bucket: Bucket
-  readonly record: Uint8Array
-  readonly value: Uint8Array
-  readonly expiresAtMs: number
 }
 
 /** Applies a batch's effects on one participant, and releases its lock. Without that lock, it does nothing. */

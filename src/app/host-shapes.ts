@@ -2,9 +2,10 @@
 import { isUtf8 } from 'node:buffer'
 import { INVALID_REASONS, createOperation } from '../../protocols/kv/index.js'
 import type { Check, Consistency, OperationResult, Transaction } from '../../protocols/kv/index.js'
-import { describeKvError, outcomeByCode, toRevision, unreachable } from '../base/index.js'
+import { describeKvError, keyText, outcomeByCode, toRevision, unreachable } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type * as Host from '../client/database/index.js'
+import { isList, NO_ARRAY, type Reply } from '../core/redis/index.js'
 import type { Call, Failure } from '../embedded/index.js'
 import type {
   Failed,
@@ -16,6 +17,7 @@ import type {
   WatchEvent,
   WatchRequest
 } from '../ports/index.js'
+import { buildCommandRequest, decodeCommandResponse } from '../server/commands/index.js'
 import type { RunningNode } from './start-node.js'
 
 /**
@@ -59,6 +61,9 @@ export function callNode(
             results: found.results?.map((each) => resultOf(each, found.revision))
           } satisfies Host.TransactionResponse)
       })
+      return
+    case 'run':
+      runProgram(api, call.program, options, callback, fail)
       return
     case 'scan': {
       const { prefix, lower, upper } = call.request
@@ -105,6 +110,39 @@ export function callNode(
     default:
       unreachable(call)
   }
+}
+
+/** The program needs no idempotency key, because only this node retries it. */
+function runProgram(
+  { store }: NodeApi,
+  { database, checks, commands }: Host.Program,
+  options: Options,
+  callback: (response: Host.ProgramResponse) => void,
+  fail: (detail: KvErrorDetail) => void
+): void {
+  const request = buildCommandRequest({
+    database,
+    checks: checks.map(checkOf),
+    commands: commands.map(([name, ...args]) => [name.toLowerCase(), ...args.map((each) => keyText(bytesIn(each)))]),
+    rollsBack: true
+  })
+  if ('code' in request) return fail(request)
+  store.run(request, options, (response) => {
+    const result = decodeCommandResponse(request, response)
+    if (result.kind === 'committed') return callback({ kind: 'committed', replies: result.replies?.map(toRawReply) })
+    const { detail } = result
+    if (detail.code === 'condition_failed') callback({ kind: 'conflict' })
+    else if (detail.code === 'operation_invalid')
+      callback({ kind: 'rolled-back', command: detail.operation, message: detail.reason })
+    else fail(detail)
+  })
+}
+
+function toRawReply(reply: Reply): Host.RawReply {
+  if (reply === null || reply === NO_ARRAY) return null
+  if (typeof reply === 'string') return bytesOut(Buffer.from(reply, 'latin1'))
+  if (typeof reply !== 'object') return reply
+  return isList(reply) ? reply.map(toRawReply) : toRawReply('flat' in reply ? reply.flat : reply.text)
 }
 
 function publishAll(

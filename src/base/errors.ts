@@ -29,9 +29,14 @@ export type KvErrorDetail =
   | { readonly code: 'condition_failed'; readonly check: number; readonly key: string; readonly revision: number }
   /**
    * The transaction's operation at index `operation` cannot be applied, such as an increment of a value that is not an
-   * integer.
+   * integer. With `isCommand`, it is a Redis command, and `reason` is its error reply.
    */
-  | { readonly code: 'operation_invalid'; readonly operation: number; readonly reason: string }
+  | {
+      readonly code: 'operation_invalid'
+      readonly operation: number
+      readonly reason: string
+      readonly isCommand?: true
+    }
   /** A plain value was requested, but the key holds a collection of this `type`. `key` is in printable form. */
   | { readonly code: 'wrong_type'; readonly key: string; readonly type: string }
   /** A watch's reader fell too far behind. With `of: 'messages'`, it was a pub/sub subscriber. */
@@ -155,6 +160,8 @@ export function describeKvError(detail: KvErrorDetail): string {
     case 'condition_failed':
       return `the condition on ${detail.key} does not hold: the key ${detail.revision === 0 ? 'is absent' : `is at revision ${detail.revision}`}; nothing was changed`
     case 'operation_invalid':
+      if (detail.isCommand === true)
+        return `command ${detail.operation} has failed, and nothing was changed: ${detail.reason}`
       return `operation ${detail.operation} is impossible: ${detail.reason}`
     case 'wrong_type':
       return `the key ${detail.key} holds a ${detail.type}, not a plain value; read it with a Redis client, or with POST /v1/commands`

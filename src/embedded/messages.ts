@@ -10,6 +10,7 @@ import type {
   ErrorCode,
   Message,
   Outcome,
+  Program,
   RequestOptions,
   ScanRequest,
   StoreEvent,
@@ -33,6 +34,7 @@ export interface ThreadData {
 
 export type Call =
   | { readonly method: 'transact'; readonly transaction: Transaction }
+  | { readonly method: 'run'; readonly program: Program }
   | { readonly method: 'scan'; readonly request: ScanRequest }
   | { readonly method: 'clear'; readonly database: number; readonly prefix: Bytes }
   | { readonly method: 'count'; readonly database: number }

@@ -7,6 +7,7 @@ import {
   GoKeyDbError,
   messageOf,
   onAbort,
+  sendProgram,
   unchangedError
 } from '../client/database/index.js'
 import type {
@@ -17,6 +18,8 @@ import type {
   Member,
   Message,
   Page,
+  Program,
+  ProgramResponse,
   PublishResult,
   RequestOptions,
   ScanRequest,
@@ -168,6 +171,10 @@ export class NodeThread implements Backend {
 
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
     return this.#call({ method: 'transact', transaction }, options)
+  }
+
+  run(program: Program, options: RequestOptions): Promise<ProgramResponse> {
+    return sendProgram(program, () => this.#call({ method: 'run', program }, options))
   }
 
   scan(request: ScanRequest, options: RequestOptions): Promise<Page> {

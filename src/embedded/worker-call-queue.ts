@@ -5,6 +5,7 @@ import {
   isWrite,
   nowMs,
   onAbort,
+  programLength,
   unchangedError,
   TIMEOUT_MS_DEFAULT
 } from '../client/database/index.js'
@@ -171,9 +172,11 @@ const mayHaveWritten = ({ call, isSent }: PendingCall): boolean =>
   (call.method === 'clear' ||
     call.method === 'leave' ||
     call.method === 'publish' ||
+    (call.method === 'run' && !call.program.isReadOnly) ||
     (call.method === 'transact' && isWrite(call.transaction)))
 
 function sizeOf(call: Call): number {
+  if (call.method === 'run') return Math.max(CALL_BYTES, programLength(call.program))
   if (call.method !== 'transact') return call.method === 'scan' ? SCAN_BYTES : CALL_BYTES
   let sizeBytes = 0
   for (const list of [call.transaction.checks, call.transaction.operations])

@@ -39,6 +39,7 @@ export class RestartableNode implements Backend {
   }
 
   readonly transact: Backend['transact'] = (...given) => this.#thread.transact(...given)
+  readonly run: Backend['run'] = (...given) => this.#thread.run(...given)
   readonly scan: Backend['scan'] = (...given) => this.#thread.scan(...given)
   readonly clear: Backend['clear'] = (...given) => this.#thread.clear(...given)
   readonly count: Backend['count'] = (...given) => this.#thread.count(...given)

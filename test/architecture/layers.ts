@@ -75,6 +75,7 @@ const MODULES = [
   'net/certificates',
   'net/sockets',
   'server/access',
+  'server/commands',
   'server/metrics',
   'health',
   'server/http',
@@ -129,6 +130,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   'net/sockets': { ...adapter, modules: [...adapter.modules, 'net/certificates'] },
   'server/access': { ...adapter, modules: [...adapter.modules, 'net/sockets', 'core/redis'] },
+  'server/commands': { ...adapter, modules: [...adapter.modules, 'core/placement', 'core/redis'] },
   'server/metrics': {
     modules: ['base', 'ports', 'net/certificates'],
     packages: ['node:fs', 'node:perf_hooks', 'prom-client'],
@@ -141,6 +143,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
       ...adapter.modules,
       'net/sockets',
       'server/access',
+      'server/commands',
       'server/metrics',
       'health',
       'ports',

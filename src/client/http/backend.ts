@@ -1,4 +1,4 @@
-import { GoKeyDbError, isTemporary, onAbort, unchangedError } from '../database/index.js'
+import { GoKeyDbError, isTemporary, onAbort, sendProgram, unchangedError } from '../database/index.js'
 import type {
   Backend,
   Bytes,
@@ -6,6 +6,8 @@ import type {
   Member,
   Message,
   Page,
+  Program,
+  ProgramResponse,
   PublishResult,
   RequestOptions,
   ScanRequest,
@@ -88,6 +90,10 @@ export class HttpBackend implements Backend {
 
   transact(transaction: Transaction, options: RequestOptions = {}): Promise<TransactionResponse> {
     return this.#batcher.transact(transaction, options)
+  }
+
+  run(program: Program, options: RequestOptions = {}): Promise<ProgramResponse> {
+    return sendProgram(program, () => this.#batcher.run(program, options))
   }
 
   async scan(request: ScanRequest, options: RequestOptions = {}): Promise<Page> {

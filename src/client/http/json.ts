@@ -1,6 +1,15 @@
 /** The forms of keys, values and transactions in JSON and in URLs (`/openapi.json`). */
 import { bytesOf, textOf } from '../database/index.js'
-import type { Bytes, Check, Operation, StoredChange, StoredEntry, TransactionResponse } from '../database/index.js'
+import type {
+  Bytes,
+  Check,
+  Operation,
+  ProgramResponse,
+  RawReply,
+  StoredChange,
+  StoredEntry,
+  TransactionResponse
+} from '../database/index.js'
 import { parseError, isObject, unexpectedResponse } from './failures.js'
 import type { JsonObject } from './failures.js'
 
@@ -122,6 +131,33 @@ export function parseTransactionResponse(json: JsonObject): TransactionResponse 
           deleted: result['deleted'] as boolean | undefined
         }))
   return { kind: 'committed', revision: readNumber(json, 'revision'), results }
+}
+
+/** A command's argument as JSON. @param isCompact whether text goes as base64 if its escapes would take more */
+export function argumentJson(argument: Bytes, isCompact: boolean): string | JsonObject {
+  const text = textOf(argument)
+  if (text !== undefined && (!isCompact || JSON.stringify(text).length <= 16 + (4 / 3) * text.length)) return text
+  return { base64: btoa(latin1Of(bytesOf(argument))) }
+}
+
+/**
+ * Parses a line of `/v1/transactions` that responds to commands.
+ * @throws {GoKeyDbError} its error, unless a check or a command failed
+ */
+export function parseProgramResponse(json: JsonObject): ProgramResponse {
+  const { reply, replies } = json
+  if (typeof reply === 'string') return { kind: 'rolled-back', command: readNumber(json, 'operation'), message: reply }
+  if (parseTransactionResponse(json).kind === 'conflict') return { kind: 'conflict' }
+  return { kind: 'committed', replies: Array.isArray(replies) ? replies.map(parseReply) : undefined }
+}
+
+function parseReply(json: unknown): RawReply {
+  if (json === null || typeof json === 'string' || typeof json === 'number') return json
+  if (Array.isArray(json)) return json.map(parseReply)
+  const { base64, integer } = isObject(json) ? json : {}
+  if (typeof base64 === 'string') return fromBase64(base64)
+  if (typeof integer === 'string') return BigInt(integer)
+  throw unexpectedResponse('a reply of an unknown type', 'unknown')
 }
 
 /**

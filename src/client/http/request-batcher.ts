@@ -17,11 +17,25 @@ import {
   TIMEOUT_MS_MAX,
   wallMs
 } from '../database/index.js'
-import type { RequestOptions, Transaction, TransactionResponse } from '../database/index.js'
+import type {
+  Bytes,
+  Program,
+  ProgramResponse,
+  RequestOptions,
+  Transaction,
+  TransactionResponse
+} from '../database/index.js'
 import type { NodePool } from './node-pool.js'
 import { RESPONSE_BYTES_MAX } from './exchange.js'
-import { RetryTracker, unexpectedResponse, unreachable } from './failures.js'
-import { readNumber, parseObject, stepJson, parseTransactionResponse } from './json.js'
+import { RetryTracker, unexpectedResponse, unreachable, type JsonObject } from './failures.js'
+import {
+  argumentJson,
+  readNumber,
+  parseObject,
+  parseProgramResponse,
+  stepJson,
+  parseTransactionResponse
+} from './json.js'
 
 /**
  * The maximum number of transactions per request. A node accepts 1,000, but smaller requests let it process one while
@@ -61,7 +75,8 @@ interface Call {
    * complete.
    */
   readonly hasDefaultTimeout: boolean
-  readonly resolve: (response: TransactionResponse) => void
+  /** Resolves the call with its line of the response. @throws {GoKeyDbError} the error in that line */
+  readonly resolve: (line: JsonObject) => void
   readonly reject: (error: GoKeyDbError) => void
   stopListening: (() => void) | undefined
   hasBegun: boolean
@@ -129,19 +144,35 @@ export class RequestBatcher {
     this.#nodes = nodes
   }
 
-  transact(transaction: Transaction, { timeoutMs, signal, consistency }: RequestOptions): Promise<TransactionResponse> {
+  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
+    const { database, checks, operations } = transaction
+    const slots = isWrite(transaction) ? this.#slotsOf(database, (checks[0] ?? operations[0])?.key) : undefined
+    return this.#add(encodeTransaction(transaction), slots, parseTransactionResponse, options)
+  }
+
+  run(program: Program, options: RequestOptions): Promise<ProgramResponse> {
+    const { database, checks, commands, isReadOnly } = program
+    const slots = isReadOnly ? undefined : this.#slotsOf(database, checks[0]?.key ?? commands[0]?.[1])
+    return this.#add(encodeProgram(program), slots, parseProgramResponse, options)
+  }
+
+  #add<Response>(
+    json: string,
+    slots: SlotPool | undefined,
+    parse: (line: JsonObject) => Response,
+    { timeoutMs, signal, consistency }: RequestOptions
+  ): Promise<Response> {
     return new Promise((resolve, reject) => {
-      const writes = isWrite(transaction)
+      const writes = slots !== undefined
       const attempts = new RetryTracker(writes ? 'repeatable' : 'read', timeoutMs ?? this.#nodes.timeoutMs)
-      const json = encodeTransaction(transaction)
       const call: Call = {
         json,
         length: json.length,
-        slots: writes ? this.#slotsOf(transaction) : undefined,
+        slots,
         attempts,
         lane: 2 * (32 - Math.clz32(attempts.attemptMs)) + Number(!writes && consistency === 'local'),
         hasDefaultTimeout: timeoutMs === undefined,
-        resolve,
+        resolve: (line) => resolve(parse(line)),
         reject,
         stopListening: undefined,
         hasBegun: false,
@@ -163,11 +194,10 @@ export class RequestBatcher {
 
   /**
    * The pool of idempotency slots for the bucket to which a transaction is routed. The bucket must be computed as in
-   * the server's `transactionBucket`.
+   * the server's `transactionBucket` and `scopeSlot`.
    */
-  #slotsOf({ database, checks, operations }: Transaction): SlotPool {
-    const first = checks[0] ?? operations[0]
-    const bucket = database === 0 ? bucketOf(bytesOf(first?.key ?? '')) : databaseBucket(database)
+  #slotsOf(database: number, firstKey: Bytes = ''): SlotPool {
+    const bucket = database === 0 ? bucketOf(bytesOf(firstKey)) : databaseBucket(database)
     return (this.#slotsByBucket[bucket] ??= { free: [], count: 0 })
   }
 
@@ -305,7 +335,7 @@ export class RequestBatcher {
       if (call?.flight !== flight) continue
       detachCall(call)
       try {
-        call.resolve(parseTransactionResponse(json))
+        call.resolve(json)
         this.#settle(call)
       } catch (error) {
         failures.push([call, errorOf(error)])
@@ -421,4 +451,15 @@ function encodeTransaction(transaction: Transaction, mayBeText = true): string {
     operations: operations.map((operation) => stepJson(operation, mayBeText))
   })
   return mayBeText && json.length > TRANSACTION_SIZE_BYTES_MAX ? encodeTransaction(transaction, false) : json
+}
+
+/** Like `encodeTransaction`. */
+function encodeProgram(program: Program, isCompact = false): string {
+  const { database, checks, commands } = program
+  const json = JSON.stringify({
+    db: database === 0 ? undefined : database,
+    checks: checks.length === 0 ? undefined : checks.map(({ key, revision }) => stepJson({ key, revision })),
+    commands: commands.map((words) => words.map((word) => argumentJson(word, isCompact)))
+  })
+  return !isCompact && json.length > TRANSACTION_SIZE_BYTES_MAX ? encodeProgram(program, true) : json
 }

@@ -165,13 +165,17 @@ export class EntryApplier {
   #commit({ effects, idempotency, revision }: Commit, lock: BucketLock): void {
     this.#counts.hasCoordinatedWrites ||= effects.length > 0
     for (const each of effects) this.#applyEffects(each, lock.timeMs)
+    this.#storeIdempotency(idempotency)
+    if (revision > this.revision) this.revision = revision
+    this.#counts.lock = undefined
+  }
+
+  #storeIdempotency(idempotency: Commit['idempotency']): void {
     for (const { bucket, record, value, expiresAtMs } of idempotency) {
       const text = recordText(bucket, record)
       const after = { value, revision: toRevision(0), expiresAtMs: Math.max(expiresAtMs, this.#counts.timeMs) }
       this.#records.replaceIdempotency(bucket, record, text, this.#records.read(bucket, record, text), after)
     }
-    if (revision > this.revision) this.revision = revision
-    this.#counts.lock = undefined
   }
 
   /**
@@ -229,6 +233,7 @@ export class EntryApplier {
     this.#patchTrees(database, effects)
     for (const part of otherBuckets) this.#patchTrees(database, part)
     if (slot !== undefined) this.#fillSlot(bucket, idempotencyRecordKey(0, slot.name, true), slot.value)
+    if (effects.idempotency !== undefined) this.#storeIdempotency(effects.idempotency)
     return result
   }
 

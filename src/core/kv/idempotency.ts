@@ -86,9 +86,14 @@ export function encodeFirstResult(write: RetryableWrite, result: StoreResult, si
   let encoded = encodeStoreResult(resultValueBytes(result) > KEPT_VALUE_BYTES_MAX ? withoutResults(result) : result)
   if (encoded.length > Math.max(SMALL_RESULT_BYTES, sizeBytesMax - HEAD_BYTES))
     encoded = encodeStoreResult(withoutResults(result))
+  return encodeRecord(sequenceOf(write), computeFingerprint(write), encoded)
+}
+
+/** @param encoded a `StoreResult` */
+export function encodeRecord(sequence: number, fingerprint: number, encoded: Uint8Array): Buffer {
   const value = Buffer.allocUnsafe(HEAD_BYTES + encoded.length)
-  value.writeDoubleBE(sequenceOf(write), 0)
-  value.writeUInt32BE(computeFingerprint(write), SEQUENCE_BYTES)
+  value.writeDoubleBE(sequence, 0)
+  value.writeUInt32BE(fingerprint, SEQUENCE_BYTES)
   value.set(encoded, HEAD_BYTES)
   return value
 }
@@ -98,14 +103,22 @@ export function encodeFirstResult(write: RetryableWrite, result: StoreResult, si
  * sequence number, and so is not a retry.
  * @throws {DecodeError}
  */
-export function resultForRetry(write: RetryableWrite, value: Uint8Array): StoreResult | undefined {
+export const resultForRetry = (write: RetryableWrite, value: Uint8Array): StoreResult | undefined =>
+  matchRecord(value, sequenceOf(write), write, computeFingerprint)
+
+/** `resultForRetry` for any kind of write. */
+export function matchRecord<Write>(
+  value: Uint8Array,
+  sequence: number,
+  write: Write,
+  fingerprintOf: (write: Write) => number
+): StoreResult | undefined {
   if (value.length < HEAD_BYTES) throw new DecodeError('the record of an idempotency key is truncated')
   const head = viewOf(value.buffer, value.byteOffset, HEAD_BYTES)
   const newest = head.readDoubleBE(0)
-  const sequence = sequenceOf(write)
   if (sequence > newest) return undefined
   if (sequence < newest) return { kind: 'rejected', reason: 'superseded' }
-  if (head.readUInt32BE(SEQUENCE_BYTES) !== computeFingerprint(write))
+  if (head.readUInt32BE(SEQUENCE_BYTES) !== fingerprintOf(write))
     return { kind: 'rejected', reason: 'idempotency_key_reused' }
   return decodeStoreResult(value.subarray(HEAD_BYTES))
 }

@@ -16,6 +16,7 @@ export {
   resultForRetry,
   type RetryableWrite
 } from './idempotency.js'
+export { decodeRetryReply, IdempotentStep, stepRecordKey } from './idempotent-step.js'
 export { WriteBuffer, type WriteBufferObserver } from './write-buffer.js'
 export type { UnflushedWrite } from './unflushed-write.js'
 export {

@@ -26,6 +26,15 @@ export interface BatchConditions {
    * Any other exception is rethrown.
    */
   readonly isCallError: (error: unknown) => boolean
+  /** Deduplicates the calls that have an idempotency key. */
+  readonly retries?: CallDeduplicator
+}
+
+export interface CallDeduplicator {
+  /** Called before each call. @returns the call's output, if it must not run */
+  begin(call: Program): ProgramOutput | undefined
+  /** Called once that call is certain to be logged. */
+  record(replies: readonly ByteString[], revision: number): void
 }
 
 /**
@@ -59,6 +68,7 @@ export function runBatch(
     replies.push(...result)
     replyBytes += wordsBytes(result)
     revision = keys.mergeChanges(merger)
+    conditions.retries?.record(result, revision)
     return revision
   })
   if (replies.length === 0 && (conditions.mustShrink || diskFullStepCount === batch.steps.length)) return 'disk-full'
@@ -74,10 +84,10 @@ function runCall(
   call: Program,
   keys: Keyspace,
   host: Host,
-  { forCall, mustShrink, isCallError }: BatchConditions
+  { forCall, mustShrink, isCallError, retries }: BatchConditions
 ): readonly ByteString[] | 'disk-full' | 'incomplete' {
   try {
-    const output = runProgram(call, keys, host, forCall)
+    const output = retries?.begin(call) ?? runProgram(call, keys, host, forCall)
     if (output === 'disk-full' || (mustShrink && !keys.hasOnlyRemoved)) return 'disk-full'
     return output.stop === undefined && output.messages.length === 0 ? output.replies : 'incomplete'
   } catch (error) {

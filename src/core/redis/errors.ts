@@ -40,9 +40,12 @@ export class WorkLimitError extends LimitError {}
 export class RollbackError extends Error {
   override readonly name = 'RollbackError'
 
-  /** @param text the error message of the command that causes the rollback */
-  constructor(text: string) {
-    super(`${text}; nothing was changed`)
+  /**
+   * @param text the error message of the command that causes the rollback
+   * @param index that command's position, if the cause is `ProgramStep.rollsBack`
+   */
+  constructor(text: string, index?: number) {
+    super(index === undefined ? `${text}; nothing was changed` : `ROLLBACK ${index} ${text}`)
   }
 }
 

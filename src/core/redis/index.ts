@@ -2,7 +2,7 @@
  * Runs Redis commands, transactions and scripts on the keys of one partition, and returns their replies and changes. A
  * program is a sequence of steps, and a step is one command or one `MULTI`.
  */
-export { runBatch } from './batch.js'
+export { runBatch, type CallDeduplicator } from './batch.js'
 export { ProgramCounters, type Blocking, type Command, type Host, type Journal } from './commands/command.js'
 export { fitsArity } from './commands/command.js'
 export { double, formatDouble } from './commands/double.js'

@@ -1,5 +1,5 @@
 import { keyText, MIB } from '../../base/index.js'
-import { SIZE_LIMITS, wordsBytes } from '../../../protocols/kv/index.js'
+import { isExtendedStep, SIZE_LIMITS, wordsBytes } from '../../../protocols/kv/index.js'
 import type {
   ByteString,
   Program,
@@ -274,16 +274,27 @@ function checkedOutputBytes(
 }
 
 function runStep(context: Context): Reply {
-  const { commands, isTransaction, checks } = context.step
-  if (!checks.every((check) => holds(check, context.keys))) return NO_ARRAY
+  const { commands, isTransaction, checks, rollsBack } = context.step
+  if (isExtendedStep(context.step)) {
+    const conflict = findConflict(checks, context.keys)
+    if (conflict !== undefined) return conflict
+  } else if (!checks.every((check) => holds(check, context.keys))) return NO_ARRAY
   if (!isTransaction) return runCommand(commands[0]!, context)
   return commands.map((words, index) => {
     context.commandIndex = index
     const reply = isListing(words[0]) ? runAtOrigin(words, context) : runCommand(words, context)
+    if (rollsBack === true && isError(reply)) throw new RollbackError(reply.text, index)
     if (isError(reply) && needsRollback(reply.text) && words[0]?.startsWith('eval') !== true)
       throw new RollbackError(reply.text)
     return reply
   })
+}
+
+/** Evaluates all checks, so that one pass of the transaction coordinator reveals all their keys. */
+function findConflict(checks: readonly StepCheck[], keys: Keyspace): Reply | undefined {
+  const index = checks.map((check) => holds(check, keys)).indexOf(false)
+  if (index < 0) return undefined
+  return errorReply(`CONFLICT ${index} ${keys.find(keyText(checks[index]!.key))?.revision ?? 0}`)
 }
 
 function holds(check: StepCheck, keys: Keyspace): boolean {

@@ -1,4 +1,4 @@
-import { assert, DecodeError, Prng, toRevision } from '../../base/index.js'
+import { assert, DecodeError, keyText, Prng, toRevision } from '../../base/index.js'
 import { changesBytes, encodeProgramOutput, resultSizeGuess } from '../../../protocols/kv/index.js'
 import type {
   CoordinatedRequest,
@@ -8,7 +8,9 @@ import type {
   StoreResult,
   Words
 } from '../../../protocols/kv/index.js'
+import { IdempotentStep } from '../kv/index.js'
 import {
+  bytesOf,
   createJobServer,
   Keyspace,
   ProgramCounters,
@@ -109,6 +111,7 @@ export class BatchExecutor {
   #bytes = 0
   #passCount = 0
   #serveJob: JobServer | undefined
+  #jobAttempt: IdempotentStep | undefined
 
   /** @param requests `participants` must cover their footprints */
   constructor(
@@ -180,16 +183,33 @@ export class BatchExecutor {
     const keys = new Keyspace(state, participants.at(bucket).clock, this.work, true)
     keys.beginProgram(state.revision, bucket)
     const conditions = this.#conditionsOf(request, footprint)
+    const attempt = this.#beginAttempt(request)
     const ran =
       request.kind === 'transaction'
         ? runTransaction(request.transaction, { state, participants, keys, bucket, freeSpace: conditions.freeSpace })
-        : runProgram(request.program, keys, this.#createHost(seed, counts), conditions)
+        : (attempt?.output ?? runProgram(request.program, keys, this.#createHost(seed, counts), conditions))
     if (ran === 'disk-full') return state.isSpeculative ? undefined : DISK_FULL
     const changes = keys.takeChanges()
-    state.apply(changes, 'result' in ran ? ran.idempotency : undefined)
+    const result = 'result' in ran ? ran : toRunResult(ran, changes, attempt)
+    state.apply(changes, result.idempotency)
     if (state.isSpeculative) return undefined
     state.keep()
-    return this.#accept(changes, 'result' in ran ? ran : toRunResult(ran, changes))
+    return this.#accept(changes, result)
+  }
+
+  /** Reads the idempotency record of a program that has an idempotency key. */
+  #beginAttempt(request: CoordinatedRequest): IdempotentStep | undefined {
+    if (request.kind !== 'program' || request.program.steps[0]?.idempotency === undefined) return undefined
+    const { bucket, steps } = request.program
+    const { clock, idempotencyBytesLeft } = this.#participants.at(bucket)
+    return new IdempotentStep(steps[0]!, 0, bucket, {
+      timeMs: clock.timeMs(),
+      bytesLeft: idempotencyBytesLeft,
+      read: (record) => {
+        const stored = this.#state.read('idempotency', bucket, keyText(record))
+        return stored && { value: bytesOf(stored.read()), expiresAtMs: stored.expiresAtMs }
+      }
+    })
   }
 
   #accept(changes: Changes, { result, idempotency }: RunResult): Outcome {
@@ -235,9 +255,15 @@ export class BatchExecutor {
    * @returns `done` if the batch is complete and the worker is free
    */
   pollJob(worker: ProgramWorker): 'running' | 'missing' | 'done' {
-    this.#serveJob ??= this.#startJob(worker)
+    this.#state.assumesAbsent = false
     let result: JobResult | undefined
     try {
+      this.#jobAttempt ??= this.#beginAttempt(this.#requests[0]!.request)
+      if (this.#jobAttempt?.output !== undefined) {
+        this.outcomes.push({ kind: 'result', result: toResult(this.#jobAttempt.output, this.revision) })
+        return 'done'
+      }
+      this.#serveJob ??= this.#startJob(worker)
       result = worker.poll(this.#serveJob)
     } catch (error) {
       if (error instanceof MissingRecordError) {
@@ -253,7 +279,7 @@ export class BatchExecutor {
     this.#options.host.counts?.add(counts)
     this.#state.revision = changes.revision
     if (typeof output === 'string') this.outcomes.push(output === 'disk-full' ? DISK_FULL : NO_TIME)
-    else this.outcomes.push(this.#accept(changes, toRunResult(output, changes)))
+    else this.outcomes.push(this.#accept(changes, toRunResult(output, changes, this.#jobAttempt)))
     return 'done'
   }
 
@@ -261,7 +287,6 @@ export class BatchExecutor {
     const [state, [only]] = [this.#state, this.#requests]
     assert(only?.request.kind === 'program', 'only programs run in the worker')
     state.buckets = only.footprint.buckets
-    state.assumesAbsent = false
     const { counts } = this.#options.host
     if (counts !== undefined) counts.longRuns++
     worker.start(this.#buildJob(only.request.program, only))
@@ -290,8 +315,16 @@ export class BatchExecutor {
   }
 }
 
-const toRunResult = (output: ProgramOutput, { revision }: Changes): RunResult => ({
-  result: { kind: 'program', revision: toRevision(revision), output: encodeProgramOutput(output), hasOffers: false }
+const toResult = (output: ProgramOutput, revision: number): StoreResult => ({
+  kind: 'program',
+  revision: toRevision(revision),
+  output: encodeProgramOutput(output),
+  hasOffers: false
+})
+
+const toRunResult = (output: ProgramOutput, changes: Changes, attempt: IdempotentStep | undefined): RunResult => ({
+  result: toResult(output, changes.revision),
+  idempotency: attempt?.buildRecord(output.replies, changes.revision, changesBytes(changes))
 })
 
 /** @throws `error` itself, if it is a bug */

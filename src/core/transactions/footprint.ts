@@ -1,7 +1,7 @@
 import { keyText, type Bucket } from '../../base/index.js'
 import { isReadOnly, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CoordinatedRequest, Program, RecordName, Transaction } from '../../../protocols/kv/index.js'
-import { recordKeyOf } from '../kv/index.js'
+import { recordKeyOf, stepRecordKey } from '../kv/index.js'
 import { bucketOf } from '../placement/index.js'
 import { bytesOf, hasWrites, keysOfCommand } from '../redis/index.js'
 
@@ -49,6 +49,9 @@ function programFootprint({ database, bucket, steps }: Program): Footprint | und
   const records = [...keys]
     .filter(({ length }) => length > 0 && length <= KEY_SIZE_BYTES_MAX)
     .map((key) => nameKey(bytesOf(key)))
+  const { idempotency } = steps[0]!
+  if (idempotency !== undefined)
+    records.unshift({ type: 'idempotency', bucket, name: keyText(stepRecordKey(0, idempotency)), needsValue: true })
   // A step with replies of its origin has called a command on the whole database, such as `DBSIZE`.
   if (steps.some(({ originReplies }) => originReplies.length > 0)) return { bucket, buckets: 'all', records }
   return { bucket, buckets: new Set([bucket, ...records.map((each) => each.bucket)]), records }

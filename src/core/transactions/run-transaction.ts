@@ -30,7 +30,7 @@ interface Context {
 
 export interface RunResult {
   readonly result: StoreResult
-  readonly idempotency?: IdempotencyEffect
+  readonly idempotency?: IdempotencyEffect | undefined
 }
 
 /** Records are fetched by their clients' keys, so only the participants deal with generations. */

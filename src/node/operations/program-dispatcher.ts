@@ -5,7 +5,9 @@ import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX, onlyPolls } from '../../core
 import {
   CLUSTER_VERSION_ATOMIC_PARTITIONS,
   CLUSTER_VERSION_BATCHES,
+  CLUSTER_VERSION_ROLLBACK,
   decodeProgramOutput,
+  isExtendedStep,
   programBytes,
   sizeLimitsOf,
   stepBytes
@@ -18,7 +20,7 @@ import { checkMapKnown, failure, hasTwoPhaseCommit, openUntaggedGate, shortenTim
 import type { StoreContext } from './bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from './transact.js'
-import { COORDINATOR_BUCKET } from '../../core/kv/index.js'
+import { COORDINATOR_BUCKET, decodeRetryReply } from '../../core/kv/index.js'
 
 /**
  * A partition keeps the replies to this node's Redis commands, in case the commands are retried. Once it keeps this
@@ -34,6 +36,11 @@ const OUTPUT_OVERHEAD_BYTES = 32
  * (`ownProgram`).
  */
 export const OWN_TIMEOUT_MS = 5000
+
+const NEEDS_UPGRADE: KvErrorDetail = {
+  code: 'not_ready',
+  reason: `commands with rollback or an idempotency key need cluster version ${CLUSTER_VERSION_ROLLBACK}; finish the upgrade ("gokeydb members" shows which members hold it back)`
+}
 
 /** How a program runs: at any replica, through its partition's log, or at the transaction coordinator. */
 type Route = 'read' | 'write' | 'coordinate'
@@ -93,12 +100,15 @@ export class ProgramDispatcher {
   run(
     request: ProgramRequest,
     options: StoreOptions,
-    callback: (response: ProgramResponse) => void,
+    respond: (response: ProgramResponse) => void,
     ticket?: number
   ): void {
     const node = this.#node
     const error = validateDatabase(request.database) ?? checkMapKnown(node.cluster)
-    if (error !== undefined) return callback(failure(error))
+    if (error !== undefined) return respond(failure(error))
+    if (node.cluster.clusterVersion < CLUSTER_VERSION_ROLLBACK && request.steps.some(isExtendedStep))
+      return respond(failure(NEEDS_UPGRADE))
+    const callback = request.steps[0]?.idempotency === undefined ? respond : withFirstResult(respond)
     if (request.database !== 0) return this.#dispatch(request, request.steps, options, callback, ticket)
     if (request.staysInPartition === true || !hasTwoPhaseCommit(node))
       return this.#runInPartition(request, options, callback, ticket)
@@ -197,7 +207,8 @@ export class ProgramDispatcher {
   ): void {
     const full = buildProgram(request, steps, ticket)
     const isWrite = hasWrites(steps)
-    const isProbed = isWrite && request.isOrdered !== true && onlyPolls(steps)
+    // A probe would not find the result of an earlier attempt.
+    const isProbed = isWrite && request.isOrdered !== true && onlyPolls(steps) && steps[0]!.idempotency === undefined
     if (isWrite && !isProbed && this.#node.cluster.clusterVersion >= CLUSTER_VERSION_BATCHES && isBatchable(full))
       return this.batcher.add(full, options, callback)
     const excess = validateSize(full, sizeLimitsOf(this.#node.cluster.clusterVersion))
@@ -335,13 +346,23 @@ function buildProgram(
 }
 
 /** Returns a copy of the step with `allowsAnyKey` set. The fields are listed because a spread costs several µs. */
-const allowAnyKey = ({ commands, isTransaction, checks, tag, originReplies }: ProgramStep): ProgramStep => ({
+const allowAnyKey = ({
   commands,
   isTransaction,
   checks,
   tag,
   originReplies,
-  allowsAnyKey: true
+  rollsBack,
+  idempotency
+}: ProgramStep): ProgramStep => ({
+  commands,
+  isTransaction,
+  checks,
+  tag,
+  originReplies,
+  allowsAnyKey: true,
+  rollsBack,
+  idempotency
 })
 
 /**
@@ -369,6 +390,14 @@ function validateSize(program: Program, { programBytesMax, stepBytesMax }: SizeL
   for (const step of program.steps) error ??= tooLarge(stepBytes(step), stepBytesMax)
   return error
 }
+
+/** Wraps the callback of a step with an idempotency key, so that a retry gets the response of the first attempt. */
+const withFirstResult =
+  (callback: (response: ProgramResponse) => void) =>
+  (response: ProgramResponse): void => {
+    const first = response.kind === 'ran' ? decodeRetryReply(response.replies[0]) : undefined
+    callback(first === undefined ? response : toResponse(first))
+  }
 
 function toResponse(result: StoreResult): ProgramResponse {
   if (result.kind !== 'program') return failureOf(result)

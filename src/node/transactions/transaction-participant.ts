@@ -21,12 +21,12 @@ import type {
   RecordName,
   TwoPhaseRequest
 } from '../../../protocols/kv/index.js'
-import { COORDINATOR_BUCKET, IDEMPOTENCY_BYTES_MAX, limitFactorOf } from '../../core/kv/index.js'
+import { COORDINATOR_BUCKET } from '../../core/kv/index.js'
 import type { StoreContext } from '../operations/bucket-requests.js'
 import { LOCKED } from '../replicas/proposals/lock-wait-queue.js'
 import { awaitRepair, failed, MOVED, notMaster, type PendingWrite } from '../replicas/proposals/pending-request.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
-import { FULL_DISK_SLOT_BYTES_MAX } from '../replicas/proposals/write-admission.js'
+import { countIdempotencyBytesLeft } from '../replicas/proposals/write-admission.js'
 import { readRecords } from './read-records.js'
 import { isMasterIn, propose, respond, sendToMaster } from './two-phase-rpc.js'
 import type { ExportRegistry } from '../operations/exports/export-registry.js'
@@ -39,9 +39,6 @@ const STATUS_EVERY_MS = 250
  * coordinator keeps confirming that one runs, which may take 10 s.
  */
 const STALLED_AFTER_MS = { normal: 3000, longProgram: 30_000 } as const
-
-/** The share of a partition's idempotency budget that batches may fill. The rest is reserved for its own clients. */
-const IDEMPOTENCY_SHARE = 3 / 4
 
 const RESLICING = 'a partition that the transaction needs is being split or merged'
 const NOT_LOCKED = failed('misrouted', 'this replica does not hold the lock')
@@ -272,8 +269,7 @@ export class TransactionParticipant {
       if (found !== undefined && found.treeBytes + found.garbageCount > 0) trees.push(found)
     }
     const freeSpace = this.#queue.programs.freeSpace()
-    const budgetBytes = freeSpace === 'ample' ? IDEMPOTENCY_SHARE * IDEMPOTENCY_BYTES_MAX : FULL_DISK_SLOT_BYTES_MAX
-    const idempotencyBytesLeft = Math.max(0, budgetBytes * limitFactorOf(range) - counts.idempotencyBytes)
+    const idempotencyBytesLeft = countIdempotencyBytesLeft(counts, freeSpace)
     const keyCount = buckets === FULL_BUCKET_SET ? counts.liveAmountOf(0, range).keyCount : 0
     return {
       kind: 'prepared',

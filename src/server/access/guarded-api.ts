@@ -73,6 +73,13 @@ function authorizeSteps(
   return error
 }
 
+/** Applies `Principal.scopeIdempotencyKey` to a step. */
+function scopeStep(principal: Principal, database: number, step: ProgramStep): ProgramStep {
+  if (step.idempotency === undefined) return step
+  const { key, sequence } = step.idempotency
+  return { ...step, idempotency: { key: principal.scopeIdempotencyKey(database, key), sequence } }
+}
+
 /**
  * Returns the error for the first key in a block (bulk write) that the principal may not write, or undefined if it may
  * write all.
@@ -185,8 +192,13 @@ function guardedStore(
     },
     run: (request, options, callback) => {
       if (rejectIfError(authorizeSteps(principal, request.database, request.steps), callback)) return
-      for (const { commands } of request.steps) slice.charge(commands.length * COST_MS.command)
-      store.run(request, own(options), callback)
+      for (const { commands, checks } of request.steps)
+        slice.charge(commands.length * COST_MS.command + checks.length * COST_MS.operation)
+      store.run(
+        { ...request, steps: request.steps.map((step) => scopeStep(principal, request.database, step)) },
+        own(options),
+        callback
+      )
     },
     runBlocking: (request, options, callback) =>
       rejectIfError(authorizeSteps(principal, request.database, [request.step]), callback)

@@ -55,6 +55,28 @@ suite('a step of 8 MiB', ({ test }) => {
     expect.ok(isIntact(await run(world, 'b', 'lrange', 'q', '0', '-1')))
   })
 
+  test('keeps a reply of 1 MiB under its idempotency key through a restart and a snapshot', async () => {
+    const tuning = { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1 }
+    const world = await startGrownCluster('kept reply', 'a', 1, { tuning })
+    await run(world, 'a', 'rpush', 'q', VALUES[0]!, 'last')
+    const idempotency = { key: Buffer.from('slot'), sequence: 1 }
+    const steps = [{ ...stepOf(['lpop', 'q']), isTransaction: true, idempotency }]
+    const pop = async (at: string): Promise<Reply> =>
+      replyOf(
+        await callStore(world, at, (store, done) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, done))
+      )
+    await pop('a')
+    await world.run(3000)
+    world.crash('a')
+    world.start('a')
+    await waitUntilReady(world, 'a')
+    for (const name of 'bc') await addMember(world, name, ['a'])
+    expect.ok(await world.until(() => world.node('a').driver!.status().failureTolerance === 1, 60_000))
+    world.crash('a')
+    expect.ok(encodeReply(await pop('b'), 2) === encodeReply([VALUES[0]!], 2))
+    expect.is(await run(world, 'b', 'llen', 'q'), 1)
+  })
+
   test('reaches a watch at another node, which is reset if small edits make an event larger than a frame', async () => {
     const world = await startGrownCluster('large events', 'ab', 1, { replicas: 1 })
     const origin = masterOf(world) === 'a' ? 'b' : 'a'

@@ -5,6 +5,7 @@ import type { NodeApi, Requester, ScanResponse, ScanRequest, StoreOptions } from
 import type { SegmentDisk } from '../../../sim/disk/segment-disk.js'
 import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
+import { stepOf } from '../program-world.js'
 import { startGrownCluster, waitUntilReady } from '../scaling-world.js'
 import { callStore, transact } from '../store-world.js'
 
@@ -105,7 +106,19 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
       return taken
     }
     await write('a', 'first', 'slot', { idempotencySequence: 1 })
-    const counts = [await takes('first'), await takes('second'), await takes('third'), await takes('admin')]
+    const run = async (name: string): Promise<string> => {
+      const idempotency = { key: Buffer.from(`${count++}`), sequence: 1 }
+      const steps = [{ ...stepOf(['persist', 'k']), tag: 'k', isTransaction: true, idempotency }]
+      const response = await callStore<Parameters<Ended>[0]>(world, count % 2 ? 'a' : 'b', (store, ended) => {
+        store.run({ database: 0, protocol: 2, steps }, optionsOf(name), ended)
+      })
+      return response.detail?.code ?? response.kind
+    }
+    const counts = [await takes('first')]
+    let runCount = 0
+    while ((await run('first')) === 'ran') expect.ok(++runCount < 200, 'programs have the same limit')
+    expect.equal([await run('second'), await run('second')], ['ran', 'ran'])
+    counts.push(await takes('second'), await takes('third'), await takes('admin'))
     expect.equal(
       counts.map((each) => Math.floor((each * 60_000) / 2 ** 20)),
       [56, 3, 0, 3],

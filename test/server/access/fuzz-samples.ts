@@ -156,7 +156,11 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   }),
   http(200, 'POST /v1/transactions?timeout=900', [], {
     session: 'a-session-of-the-fuzzer',
-    transactions: [{ slot: 3, sequence: 1, db: 1, checks, operations }, { operations: [{ op: 'get', key: 'k' }] }]
+    transactions: [
+      { slot: 3, sequence: 1, db: 1, checks, operations },
+      { operations: [{ op: 'get', key: 'k' }] },
+      { slot: 4, sequence: 1, checks: [{ key: 'no', revision: 0 }], commands: [['LPOP', 'no']] }
+    ]
   }),
   // The body is one block: idempotency slot 1, sequence 1, a deadline that has passed, and the key `k` of database 1,
   // which is in bucket 512.
@@ -180,7 +184,7 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
     200,
     'POST /v1/commands?timeout=900',
     [],
-    '{"db":2,"checks":[{"key":"no","absent":true}],"commands":[["HSET","h",{"base64":"/w=="},1],["hgetall","h"]]}'
+    '{"db":2,"rollback":true,"checks":[{"key":"no","absent":true}],"commands":[["HSET","h",{"base64":"/w=="},1],["hgetall","h"]]}'
   ),
   http(200, 'POST /v1/watch?since=start', [FORM], 'key=k&prefix=n&db=0&db=1'),
   http(200, 'GET /v1/databases/1?consistency=local&timeout=900'),
@@ -312,6 +316,7 @@ export const REDIS_SAMPLES: readonly string[] = [
   'ZADD z 1 a; ZRANGE z (0 +inf BYSCORE LIMIT 0 1 WITHSCORES; ZREVRANGE z 0 -1; ZRANGEBYSCORE z 0 1; ZREVRANGEBYSCORE z 1 0; ZCOUNT z 0 1',
   'ZADD z 0 a; ZRANGEBYLEX z - +; ZREVRANGEBYLEX z [b (a; ZLEXCOUNT z - +; ZREMRANGEBYLEX z - (a; ZREMRANGEBYSCORE z 1 2; ZREMRANGEBYRANK z 0 0',
   'SETBIT b 9 1; GETBIT b 9; BITCOUNT b 0 -1 BIT; BITPOS b 1 0 -1 BYTE; BITOP XOR b b b',
+  'REVISION k',
   'BITFIELD b OVERFLOW SAT INCRBY i64 #1 5 SET u3 2 1; BITFIELD_RO b GET u8 0; PFADD p a b; PFMERGE p p; PFCOUNT p p',
   'GEOADD g CH 1 2 a; GEOPOS g a; GEOHASH g a; GEODIST g a a km; GEOSEARCH g FROMMEMBER a BYBOX 1 2 km WITHCOORD',
   'GEOADD g 1 2 a; GEORADIUS_RO g 1 2 3 km COUNT 1 ANY; GEORADIUSBYMEMBER_RO g a 3 m; GEORADIUS g 1 2 3 km STORE g',

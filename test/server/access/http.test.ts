@@ -60,6 +60,21 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(await run('RPUSH a x', 'LLEN r'), /^200.*"replies":\[1,0\]/)
     }))
 
+  test('batched commands share a slot only with the same permissions, and a read leaves its slot unused', () =>
+    withAuth({}, async ({ grant, send }) => {
+      const run = (token: string, ...words: string[]): Promise<string> => {
+        const transactions = [{ slot: 0, sequence: 1, commands: [words] }]
+        return send('POST /v1/transactions', token, JSON.stringify({ session: 'the-same-session', transactions }))
+      }
+      const reader = grant('reader', { read: ['a*'] })
+      expect.match(await run(reader, 'GET', 'a'), /"replies":\[null\]/)
+      expect.match(await run(reader, 'INCR', 'a'), /"forbidden"/)
+      expect.match(await run(grant('a', { write: ['a*'] }), 'INCR', 'a'), /"replies":\[1\]/)
+      expect.match(await run(grant('successor', { write: ['a*'] }), 'INCR', 'a'), /"replies":\[1\]/)
+      expect.match(await run(grant('other', { write: ['a*', 'b*'] }), 'INCR', 'a'), /"replies":\[2\]/)
+      expect.match(await run(reader, 'GET', 'a'), /"replies":\["2"\]/)
+    }))
+
   test('a block needs permission to write each of its keys, and fails alone', () =>
     withAuth({}, async ({ grant, send }) => {
       // Builds a block (a bulk write) of keys in database 1, which is in bucket 512. Its deadline has passed. All its

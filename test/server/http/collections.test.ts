@@ -62,6 +62,26 @@ suite('a collection', ({ test, before, after }) => {
     expect.match(await commands(['COPY', '{c}h', 'other'], ['HLEN', 'other'], ['DEL', 'other']), /^200 .*\[1,1,1\]/)
   })
 
+  test('is changed all or nothing with `rollback`, and once with an Idempotency-Key', async () => {
+    const sendOnce = async (key: string, body: object): Promise<string> => {
+      const headers = { 'idempotency-key': key }
+      const response = await fetch(`${url}/v1/commands`, { method: 'POST', headers, body: JSON.stringify(body) })
+      return `${response.status} ${await response.text()}`
+    }
+    const push = ['RPUSH', 'once', 'x']
+    const bodies = [
+      [{ commands: [push], checks: [{ key: 'once', present: true }] }, /^412 .*"check":0,"revision":0/],
+      [{ commands: [push, ['LSET', 'once', 1, 'y']], rollback: true }, /^409 .*"operation":1,"reply":"ERR index/],
+      [{ commands: [push, ['GET', 'once']] }, /^207 .*\[1,{"error"/]
+    ] as const
+    const first: string[] = []
+    for (const [at, [body, due]] of bodies.entries()) expect.match((first[at] = await sendOnce(`${at}`, body)), due)
+    expect.match(await commands(push), /\[2\]/)
+    for (const [at, [body]] of bodies.entries()) expect.is(await sendOnce(`${at}`, body), first[at])
+    expect.match(await sendOnce('2', { commands: [push] }), /^422/)
+    expect.match(await commands(['LLEN', 'once'], ['DEL', 'once']), /\[2,1\]/)
+  })
+
   test('is no value over HTTP, for GET, the command line or a level database', async () => {
     await redis.call('RPUSH list secret')
     for (const path of ['/get?key=list', '/get?key=list&consistency=local', '/v1/kv/list', '/v1/kv/list?wait=5'])

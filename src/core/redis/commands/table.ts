@@ -1,5 +1,6 @@
 import { BITMAP_COMMANDS } from './bitmaps.js'
 import type { Command } from './command.js'
+import { EXTENSION_COMMANDS } from './extensions.js'
 import { GEO_COMMANDS } from './geo.js'
 import { HASH_COMMANDS } from './hashes.js'
 import { HYPERLOGLOG_COMMANDS } from './hyperloglog.js'
@@ -11,7 +12,7 @@ import { SORTED_SET_COMMANDS } from './sorted-sets.js'
 import { STREAM_COMMANDS } from './streams.js'
 import { STRING_COMMANDS } from './strings.js'
 
-/** The commands, by Redis' command group names. */
+/** The commands, by Redis' command group names. Redis lacks those of the group `gokeydb`. */
 export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
   string: STRING_COMMANDS,
   bitmap: BITMAP_COMMANDS,
@@ -23,7 +24,8 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
   set: SET_COMMANDS,
   'sorted-set': SORTED_SET_COMMANDS,
   stream: STREAM_COMMANDS,
-  scripting: SCRIPT_COMMANDS
+  scripting: SCRIPT_COMMANDS,
+  gokeydb: EXTENSION_COMMANDS
 }
 
 /** All commands that a program (Redis commands on the keys of one bucket) may contain, by name. */

@@ -16,6 +16,7 @@ import {
   CLUSTER_VERSION_OVERWRITES,
   createCommand,
   encodeProgramOutput,
+  idempotencyEffectsBytes,
   sizeLimitsOf
 } from '../../../../protocols/kv/index.js'
 import type {
@@ -33,6 +34,7 @@ import type { KvMachine } from '../state-machine/kv-machine.js'
 import type { LongProgramRunner } from './long-program-runner.js'
 import type { Stamp } from './partition-clock.js'
 import type { PendingWrite, QueueServices } from './pending-request.js'
+import { ProgramDeduplicator } from './program-deduplicator.js'
 import { ProgramStateReader } from './program-state-reader.js'
 import type { BlockedCommandTable, WaitScope } from './blocked-command-table.js'
 
@@ -60,6 +62,7 @@ interface ExecutedProgram {
   readonly changes: Changes
   readonly output: Uint8Array
   readonly slot: Effects['slot']
+  readonly idempotency: Effects['idempotency']
 }
 
 /**
@@ -102,16 +105,22 @@ export class ProgramBatch {
   readonly #origins = new Map<PeerId, { readonly generation: Generation; readonly sequences: Set<number> }>()
   /** The idempotency keys of the bulk writes (blocks) in this batch. The state machine has no records for them yet. */
   readonly #slots = new Set<string>()
+  readonly #retries: ProgramDeduplicator
+  readonly #takeReserve: (work: PendingWrite) => boolean
   #revision: number
   #bytes = 0
 
-  /** @param stamp the timestamp of the Raft log entry that will hold this batch's changes */
+  /**
+   * @param stamp the timestamp of the Raft log entry that will hold this batch's changes
+   * @param takeReserve see `WriteAdmission.takeReserve`
+   */
   constructor(
     machine: KvMachine,
     { services, longPrograms }: { readonly services: QueueServices; readonly longPrograms: LongProgramRunner },
     stamp: Stamp | undefined,
     freeSpace: FreeSpace,
-    waiters: BlockedCommandTable
+    waiters: BlockedCommandTable,
+    takeReserve: (work: PendingWrite) => boolean
   ) {
     this.stamp = stamp
     this.#hasWorker = longPrograms.isAvailable
@@ -126,6 +135,8 @@ export class ProgramBatch {
     this.#allowsGroups = services.clusterVersion >= CLUSTER_VERSION_GROUPS
     this.time = { passedMs: machine.counts.timeMs, timeMs: stamp?.timeMs, aheadMs: stamp?.aheadMs ?? 0 }
     this.#moment = writeClock(this.time)
+    this.#retries = new ProgramDeduplicator(machine, this.#moment, freeSpace)
+    this.#takeReserve = takeReserve
   }
 
   /** The partition's newest revision after the programs so far. */
@@ -180,7 +191,8 @@ export class ProgramBatch {
         revision: this.#revision,
         bytesMax: BATCH_MAX.bytes - this.#bytes,
         mustShrink,
-        isCallError: isMissingInput
+        isCallError: isMissingInput,
+        retries: this.#retries
       })
       return result === 'disk-full' ? undefined : this.#add(work, program, result.changes, result.output)
     }
@@ -189,7 +201,10 @@ export class ProgramBatch {
     let slot: Effects['slot']
     try {
       const [machine, revision, freeSpace] = [this.#machine, this.#revision, this.#freeSpace]
-      if (program.block === undefined) outcome = runProgram(program, keys, this.#host, this.conditionsOf(work, program))
+      const repeated = this.#beginAttempt(work, program)
+      if (repeated !== undefined) outcome = repeated
+      else if (program.block === undefined)
+        outcome = runProgram(program, keys, this.#host, this.conditionsOf(work, program))
       else ({ output: outcome, slot } = runBlock(program, program.block, { machine, keys, revision, freeSpace }))
     } catch (error) {
       keys.undoProgram()
@@ -221,13 +236,24 @@ export class ProgramBatch {
   /**
    * Adds a program that the worker thread has run, as the only one of this batch.
    * @returns as `run` does
-   * @throws {UnknownTimeError}
+   * @throws as `run` does
    */
   addResult(work: PendingWrite, program: Program, mustShrink: boolean, result: JobResult): Changes | undefined {
     const { output, changes, hasOnlyRemoved } = result
+    // Another attempt may have been committed while this one waited for the worker.
+    const repeated = this.#beginAttempt(work, program)
+    if (repeated !== undefined) {
+      const keys = this.keyspaceOf(program.database)
+      keys.beginProgram(this.#revision, program.bucket)
+      return mustShrink ? undefined : this.#add(work, program, keys.takeChanges(), repeated)
+    }
     if (output === 'unknown-time') throw new UnknownTimeError()
     if (output === 'disk-full' || (mustShrink && !hasOnlyRemoved)) return undefined
     return this.#add(work, program, changes, output)
+  }
+
+  #beginAttempt(work: PendingWrite, program: Program): ProgramOutput | undefined {
+    return this.#retries.begin(program, () => this.#takeReserve(work))
   }
 
   #add(
@@ -240,7 +266,10 @@ export class ProgramBatch {
     const output = encodeProgramOutput(outcome)
     this.#revision = changes.revision
     this.#bytes += PROGRAM_OVERHEAD_BYTES + changesBytes(changes) + output.length + 9 * (program.received?.length ?? 0)
-    this.#executed.push({ work, program, changes, output, slot })
+    if (program.callLengths === undefined) this.#retries.record(outcome.replies, changes.revision, changes)
+    const idempotency = this.#retries.takeEffects()
+    this.#bytes += idempotencyEffectsBytes(idempotency)
+    this.#executed.push({ work, program, changes, output, slot, idempotency })
     if (outcome.stop?.kind === 'blocked') this.unserved.add(work)
     if (outcome.stop?.kind === 'offer') this.lateClaims.add(work)
     if (slot !== undefined) this.#slots.add(slotText(program.bucket, slot.name))
@@ -282,13 +311,25 @@ export class ProgramBatch {
    */
   origins(offered: ReadonlySet<WaitScope>): OriginCommands[] {
     const origins: Array<{ peer: PeerId; generation: Generation; floor: number; commands: Command[] }> = []
-    for (const { work, program, changes, output, slot } of this.#executed) {
+    for (const { work, program, changes, output, slot, idempotency } of this.#executed) {
       const { peer, generation, floor } = work
       const { bucket, database, received = [] } = program
       const { keys, trees, treeBytes, garbageCount, otherBuckets } = changes
       const revision = toRevision(changes.revision)
       const result = { kind: 'program', revision, output, hasOffers: offered.has(this.#waiters.scopeOf(work)) } as const
-      const effects = { bucket, database, keys, trees, treeBytes, garbageCount, otherBuckets, received, result, slot }
+      const effects = {
+        bucket,
+        database,
+        keys,
+        trees,
+        treeBytes,
+        garbageCount,
+        otherBuckets,
+        received,
+        result,
+        slot,
+        idempotency
+      }
       const command = createCommand(work.sequence, { op: 'effects', effects }, work.beganMs)
       const last = origins.at(-1)
       if (last?.peer !== peer) origins.push({ peer, generation, floor, commands: [command] })

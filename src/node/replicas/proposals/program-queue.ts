@@ -345,7 +345,9 @@ export class ProgramQueue {
   #beginBatch(nowMs: number): ProgramBatch {
     const { machine, clock } = this.#queue
     const stamp = clock.stamp(machine.counts.timeMs, nowMs)
-    return new ProgramBatch(machine, this.#limits, stamp, this.freeSpace(), this.#waiters)
+    return new ProgramBatch(machine, this.#limits, stamp, this.freeSpace(), this.#waiters, (work) =>
+      this.#proposer.admission.takeReserve(work, nowMs)
+    )
   }
 
   #runBatch(nowMs: number): void {

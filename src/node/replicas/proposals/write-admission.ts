@@ -12,7 +12,7 @@ import {
   writeValueBytes
 } from '../../../../protocols/kv/index.js'
 import type { CommandResult, KvFailureCode, Transaction } from '../../../../protocols/kv/index.js'
-import { DiskError } from '../../../ports/index.js'
+import { DiskError, type FreeSpace } from '../../../ports/index.js'
 import type { ProposalTracker } from './proposal-tracker.js'
 import { IdempotencyReserve } from './idempotency-reserve.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
@@ -36,12 +36,20 @@ const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
  * records take fewer bytes than this. Otherwise clients could not free space: the client library sends such a key with
  * every delete, even one that finds nothing to delete.
  */
-export const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
+const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
+/** The share of a partition's idempotency budget that programs and batches may fill, whoever their clients are. */
+const IDEMPOTENCY_SHARE = 3 / 4
 /**
  * Each key of a bulk write (block) counts as at least this many bytes of its log entry. So the limit on an entry's size
  * also limits the work of applying it.
  */
 const BLOCK_KEY_BYTES_MIN = 64
+
+/** How much programs, and batches of the transaction coordinator, may add to a partition's idempotency records. */
+export function countIdempotencyBytesLeft(counts: KvMachine['counts'], freeSpace: FreeSpace): number {
+  const budgetBytes = freeSpace === 'ample' ? IDEMPOTENCY_SHARE * IDEMPOTENCY_BYTES_MAX : FULL_DISK_SLOT_BYTES_MAX
+  return Math.max(0, budgetBytes * limitFactorOf(counts) - counts.idempotencyBytes)
+}
 
 /** Whether a write may enter the log. */
 export type Admission =
@@ -117,6 +125,7 @@ interface Touched {
   readonly mayHaveExpired: boolean
 }
 
+const NO_OPERATIONS: Transaction = { database: 0, checks: [], operations: [], onFailure: 'abort' }
 const NOTHING_TOUCHED: Touched = { readBytes: 0, keptBytes: 0, mayHaveExpired: false }
 
 /** The replica that proposes the writes, and its state machine. `RequestQueue` implements this interface. */
@@ -265,6 +274,12 @@ export class WriteAdmission {
    */
   logged({ readBytes, readBytesBefore }: EntryDraft, index: number): void {
     if (readBytes > readBytesBefore) this.#reading = { index, bytes: readBytes }
+  }
+
+  /** Admits a program's small idempotency record beyond `countIdempotencyBytesLeft`, if it fits its client's share. */
+  takeReserve(work: PendingWrite, nowMs: number): boolean {
+    if (work.client === undefined || !this.#queue.replica.group.hasReserve) return false
+    return this.#fitsReserve(work, NO_OPERATIONS, NOTHING_TOUCHED, nowMs)
   }
 
   mastershipEnded(): void {

@@ -18,7 +18,9 @@ export const repeatableOf = (write: LoggedWrite): RetryableWrite | undefined =>
   write.op === 'transaction' ? write.transaction : write.op === 'block' ? write.block : undefined
 
 export const hasIdempotencyKey = (write: LoggedWrite): boolean =>
-  write.op === 'transaction' && write.transaction.idempotencyKey !== undefined
+  write.op === 'program'
+    ? write.program.callLengths === undefined && write.program.steps[0]?.idempotency !== undefined
+    : write.op === 'transaction' && write.transaction.idempotencyKey !== undefined
 
 /** Whether the write's log entry needs a timestamp, even if no key in the partition has an expiry yet. */
 export function needsTime(write: LoggedWrite): boolean {

@@ -85,5 +85,9 @@ function text(detail: KvErrorDetail): string {
     return JSON.stringify({ error, check: detail.check, revision: detail.revision })
   if (detail.code === 'wrong_type') return JSON.stringify({ error, type: detail.type })
   if (detail.code === 'value_lost') return JSON.stringify({ error, cursor: detail.cursor })
-  return JSON.stringify(detail.code === 'operation_invalid' ? { error, operation: detail.operation } : { error })
+  return JSON.stringify(
+    detail.code === 'operation_invalid'
+      ? { error, operation: detail.operation, reply: detail.isCommand && detail.reason }
+      : { error }
+  )
 }

@@ -141,10 +141,10 @@ export function hasRoundedInteger(parsed: unknown): boolean {
 function parseList<Item>(
   what: 'checks' | 'operations',
   given: unknown,
-  parse: (item: unknown) => Item | RequestError
+  parse: (item: unknown) => Item | RequestError,
+  countMax = TRANSACTION_OPERATION_COUNT_MAX
 ): Item[] | RequestError {
   if (!Array.isArray(given)) return badRequest(what, 'must be an array')
-  const countMax = TRANSACTION_OPERATION_COUNT_MAX
   if (given.length > countMax) return new RequestError({ code: 'batch_too_large', what, count: given.length, countMax })
   const items: Item[] = []
   for (const each of given) {
@@ -160,7 +160,8 @@ function parseList<Item>(
   return items
 }
 
-export const parseChecks = (given: unknown): Check[] | RequestError => parseList('checks', given ?? [], parseCheck)
+export const parseChecks = (given: unknown, countMax?: number): Check[] | RequestError =>
+  parseList('checks', given ?? [], parseCheck, countMax)
 
 function parseCheck(given: unknown): Check | RequestError {
   const fields = checkObject('', given, checkFields)

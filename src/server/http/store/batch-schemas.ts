@@ -25,7 +25,7 @@ const batchExample = {
   ]
 }
 
-const checkSchema = s.named(
+export const checkSchema = s.named(
   'Check',
   s.union(
     s.object({ ...keyInJson, absent: s.boolean() }),
@@ -106,7 +106,10 @@ export const batchResponseSchema = s.named(
   )
 )
 
+export const errorReply = s.optional(s.string('Only for a Redis command: its error reply.'))
+
 export const invalidSchema = s.namedObject('Invalid', {
   error: s.errorDetailSchema,
-  operation: s.integer('The index of the operation that is impossible.')
+  operation: s.integer('The index of the operation that is impossible.'),
+  reply: errorReply
 })

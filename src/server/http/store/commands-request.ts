@@ -1,12 +1,9 @@
-/** Parses the body of `POST /v1/commands`. */
-import { keyText } from '../../../base/index.js'
-import { tagOf } from '../../../core/placement/index.js'
-import { bytesOf, fitsArity, keysOfCommand, PROGRAM_COMMANDS } from '../../../core/redis/index.js'
-import { readableKey } from '../../../ports/index.js'
+/** Parses the body of `POST /v1/commands`, and the transactions of commands in `POST /v1/transactions`. */
 import type { ByteString, ProgramStep, Words } from '../../../../protocols/kv/index.js'
-import { checkDatabase } from '../request/fields.js'
-import { checkObject, encodedBytes, isMostlyStrings } from '../request/json-body.js'
-import { RequestError, badRequest, quote } from '../request/request-error.js'
+import { buildCommandRequest, type CommandRequest } from '../../commands/index.js'
+import { badValue, checkDatabase } from '../request/fields.js'
+import { checkObject, encodedBytes, isMostlyStrings, type JsonFields } from '../request/json-body.js'
+import { RequestError, badRequest } from '../request/request-error.js'
 import { fieldOf, parseChecks, parseExactly } from './batch-request.js'
 
 /**
@@ -15,28 +12,30 @@ import { fieldOf, parseChecks, parseExactly } from './batch-request.js'
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 256 * 1024
 
-export interface Commands {
-  readonly database: number
-  readonly step: ProgramStep
-  /** Two of the commands' keys whose hash tags differ, in printable form, if any. Only set in database 0. */
-  readonly untaggedKeys: readonly [string, string] | undefined
-}
-
-export function parseCommands(body: Buffer): Commands | RequestError {
+export function parseCommands(body: Buffer, idempotencyKey: Buffer | undefined): CommandRequest | RequestError {
   if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX))
     return badRequest(
       'body',
       `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; send fewer arguments`
     )
-  const fields = parseExactly(body, ['db', 'checks', 'commands'], () => false)
+  const fields = parseExactly(body, ['db', 'checks', 'commands', 'rollback'], () => false)
   if (fields instanceof RequestError) return fields
+  const { rollback = false } = fields
+  if (typeof rollback !== 'boolean') return badValue('rollback', 'true or false', rollback)
+  const idempotency = idempotencyKey && { key: idempotencyKey, sequence: undefined }
+  return parseCommandFields(fields, { rollsBack: rollback || undefined, idempotency })
+}
+
+/** Parses the JSON fields `db`, `checks` and `commands`. */
+export function parseCommandFields(
+  fields: JsonFields,
+  { rollsBack, idempotency }: Pick<ProgramStep, 'rollsBack' | 'idempotency'>
+): CommandRequest | RequestError {
   const database = checkDatabase(fields.db)
   if (database instanceof RequestError) return database
-  const checks = parseChecks(fields.checks)
+  const checks = parseChecks(fields.checks, rollsBack === true ? Infinity : undefined)
   if (checks instanceof RequestError) return checks
-  if (checks.some(({ kind }) => kind === 'value'))
-    return badRequest('checks', 'cannot compare a value here; compare the revision')
-  if (!Array.isArray(fields.commands) || fields.commands.length === 0)
+  if (!Array.isArray(fields.commands))
     return badRequest('commands', 'must be a list of commands, such as [["HGET","user","name"]]')
   const commands: Words[] = []
   for (const given of fields.commands) {
@@ -44,26 +43,14 @@ export function parseCommands(body: Buffer): Commands | RequestError {
     if (words instanceof RequestError) return words
     commands.push(words)
   }
-  const keys = [...checks.map(({ key }) => key), ...commands.flatMap(keysOfCommand).map(bytesOf)]
-  const tags = database === 0 ? keys.map((key) => keyText(tagOf(key) ?? key)) : []
-  const [tag] = tags
-  const step = { commands, isTransaction: true, checks, tag, originReplies: [] }
-  const other = keys[tags.findIndex((each) => each !== tag)]
-  return { database, step, untaggedKeys: other && [readableKey(keys[0]!), readableKey(other)] }
+  const request = buildCommandRequest({ database, checks, commands, rollsBack, idempotency })
+  return 'code' in request ? new RequestError(request) : request
 }
 
 function parseCommand(field: string, given: unknown): Words | RequestError {
   if (!Array.isArray(given) || typeof given[0] !== 'string')
     return badRequest(field, "must be a list of a command's name and its arguments")
-  const command = PROGRAM_COMMANDS.get(given[0].toLowerCase())
-  if (command === undefined)
-    return badRequest(
-      field,
-      `begins with "${quote(given[0])}", which is not a Redis command on keys that is known here`
-    )
-  if (!fitsArity(command.arity, given.length))
-    return badRequest(field, `has the wrong number of arguments for ${command.name.toUpperCase()} ${command.syntax}`)
-  const words = [command.name]
+  const words = [given[0].toLowerCase()]
   for (const argument of given.slice(1)) {
     const word = parseArgument(`${field}[${words.length}]`, argument)
     if (word instanceof RequestError) return word

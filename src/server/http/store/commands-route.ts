@@ -1,21 +1,22 @@
 /** `POST /v1/commands`: Redis commands for clients that speak only HTTP, such as the web UI. */
 import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
-import { assert } from '../../../base/index.js'
-import { decodeReply, hasWrites, isError, isList, NO_ARRAY } from '../../../core/redis/index.js'
+import { encodeReply, hasWrites, isError, isList, NO_ARRAY } from '../../../core/redis/index.js'
 import type { Reply } from '../../../core/redis/index.js'
 import { STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import { readableKey } from '../../../ports/index.js'
+import { type CommandRequest, type CommandResult, decodeCommandResponse } from '../../commands/index.js'
 import { responsesOverloaded, jsonHeaders } from '../response/reply.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
 import { type Route, jsonResponse, route, s, timeout } from '../declaration/index.js'
-import { badRequest } from '../request/request-error.js'
+import { RequestError } from '../request/request-error.js'
 import { withBatchBody } from './batch-route.js'
-import { transactionFields } from './batch-schemas.js'
-import { type Commands, parseCommands } from './commands-request.js'
-import { rejectConditions } from './conditions.js'
+import { invalidSchema, transactionFields } from './batch-schemas.js'
+import { parseCommands } from './commands-request.js'
+import { parseIdempotencyKey, rejectConditions } from './conditions.js'
 import { errorOf } from './outcomes.js'
-import { conflict, revision } from './schemas.js'
+import { conflict, idempotencyHeader, resultLost, revision } from './schemas.js'
 
 /**
  * The largest factor by which JSON escaping can expand a string: a control character becomes six bytes, such as
@@ -28,15 +29,18 @@ const JSON_GROWTH_MAX = 6
  * count against the response budget.
  */
 const REPLY_BYTES_STEPS = [2 * 1024, 64 * 1024, 2 * 1024 * 1024]
+const CHECK_FAILED = encodeReply(NO_ARRAY, 2)
 
 const argumentSchema = s.named('Argument', s.union(s.string(), s.number(), s.object({ base64: s.string() })))
+export const commandListSchema = s.array(s.array(argumentSchema), 'Each has its name first.')
 
 const commandsSchema = s.namedObject(
   'Commands',
   {
     db: transactionFields.db,
     checks: s.described(transactionFields.checks, 'As in a batch, but not of values.'),
-    commands: s.array(s.array(argumentSchema), 'Each has its name first.')
+    commands: commandListSchema,
+    rollback: s.optional(s.boolean('Default false. True: the first command that fails undoes the others.'))
   },
   undefined,
   {
@@ -64,22 +68,26 @@ export const commandsRoutes: Route[] = [
       summary: 'Run Redis commands, such as those on collections',
       description: 'They run like a `MULTI`, on any keys of one database. No command blocks, and scripts are rejected.',
       fields: { timeout },
+      headers: idempotencyHeader,
       responses: {
-        200: jsonResponse('All have run.', repliesSchema),
+        200: jsonResponse('All have run.', s.union(repliesSchema, s.object({ revision, resultLost }))),
         207: jsonResponse('Some replies are errors. The other commands have taken effect.', repliesSchema),
+        409: jsonResponse('With `rollback`: a command has failed. Nothing was changed.', invalidSchema),
         412: conflict
       },
       handle(exchange, { timeout: timeoutMs }) {
-        const error =
-          exchange.header('idempotency-key') === undefined
-            ? rejectConditions(exchange, 'commands have their conditions in "checks"')
-            : badRequest('Idempotency-Key', 'cannot be used with commands; make them depend on a revision in "checks"')
-        if (error !== undefined) return exchange.fail(error.detail)
-        withBatchBody(exchange, parseCommands, (commands) => {
-          exchange.runInOrder(MANY_KEYS, () => {
-            run(exchange, commands, timeoutMs)
-          })
-        })
+        const key =
+          rejectConditions(exchange, 'commands have their conditions in "checks"') ?? parseIdempotencyKey(exchange)
+        if (key instanceof RequestError) return exchange.fail(key.detail)
+        withBatchBody(
+          exchange,
+          (body) => parseCommands(body, key),
+          (commands) => {
+            exchange.runInOrder(MANY_KEYS, () => {
+              run(exchange, commands, timeoutMs)
+            })
+          }
+        )
       }
     }),
     body: { content: { 'application/json': commandsSchema } }
@@ -92,11 +100,11 @@ export const commandsRoutes: Route[] = [
  * more.
  * @param attempt the index in `REPLY_BYTES_STEPS`
  */
-function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, attempt = 0): void {
-  const { untaggedKeys } = commands
+function run(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number, attempt = 0): void {
+  const { steps, untaggedKeys: apart } = commands
+  const untaggedKeys = apart && ([readableKey(apart[0]), readableKey(apart[1])] as const)
   if (untaggedKeys !== undefined && !exchange.api.allowsUntaggedKeys())
     return exchange.fail({ code: 'keys_apart', keys: untaggedKeys })
-  const steps = [commands.step]
   const { responses } = exchange.shared
   const { client } = exchange
   const isWrite = hasWrites(steps)
@@ -104,7 +112,7 @@ function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, atte
   const heldBytes = attempt === 0 ? 0 : JSON_GROWTH_MAX * (replyBytesMax ?? STEP_OUTPUT_BYTES_MAX.write)
   if (heldBytes > 0 && !responses.takeOrAll(client, heldBytes)) return exchange.fail(responsesOverloaded)
   exchange.api.store.run(
-    { database: commands.database, protocol: 2, steps, replyBytesMax, hasUntaggedKeys: untaggedKeys !== undefined },
+    { ...commands, replyBytesMax },
     { timeoutMs },
     exchange.awaitResponse((response) => {
       responses.release(client, heldBytes)
@@ -113,13 +121,11 @@ function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, atte
         return exchange.fail({ code: 'keys_apart', keys: untaggedKeys })
       if (response.stop?.kind === 'full')
         return exchange.settled ? undefined : run(exchange, commands, timeoutMs, attempt + 1)
-      assert(response.replies[0] !== undefined, `a transaction without scripts has stopped: ${response.stop?.kind}`)
-      const replies = decodeReply(response.replies[0])
-      if (replies === NO_ARRAY) return explainConflict(exchange, commands, timeoutMs)
-      if (isError(replies))
-        return exchange.fail(badRequest('commands', `exceed a limit: ${replies.text.replace(/^LIMIT /, '')}`).detail)
-      const body = Buffer.from(JSON.stringify({ revision: response.revision, replies: jsonOf(replies) }))
-      exchange.succeed(body, jsonHeaders, [], isList(replies) && replies.some(isError) ? 207 : 200, isWrite)
+      if (response.replies[0] === CHECK_FAILED) return explainConflict(exchange, commands, timeoutMs)
+      const result = decodeCommandResponse(commands, response)
+      if (result.kind === 'failed') return exchange.fail(result.detail)
+      const body = Buffer.from(formatCommitted(result, String))
+      exchange.succeed(body, jsonHeaders, [], result.replies?.some(isError) === true ? 207 : 200, isWrite)
     })
   )
 }
@@ -128,8 +134,8 @@ function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, atte
  * Finds out which of the request's checks (preconditions) failed, because the store does not report that for Redis
  * commands. It reruns the checks alone, as a transaction. If they all pass by now, the commands are retried.
  */
-function explainConflict(exchange: BaseExchange, commands: Commands, timeoutMs: number): void {
-  const { checks } = commands.step
+function explainConflict(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number): void {
+  const [{ checks }] = commands.steps
   exchange.api.store.transact(
     { database: commands.database, checks, operations: [], onFailure: 'abort' },
     { timeoutMs },
@@ -140,12 +146,21 @@ function explainConflict(exchange: BaseExchange, commands: Commands, timeoutMs: 
   )
 }
 
-function jsonOf(reply: Reply): unknown {
+/** Formats the response to committed commands. @param integerJson converts an integer beyond 2^53 */
+export const formatCommitted = (
+  { revision, replies }: CommandResult & { kind: 'committed' },
+  integerJson: (integer: bigint) => unknown
+): string =>
+  JSON.stringify(
+    replies === undefined ? { revision, resultLost: true } : { revision, replies: jsonOf(replies, integerJson) }
+  )
+
+function jsonOf(reply: Reply, integerJson: (integer: bigint) => unknown): unknown {
   if (reply === null || reply === NO_ARRAY) return null
   if (typeof reply === 'number') return reply
-  if (typeof reply === 'bigint') return String(reply)
-  if (isList(reply)) return reply.map(jsonOf)
-  if (typeof reply !== 'string' && 'flat' in reply) return reply.flat.map(jsonOf)
+  if (typeof reply === 'bigint') return integerJson(reply)
+  if (isList(reply)) return reply.map((each) => jsonOf(each, integerJson))
+  if (typeof reply !== 'string' && 'flat' in reply) return jsonOf(reply.flat, integerJson)
   const text = typeof reply === 'string' ? reply : reply.text
   if (!isError(reply) && !/[\x80-\xff]/.test(text)) return text
   const bytes = Buffer.from(text, 'latin1')

@@ -1,9 +1,13 @@
 /** Parses the body of `POST /v1/transactions`. */
 import type { Transaction } from '../../../../protocols/kv/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
+import { bytesOf } from '../../../core/redis/index.js'
+import type { CommandRequest } from '../../commands/index.js'
 import { badValue, checkInteger } from '../request/fields.js'
-import { checkObject, isMostlyStrings } from '../request/json-body.js'
+import { checkObject, isMostlyStrings, type JsonFields } from '../request/json-body.js'
 import { RequestError, badRequest } from '../request/request-error.js'
 import { parseBatchFields, fieldOf, hasRoundedInteger, parseExactly } from './batch-request.js'
+import { parseCommandFields } from './commands-request.js'
 
 export const TRANSACTION_COUNT_MAX = 1000
 export const SLOT_MAX = 65_535
@@ -16,7 +20,7 @@ export const SESSION_PATTERN = /^[A-Za-z0-9_-]{16,64}$/
 const OUTSIDE_STRINGS_BYTES_MAX = 512 * 1024
 
 const bodyFields = ['session', 'transactions']
-const transactionFields = ['slot', 'sequence', 'db', 'checks', 'operations']
+const transactionFields = ['slot', 'sequence', 'db', 'checks', 'operations', 'commands']
 
 export interface TransactionBatchRequest {
   readonly session: Buffer | undefined
@@ -60,17 +64,54 @@ export function slotKey(session: Buffer, slot: number): Buffer {
   return key
 }
 
-export function parseTransaction(given: unknown, session: Buffer | undefined): Transaction | RequestError {
+export function parseTransaction(
+  given: unknown,
+  session: Buffer | undefined
+): Transaction | CommandRequest | RequestError {
   const fields = checkObject('transaction', given, transactionFields)
   if (fields instanceof RequestError) return fields
+  const idempotency = parseSlot(fields, session)
+  if (idempotency instanceof RequestError) return idempotency
+  if (fields.commands !== undefined) {
+    if (fields.operations !== undefined) return badRequest('operations', 'cannot be combined with commands')
+    const request = parseCommandFields(fields, { rollsBack: true, idempotency })
+    return request instanceof RequestError ? request : scopeSlot(request)
+  }
   const batch = parseBatchFields(fields)
-  if (batch instanceof RequestError || (fields.slot === undefined && fields.sequence === undefined)) return batch
+  if (batch instanceof RequestError || idempotency === undefined) return batch
+  const { database, checks, operations, onFailure } = batch
+  return {
+    database,
+    checks,
+    operations,
+    onFailure,
+    idempotencyKey: idempotency.key,
+    idempotencySequence: idempotency.sequence
+  }
+}
+
+function parseSlot(
+  fields: JsonFields,
+  session: Buffer | undefined
+): { key: Buffer; sequence: number } | undefined | RequestError {
+  if (fields.slot === undefined && fields.sequence === undefined) return undefined
   if (session === undefined) return badRequest('session', 'is absent, but a slot needs one')
   const slot = checkInteger('slot', fields.slot, 0, SLOT_MAX)
   if (slot instanceof RequestError) return slot
-  const idempotencySequence = checkInteger('sequence', fields.sequence, 1, Number.MAX_SAFE_INTEGER)
-  if (idempotencySequence instanceof RequestError) return idempotencySequence
-  const idempotencyKey = slotKey(session, slot)
-  const { database, checks, operations, onFailure } = batch
-  return { database, checks, operations, onFailure, idempotencyKey, idempotencySequence }
+  const sequence = checkInteger('sequence', fields.sequence, 1, Number.MAX_SAFE_INTEGER)
+  return sequence instanceof RequestError ? sequence : { key: slotKey(session, slot), sequence }
+}
+
+/**
+ * A client does not know which arguments are keys, so it takes a slot of the first argument's bucket. If the record lies
+ * in another bucket, as for `ZMPOP 1 key`, its name gets a suffix that keeps it apart from that bucket's own slots.
+ */
+function scopeSlot(request: CommandRequest): CommandRequest {
+  const [step] = request.steps
+  const { checks, commands, tag = '', idempotency } = step
+  if (request.database !== 0 || checks.length > 0 || idempotency === undefined) return request
+  const bucket = bucketOf(bytesOf(commands[0]?.[1] ?? ''))
+  if (bucket === bucketOf(bytesOf(tag))) return request
+  const key = Buffer.concat([idempotency.key, Buffer.from(`@${bucket}`)])
+  return { ...request, steps: [{ ...step, idempotency: { ...idempotency, key } }] }
 }

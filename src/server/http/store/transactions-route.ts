@@ -2,7 +2,9 @@
 import * as v from 'valibot'
 import { isReadOnly, returnsValue, type Transaction } from '../../../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
+import { hasWrites } from '../../../core/redis/index.js'
 import type { StoreOptions, TransactionResponse } from '../../../ports/index.js'
+import { type CommandRequest, type CommandResult, decodeCommandResponse } from '../../commands/index.js'
 import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
 import { errorText, statusByCode } from '../response/error-status.js'
 import { JsonWriter } from '../response/json-writer.js'
@@ -13,7 +15,8 @@ import type { Exchange } from '../exchange.js'
 import { queryBytes } from '../request/form.js'
 import { badRequest, RequestError } from '../request/request-error.js'
 import { batchOptions, withBatchBody, writeCommitted } from './batch-route.js'
-import { resultSchema, transactionFields } from './batch-schemas.js'
+import { checkSchema, errorReply, resultSchema, transactionFields } from './batch-schemas.js'
+import { commandListSchema, formatCommitted } from './commands-route.js'
 import { errorOf } from './outcomes.js'
 import { resultLost, consistency, revision } from './schemas.js'
 import {
@@ -38,7 +41,7 @@ const SMALL_LINE_BYTES = 1024
 const STEP_COUNT = 128
 /**
  * The initial and the minimum limit on how many transactions that return values run concurrently. Each may return up to
- * 4 MiB. The limit grows by one after a small response, and halves after a large one.
+ * 8 MiB. The limit grows by one after a small response, and halves after a large one.
  */
 const WINDOW = { first: 64, min: 4 }
 
@@ -63,7 +66,11 @@ const bodySchema = s.namedObject(
               'Higher for each new write in the slot, and the same for a retry.'
             )
           ),
-          ...transactionFields
+          ...transactionFields,
+          checks: s.optional(s.array(checkSchema, 'At most 128, unless there are `commands`.')),
+          commands: s.optional(
+            s.described(commandListSchema, 'In place of `operations`: as in `POST /v1/commands` with `rollback`.')
+          )
         })
       ),
       v.minLength(1),
@@ -85,13 +92,19 @@ const lineSchema = s.named(
   'TransactionLine',
   s.union(
     s.object({ index, revision, results: s.array(resultSchema) }),
+    s.object({
+      index,
+      revision,
+      replies: s.array(v.unknown(), 'As in `POST /v1/commands`, but an integer beyond 2^53 is `{"integer":"…"}`.')
+    }),
     s.object({ index, revision, resultLost }),
     s.object({
       index,
       error: s.errorDetailSchema,
       check: s.optional(s.integer('The index of the check that has failed.')),
       revision: s.optional(s.integer('The revision of its key, or 0 if the key is absent.')),
-      operation: s.optional(s.integer('The index of the operation that is impossible.'))
+      operation: s.optional(s.integer('The index of the operation that is impossible.')),
+      reply: errorReply
     })
   )
 )
@@ -131,7 +144,7 @@ class TransactionBatchRunner implements StreamOwner {
   /**
    * Transactions that return values, and wait to begin because the concurrency limit for those (`#window`) is reached.
    */
-  readonly #waiting: Array<{ readonly index: number; readonly transaction: Transaction }> = []
+  readonly #waiting: Array<{ readonly index: number; readonly transaction: Transaction | CommandRequest }> = []
   #runningCount = 0
   /**
    * How many of the running transactions return values, which can make their results large. `#window` limits this
@@ -222,7 +235,8 @@ class TransactionBatchRunner implements StreamOwner {
       const transaction =
         excess === undefined ? parseTransaction(transactions[index], session) : new RequestError(excess)
       if (transaction instanceof RequestError) this.#writeError(index, transaction.detail)
-      else if (transaction.operations.some(returnsValue)) this.#waiting.push({ index, transaction })
+      else if ('steps' in transaction || transaction.operations.some(returnsValue))
+        this.#waiting.push({ index, transaction })
       else this.#begin(index, transaction, false, nowMs)
     }
     for (let count = 0; count < STEP_COUNT && this.#mayRead(); count++) {
@@ -231,7 +245,7 @@ class TransactionBatchRunner implements StreamOwner {
     }
   }
 
-  #begin(index: number, transaction: Transaction, isReading: boolean, nowMs: number): void {
+  #begin(index: number, transaction: Transaction | CommandRequest, isReading: boolean, nowMs: number): void {
     const exchange = this.#exchange
     const { client } = exchange
     const { requests } = exchange.shared.gate.limits
@@ -243,34 +257,73 @@ class TransactionBatchRunner implements StreamOwner {
     // node keeps a separate deadline list for each distinct timeout value.
     const options =
       this.#options.timeoutMs - leftMs < COLLECT_MS ? this.#options : { ...this.#options, timeoutMs: leftMs }
-    exchange.api.store.transact(
-      transaction,
-      options,
-      exchange.awaitResponse((response) => {
-        requests.release(client, 1)
-        this.#runningCount--
-        if (isReading) this.#readingCount--
-        if (exchange.settled) return
-        this.#writeResponse(index, transaction, response)
-        if (this.#lines.size >= COLLECT_BYTES || this.#stream?.hasCapacity() === true) this.#flush()
-        this.#proceed()
-      })
-    )
+    const { store } = exchange.api
+    if ('steps' in transaction)
+      store.run(
+        transaction,
+        options,
+        exchange.awaitResponse((response) => {
+          if (!exchange.settled) this.#writeReplies(index, transaction, decodeCommandResponse(transaction, response))
+          this.#complete(isReading)
+        })
+      )
+    else
+      store.transact(
+        transaction,
+        options,
+        exchange.awaitResponse((response) => {
+          if (!exchange.settled) this.#writeResponse(index, transaction, response)
+          this.#complete(isReading)
+        })
+      )
+  }
+
+  #complete(isReading: boolean): void {
+    const { client, shared, settled } = this.#exchange
+    shared.gate.limits.requests.release(client, 1)
+    this.#runningCount--
+    if (isReading) this.#readingCount--
+    if (settled) return
+    if (this.#lines.size >= COLLECT_BYTES || this.#stream?.hasCapacity() === true) this.#flush()
+    this.#proceed()
   }
 
   #writeResponse(index: number, transaction: Transaction, response: TransactionResponse): void {
     if (response.kind !== 'committed') return this.#writeError(index, errorOf(transaction, response))
-    const lines = this.#lines
-    const start = lines.size
+    const start = this.#lines.size
     writeCommitted(this.#beginLine(index), response.revision, response.results).ascii('}\n')
+    if (this.#admitLine(start)) return
+    if (isReadOnly(transaction)) this.#writeError(index, responsesOverloaded)
+    else writeCommitted(this.#beginLine(index), response.revision, undefined).ascii('}\n')
+  }
+
+  #writeReplies(index: number, { steps }: CommandRequest, result: CommandResult): void {
+    if (result.kind === 'failed') return this.#writeError(index, result.detail)
+    const start = this.#lines.size
+    const json = formatCommitted(result, (integer) => ({ integer: String(integer) }))
+    this.#beginLine(index).text(json.slice(1)).ascii('\n')
+    if (this.#admitLine(start)) return
+    if (!hasWrites(steps)) this.#writeError(index, responsesOverloaded)
+    // The replies may have a popped element, which a retry gets from the slot's record.
+    else if (steps[0].idempotency !== undefined)
+      this.#writeError(index, { code: 'write_unknown', reason: 'this node has no capacity for its replies; retry it' })
+    else writeCommitted(this.#beginLine(index), result.revision, undefined).ascii('}\n')
+  }
+
+  /**
+   * Adapts the window to the size of the last line, which begins at `start`.
+   * @returns false if the line exceeded the response budget, and was removed
+   */
+  #admitLine(start: number): boolean {
+    const lines = this.#lines
     const sizeBytes = lines.size - start
     if (sizeBytes >= COLLECT_BYTES) this.#window = Math.max(WINDOW.min, this.#window >> 1)
     if (sizeBytes <= SMALL_LINE_BYTES) this.#window++
     else if (!this.#exchange.hasResponseBudget(lines.size)) {
       lines.back(sizeBytes)
-      if (isReadOnly(transaction)) this.#writeError(index, responsesOverloaded)
-      else writeCommitted(this.#beginLine(index), response.revision, undefined).ascii('}\n')
+      return false
     }
+    return true
   }
 
   #writeError(index: number, detail: KvErrorDetail): void {
