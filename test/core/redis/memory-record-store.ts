@@ -22,6 +22,7 @@ export class MemoryRecordStore implements Source {
   /** The changes to records that the last program (a batch of Redis commands) produced. */
   patches: Patch[] = []
   mayOverwrite = true
+  timeMs = 1e12
   readonly #host = { random: new Prng('records'), scripts: undefined }
   key = (key: string): SourceRecord | undefined => this.#read(this.keys, key)
   treeRecord = (id: string): SourceRecord | undefined => this.#read(this.trees, id)
@@ -57,7 +58,7 @@ export class MemoryRecordStore implements Source {
   run(program: (keys: Keyspace) => void): number {
     const keys = new Keyspace(
       this,
-      { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 },
+      { hasPassed: () => false, timeMs: () => this.timeMs, aheadMs: 0 },
       new WorkMeter(),
       this.mayOverwrite
     )

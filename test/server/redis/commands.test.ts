@@ -528,7 +528,7 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
 
   test('docs/reference/redis.md lists exactly the commands and subcommands that there are', async () => {
     const table = /\n## Commands\n(?:\|.*\n)+/.exec(readFileSync('docs/reference/redis.md', 'utf8'))?.[0] ?? ''
-    const listed = [...table.matchAll(/`([A-Z_]+)`(?: \(([^)]*)\))?/g)]
+    const listed = [...table.matchAll(/`([A-Z_.]+)`(?: \(([^)]*)\))?/g)]
     expect.equal(listed.map(([, name]) => name?.toLowerCase() ?? '').sort(), [...COMMANDS.keys()].sort())
     for (const [, name, subcommands] of listed.filter((found) => found[2]?.startsWith('`'))) {
       expect.equal(

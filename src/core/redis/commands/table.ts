@@ -6,6 +6,7 @@ import { HASH_COMMANDS } from './hashes.js'
 import { HYPERLOGLOG_COMMANDS } from './hyperloglog.js'
 import { KEY_COMMANDS } from './keys.js'
 import { LIST_COMMANDS } from './lists.js'
+import { QUEUE_COMMANDS } from './queues.js'
 import { SCRIPT_COMMANDS } from './scripting.js'
 import { SET_COMMANDS } from './sets.js'
 import { SORTED_SET_COMMANDS } from './sorted-sets.js'
@@ -25,7 +26,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
   'sorted-set': SORTED_SET_COMMANDS,
   stream: STREAM_COMMANDS,
   scripting: SCRIPT_COMMANDS,
-  gokeydb: EXTENSION_COMMANDS
+  gokeydb: [...EXTENSION_COMMANDS, ...QUEUE_COMMANDS]
 }
 
 /** All commands that a program (Redis commands on the keys of one bucket) may contain, by name. */

@@ -1,0 +1,165 @@
+import { decodeReply } from '../../../src/core/redis/index.js'
+import type { Reply } from '../../../src/core/redis/index.js'
+import { expect, suite } from '../../harness.js'
+import { MemoryRecordStore } from './memory-record-store.js'
+
+/** A store with one queue, whose prefix is `q:`. */
+class QueueStore extends MemoryRecordStore {
+  override timeMs = 1000
+
+  /** Runs a queue command, such as `ACK a t`. An error becomes its code. */
+  send(command: string): Reply {
+    const [name, ...args] = command.split(' ')
+    const reply = this.runCommand([`QUEUE.${name}`, 'q:', ...args])
+    return /^[-+](\w+)/.exec(reply)?.[1] ?? decodeReply(reply)
+  }
+
+  /** Claims jobs for 100 ms. @returns their ids */
+  claim(token: string, count = 1000): string[] {
+    return (this.send(`CLAIM ${token} 100 ${count}`) as [number, string[][]])[1].map(([id]) => id!)
+  }
+
+  expectReplies(replies: Readonly<Record<string, Reply>>): void {
+    for (const [command, reply] of Object.entries(replies)) expect.equal(this.send(command), reply, command)
+  }
+}
+
+suite('the queue commands', ({ test }) => {
+  test('deliver jobs by due time, say how long to wait, and leave no keys', () => {
+    const store = new QueueStore()
+    store.expectReplies({
+      'CLAIM s 100 9': [-1, []],
+      'ADD 50 1 0 a 1': 1,
+      'ADD 0 1 0 c 3 b 2 a duplicate': 2,
+      'CLAIM t 100 1': [0, [['b', '2', 0, 1000]]],
+      COUNTS: [1, 1, 1, 0],
+      'CLAIM u 100 9': [50, [['c', '3', 0, 1000]]]
+    })
+    expect.equal([store.claim('v'), store.changedCount], [[], 0])
+    store.timeMs += 50
+    store.expectReplies({
+      'CLAIM w 100 9': [50, [['a', '1', 0, 1000]]],
+      'ACK a w': 'OK',
+      'ACK b t': 'OK',
+      'REMOVE c': 1
+    })
+    store.expectNoLeak()
+  })
+
+  test('reject a token after its job was reclaimed, retried, or replaced under the same id', () => {
+    for (const commands of [
+      'RENEW 0 a old',
+      'FAIL a old why;RETRY a',
+      'REMOVE a;ADD 0 1 0 a 2',
+      'ACK a old;ADD 0 1 0 a 2'
+    ]) {
+      const store = new QueueStore()
+      store.send('ADD 0 1 0 a 1')
+      store.claim('old')
+      for (const command of commands.split(';')) store.send(command)
+      expect.equal(store.claim('new'), ['a'])
+      store.expectReplies({
+        'ACK a old': 'LEASELOST',
+        'FAIL a old why': 0,
+        'RENEW 9 a old a new': [0, 1],
+        'ACK a new': 'OK'
+      })
+    }
+  })
+
+  test('put a job whose lease has expired before the backlog, unless it was renewed', () => {
+    const store = new QueueStore()
+    store.send('ADD 0 1 0 a 1 b 2 c 3')
+    store.claim('t', 2)
+    store.timeMs += 99
+    store.send('RENEW 100 a t')
+    store.timeMs += 1
+    expect.equal(store.claim('u'), ['b', 'c'])
+  })
+
+  test('double the backoff, and keep a job after its last attempt', () => {
+    const store = new QueueStore()
+    store.send('ADD 0 4 10 a 1')
+    for (const waitMs of [10, 20, 40, -1]) {
+      store.claim('t')
+      store.expectReplies({ 'RETRY a': 0, 'FAIL a t \xc3\xbc"': 1, 'CLAIM u 100 1': [waitMs, []] })
+      store.timeMs += Math.max(0, waitMs)
+    }
+    store.expectReplies({
+      'FAILED 9': [['a', '1', 4, 1000, '1070', '\xc3\xbc"']],
+      'FAILED 9 1070 a': [],
+      'RETRY a': 1,
+      'CLAIM t 100 1': [100, [['a', '1', 0, 1000]]]
+    })
+  })
+
+  test('fail a job that crashes its workers, but not the jobs that were claimed with it', () => {
+    const store = new QueueStore()
+    store.send('ADD 0 1 0 poison 1 x 2 y 3')
+    let crashCount = 0
+    for (; store.timeMs < 6000; store.timeMs += 10) {
+      const ids = store.claim('t')
+      if (ids.includes('poison')) crashCount++
+      else for (const id of ids) store.send(`ACK ${id} t`)
+    }
+    expect.equal([crashCount, store.send('COUNTS')], [20, [0, 0, 0, 1]])
+    expect.match(JSON.stringify(store.send('FAILED 9')), /poison.*expired 20 times/)
+  })
+
+  test('bound their replies, and touch few records of a backlog', () => {
+    const store = new QueueStore()
+    for (const id of 'abc') store.send(`ADD 0 1 0 ${id} ${'1'.repeat(200_000)}`)
+    expect.equal([store.claim('t'), store.claim('t')], [['a', 'b'], ['c']])
+    store.send(`ADD 0 1 0 ${Array.from({ length: 10_000 }, (_, id) => `${id} 1`).join(' ')}`)
+    expect.is(store.claim('t').length, 256)
+    for (const command of [
+      'ADD 0 1 0 d 1',
+      'CLAIM u 100 1',
+      'ACK 0 t',
+      'FAIL 1 t why',
+      'RETRY 1',
+      'REMOVE 9',
+      'COUNTS'
+    ]) {
+      store.send(command)
+      expect.ok(store.readCount + store.changedCount < 50, `${command}: ${store.readCount} records read`)
+    }
+  })
+
+  test('drain a queue whose keys a client has deleted or garbled', () => {
+    const states = ['{', 'null', '7', '{"addedAt":"x","failures":1.5,"backoff":1e999,"error":"\\u1234"}']
+    const damages = {
+      ...Object.fromEntries(states.map((state) => [`HSET q:state a ${state}`, 'abc'])),
+      'DEL q:state': 'abc',
+      'DEL q:jobs': 'c',
+      'DEL q:waiting': 'c',
+      'HDEL q:jobs b': 'ac',
+      'ZADD q:waiting -inf b 0.5 stranger': 'bac',
+      'ZADD q:active -inf stranger 0 a': 'abc'
+    }
+    for (const [damage, ids] of Object.entries(damages)) {
+      const store = new QueueStore()
+      store.send('ADD 0 1 0 a 1 b 2')
+      store.runCommand(damage.split(' '))
+      store.send('ADD 0 1 0 c 3')
+      expect.is(store.claim('t').join(''), ids, damage)
+      for (const id of ids) expect.is(store.send(`ACK ${id} t`), 'OK')
+      store.expectNoLeak()
+    }
+  })
+
+  test('change nothing if an argument is invalid, or a key has another type', () => {
+    const store = new QueueStore()
+    for (const command of [
+      'ADD -1 1 0 a 1',
+      'ADD 0 0 0 a 1',
+      'ADD 0 1 0 a 1 b',
+      'CLAIM t x 1',
+      'RENEW 1 a t b',
+      'FAILED 1 2'
+    ])
+      expect.is(store.send(command), 'ERR', command)
+    store.runCommand(['SET', 'q:state', 'text'])
+    expect.equal([store.send('ADD 0 1 0 a 1'), store.keyCount], ['WRONGTYPE', 1])
+  })
+})
