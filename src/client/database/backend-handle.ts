@@ -1,4 +1,4 @@
-import { isWrite } from './backend.js'
+import { isWrite, TIMEOUT_MS_DEFAULT } from './backend.js'
 import type {
   Backend,
   Program,
@@ -12,7 +12,7 @@ import type {
 import { abortError, closedError, unchangedError } from './errors.js'
 import type { GoKeyDbError, Outcome } from './errors.js'
 import { MessagePublisher } from './message-publisher.js'
-import { abortable } from './time.js'
+import { abortable, within } from './time.js'
 import { UpdateQueue } from './update-queue.js'
 
 /** The maximum number of keys in one page of a listing. */
@@ -23,6 +23,8 @@ export class BackendHandle {
   readonly backend: Backend
   readonly updates = new UpdateQueue()
   readonly publisher: MessagePublisher
+  /** The running queue workers. */
+  readonly workers = new Set<{ close(): Promise<void> }>()
   readonly #closing = new AbortController()
   #pendingCount = 0
   #onIdle: (() => void) | undefined
@@ -33,7 +35,7 @@ export class BackendHandle {
     this.publisher = new MessagePublisher(backend)
   }
 
-  /** Aborts when `close` is called. */
+  /** Aborts when `close` is called, after it has waited for the queue workers. */
   get closing(): AbortSignal {
     return this.#closing.signal
   }
@@ -98,7 +100,12 @@ export class BackendHandle {
     }
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    if (this.workers.size > 0) {
+      // The wait has a timeout, because a handler may itself be waiting for `close`.
+      const closed = Promise.all(Array.from(this.workers, (worker) => worker.close()))
+      await within(closed, this.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT, closedError).catch(() => false)
+    }
     this.#closed ??= new Promise<void>((resolve) => {
       this.#onIdle = resolve
       if (this.#pendingCount === 0) resolve()

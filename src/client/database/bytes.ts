@@ -16,6 +16,9 @@ export function textOf(bytes: Bytes): string | undefined {
   }
 }
 
+/** Decodes UTF-8, and replaces invalid bytes. */
+export const lossyTextOf = (bytes: Bytes): string => textOf(bytes) ?? new TextDecoder().decode(bytesOf(bytes))
+
 export const isLongerThan = (bytes: Bytes, sizeBytesMax: number): boolean =>
   bytes.length > sizeBytesMax || (3 * bytes.length > sizeBytesMax && bytesOf(bytes).length > sizeBytesMax)
 
@@ -24,7 +27,7 @@ export const identityOf = (key: Bytes): string => textOf(key) ?? `\ud800${bytesO
 
 /** Quotes a key for an error message. */
 export function quoteKey(key: Bytes): string {
-  const text = typeof key === 'string' ? key : new TextDecoder().decode(key)
+  const text = lossyTextOf(key)
   return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text)
 }
 

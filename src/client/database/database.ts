@@ -44,6 +44,7 @@ import { BackendHandle } from './backend-handle.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
 import { andThen, resolveAll } from './maybe-promise.js'
+import { Queue } from './queues/queue.js'
 import { Subscription } from './subscription.js'
 import { conflictBackoffMs, linkSignals, nowMs, sleep, within } from './time.js'
 import type { Attempt } from './transactions/attempt.js'
@@ -395,6 +396,24 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
+   * The job queue with this name, whose jobs have JSON data. Its keys begin with `queue:{NAME}:`, or with `queue:NAME:`
+   * if the name has a hash tag. They exist while it has a job.
+   * @throws {GoKeyDbError} `invalid_argument`, synchronously
+   */
+  queue<Data = unknown>(name: string): Queue<Data, Data, Transaction<Value, Input>>
+  /** A job queue whose data is checked by a schema, as in `json`: when a job is added, and before it runs. */
+  queue<DataInput, Data>(
+    name: string,
+    schema: Schema<DataInput, Data>
+  ): Queue<Data, DataInput, Transaction<Value, Input>>
+  queue<DataInput, Data>(
+    name: string,
+    schema?: Schema<DataInput, Data>
+  ): Queue<Data, DataInput, Transaction<Value, Input>> {
+    return new Queue(this.#view, name, jsonEncoding(schema))
+  }
+
+  /**
    * Runs a Redis command on keys, at most once: `await db.command(['PFADD', 'visitors', 'ada'])`. A blocking command
    * replies at once, as in `MULTI`.
    * @throws {GoKeyDbError} `wrong_type` or `operation_invalid` for an error reply; `invalid_argument` for an unknown
@@ -568,6 +587,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * Ends all watches, subscriptions and waits for locks, tells the holders of locks to stop, and waits for pending
    * calls. An embedded node then transfers the leadership of its partitions and stops. Later calls, through any view,
    * reject with `closed`.
+   *
+   * Queue workers are closed first. The database stays open for their handlers, for at most its timeout.
    */
   close(): Promise<void> {
     return this.#view.handle.close()

@@ -19,6 +19,7 @@ export type ErrorCode =
   | 'contended'
   | 'lock_busy'
   | 'lock_lost'
+  | 'lease_lost'
 
 /**
  * The effect of a failed call, over all its attempts. `unchanged`: none, now or later. `unknown`: the write may take

@@ -31,6 +31,12 @@ async function save(code: string): Promise<string> {
   return file
 }
 
+async function builtInExample(): Promise<string> {
+  const [code = ''] = examplesUnder('The built-in queue', [])
+  expect.equal((await runApplication(process.execPath, [await save(code)])).split('\n'), expectedOutput(code))
+  return 'prints what its comments say, and ends by itself'
+}
+
 async function testExample(): Promise<string> {
   const [code = ''] = examplesUnder('BullMQ in a test', [])
   expect.match(await runApplication(process.execPath, ['--test-reporter=tap', await save(code)]), '# pass 1')
@@ -73,6 +79,7 @@ await runOnThreeNodes('queues', (addresses, split) => {
     semaphore: atPlainUrl('redis-semaphore', 'semaphore'),
     'rate-limit': atPlainUrl('@fastify/rate-limit', 'rate-limit'),
     keyv: atPlainUrl('@keyv/valkey', 'keyv'),
+    'guide-built-in': ["the guide's example of db.queue", builtInExample],
     'guide-test': ["the guide's test", testExample],
     'guide-peers': ["the guide's example in Sentinel mode", () => peersExample(addresses)],
     database: afterSplit('Bull in database 1', () => application('bull', urlsOf(addresses, '/1'))),

@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import { DELETE } from '../../../src/client/database/public.js'
 import type { Database, Lock, WatchEvent } from '../../../src/client/database/index.js'
 import { equal, eventually, gate, ok, range, rejects, take } from './check.js'
+import { QUEUE_CASES } from './queue-cases.js'
 
 const bytes = (...each: number[]): Uint8Array => new Uint8Array(each)
 const brief = (events: ReadonlyArray<WatchEvent<unknown>>): unknown[] =>
@@ -15,6 +16,8 @@ const MIB = 1024 * 1024
 const wrong = (value: unknown): never => value as never
 
 export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = {
+  ...QUEUE_CASES,
+
   async 'sets, gets and deletes text'(db) {
     equal([await db.get('text'), await db.has('text'), await db.getEntry('text')], [undefined, false, undefined])
     const { revision } = await db.set('text', 'hello')

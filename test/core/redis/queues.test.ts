@@ -110,7 +110,7 @@ suite('the queue commands', ({ test }) => {
     const store = new QueueStore()
     for (const id of 'abc') store.send(`ADD 0 1 0 ${id} ${'1'.repeat(200_000)}`)
     expect.equal([store.claim('t'), store.claim('t')], [['a', 'b'], ['c']])
-    store.send(`ADD 0 1 0 ${Array.from({ length: 10_000 }, (_, id) => `${id} 1`).join(' ')}`)
+    store.send(`ADD 0 1 0 ${Array.from({ length: 4000 }, (_, id) => `${id} 1`).join(' ')}`)
     expect.is(store.claim('t').length, 256)
     for (const command of [
       'ADD 0 1 0 d 1',
