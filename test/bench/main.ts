@@ -49,7 +49,7 @@ const command = new Command('npm run bench --')
   .option('--systems <a,b>', 'the first is compared with the others', list(String), ['gokeydb', 'etcd', 'redis'])
   .option(
     '--partitions <n,m>',
-    'a cluster of GoKeyDB for each count; with a number, hset, zadd, lpush and jobs use database 1',
+    'a cluster of GoKeyDB for each count; with a number, hset, zadd, lpush, jobs and queue use database 1',
     list(partitionCount),
     ['auto']
   )

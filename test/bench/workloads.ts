@@ -2,7 +2,7 @@
 import { VALUE_BYTES } from '../support/requests.js'
 import { importLoad, scanLoad } from './clients/command-line.js'
 import { failoverLoad, httpLoad } from './clients/http.js'
-import { jobsLoad, libraryLoad } from './clients/libraries.js'
+import { jobsLoad, libraryLoad, queueLoad } from './clients/libraries.js'
 import { pubSubLoad } from './clients/pubsub.js'
 import { commandLoad, multiKeyLoad, stringLoad } from './clients/redis-benchmark.js'
 import { transactionLoad } from './clients/transactions.js'
@@ -73,6 +73,10 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   jobs: {
     title: 'BullMQ jobs, added and completed',
     prepare: ({ redisPorts, redisDatabase = 0 }) => redisPorts && jobsLoad(redisPorts[0], redisDatabase)
+  },
+  queue: {
+    title: 'Jobs of db.queue, added and completed',
+    prepare: (system) => (system.main === undefined ? undefined : queueLoad(system.main, system))
   },
   'jobs-db0': {
     title: 'BullMQ jobs in database 0, without a tag',

@@ -31,10 +31,13 @@ type Etcd3 = new (options: { hosts: string }) => {
   close(): void
 }
 
+const connectBuild = async (main: string, url: string): Promise<Client.Database> =>
+  ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)
+
 /** Connects a client library to the system: etcd3 for etcd, and for GoKeyDB the client of the measured build. */
 async function connectTo({ main, url }: System): Promise<KeyValueClient> {
   if (main !== undefined) {
-    const db = await ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)
+    const db = await connectBuild(main, url)
     return {
       set: (key, value) => db.set(key, value),
       get: (key) => db.get(key),
@@ -120,5 +123,28 @@ export async function jobsLoad(port: number, database: number): Promise<Load> {
         await Promise.all([worker.close(), queue.close()])
       }
     }
+  }
+}
+
+/** Like `jobsLoad`, with `db.queue`. A measurement ends when the last job's completion is committed. */
+export async function queueLoad(main: string, { url, redisDatabase = 0 }: System): Promise<Load> {
+  const db = (await connectBuild(main, url)).database(redisDatabase)
+  const jobs = range(BULK_JOB_COUNT).map((index) => ({ index }))
+  return {
+    run(length) {
+      const count = Math.ceil(length.count / jobs.length) * jobs.length
+      const queue = db.queue(randomUUID().slice(0, 8))
+      return timeOperations(count, async () => {
+        for (let added = 0; added < count; added += jobs.length) await queue.addMany(jobs)
+        await new Promise<void>((resolve, reject) => {
+          let started = 0
+          const handle = (): void => {
+            if (++started === count) worker.close().then(resolve, reject)
+          }
+          const worker = queue.work(handle, { concurrency: WORKER_CONCURRENCY, onError: reject })
+        })
+      })
+    },
+    close: () => db.close()
   }
 }
