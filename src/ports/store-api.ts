@@ -193,7 +193,7 @@ export interface ScanRequest {
    */
   readonly limit: number
   /**
-   * The cursor returned by the previous page. All other fields must be the same as for that page. A cursor is valid at
+   * The cursor returned by the previous page. Only `limit` and `withValues` may have changed. A cursor is valid at
    * every node of the cluster.
    */
   readonly cursor?: string | undefined

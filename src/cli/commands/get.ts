@@ -15,12 +15,13 @@ a line break at the end. A collection is an error, but --json prints its type.`,
   wordCountMax: 1,
   parse: (args) => ({ key: readKey(args, args.words[0]) }),
   async run({ key }, session) {
-    const { db, json, streams } = session
-    const entry = await db.bytes().byteKeys().getEntry(key)
-    if (entry === undefined) return reportMissing(session, key)
+    const { backend, database, json, streams } = session
+    const response = await backend.transact({ database, checks: [], operations: [{ op: 'get', key }] }, {})
+    const entry = response.kind === 'committed' ? response.results?.[0] : undefined
+    if (entry?.revision === undefined) return reportMissing(session, key)
     if (entry.type !== undefined && !json) throw wrongType(key, entry.type)
     const value = Buffer.from(entry.value ?? '')
-    if (json) await streams.print(entryLine({ ...entry, expiresAtMs: entry.expiresAt }))
+    if (json) await streams.print(entryLine({ ...entry, key, revision: entry.revision }))
     else if (streams.isTerminal)
       await streams.print(`${isUtf8(value) ? sanitizeText(value.toString().replace(/\n$/, '')) : escapeBytes(value)}\n`)
     else await streams.print(value)

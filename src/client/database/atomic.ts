@@ -15,7 +15,6 @@ import { messageOf } from './errors.js'
 import { andThen, resolveAll } from './maybe-promise.js'
 import type { MaybePromise } from './maybe-promise.js'
 import type {
-  CollectionEntry,
   CommitResult,
   Condition,
   Entry,
@@ -53,8 +52,8 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     })
   }
 
-  /** Reads a key. The result is its entry, or undefined. */
-  get(key: KeyInput): Atomic<Value, Input, Key, [...Results, Entry<Value, Key> | CollectionEntry<Key> | undefined]> {
+  /** Reads a key, as `db.getEntry` does. The result is its entry, or undefined. */
+  get(key: KeyInput): Atomic<Value, Input, Key, [...Results, Entry<Value, Key> | undefined]> {
     return this.#add(
       key,
       (checked) => ({ op: 'get', key: checked }),

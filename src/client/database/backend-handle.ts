@@ -79,12 +79,12 @@ export class BackendHandle {
    * @param pageKeyCount the most keys of one page
    */
   async *pages(
-    request: ScanRequest,
+    { skipsCollections = false, ...request }: ScanRequest & { readonly skipsCollections?: boolean },
     options: RequestOptions,
     onLost?: (error: GoKeyDbError) => void,
     pageKeyCount = PAGE_KEY_COUNT
   ): AsyncGenerator<readonly StoredEntry[], void> {
-    const limit = Math.min(request.limit, pageKeyCount)
+    let limit = Math.min(request.limit, pageKeyCount)
     let cursor: string | undefined
     for (let left = request.limit; left > 0;) {
       const next = { ...request, limit, cursor }
@@ -94,8 +94,11 @@ export class BackendHandle {
         if (onLost === undefined) throw error
         onLost(error)
       }
-      yield page.entries.slice(0, left)
-      left = page.cursor === undefined ? 0 : left - page.entries.length
+      const entries = skipsCollections ? page.entries.filter(({ type }) => type === undefined) : page.entries
+      // Larger pages keep a small limit from costing a request for each skipped key.
+      if (entries.length < page.entries.length) limit = Math.min(4 * limit, pageKeyCount)
+      yield entries.slice(0, left)
+      left = page.cursor === undefined ? 0 : left - entries.length
       cursor = page.cursor
     }
   }

@@ -53,7 +53,6 @@ import { Transaction } from './transactions/transaction.js'
 import type {
   CallOptions,
   CommandArgument,
-  CollectionEntry,
   Entry,
   ExpiryOptions,
   FenceOptions,
@@ -168,17 +167,14 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   /**
    * The value of a key, or undefined if the key does not exist.
    * @throws {GoKeyDbError} `wrong_type` if the key holds a collection; `invalid_value` if this view cannot decode the
-   * value. Both also apply to `getMany` and `update`
+   * value. Both also apply to `getEntry`, `getMany` and `update`
    */
   get(key: KeyInput, options?: ReadOptions): Promise<Value | undefined> {
     return this.#call(async () => this.#decodeValue(await this.#read(checkKey('key', key), parseReadOptions(options))))
   }
 
-  /**
-   * Returns `{ key, value, revision, expiresAt }`, or undefined if the key does not exist. A collection has a `type`
-   * instead of a value.
-   */
-  getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | CollectionEntry<Key> | undefined> {
+  /** Returns `{ key, value, revision, expiresAt }`, or undefined if the key does not exist. */
+  getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | undefined> {
     return this.#call(async () => {
       const found = await this.#read(checkKey('key', key), parseReadOptions(options))
       return found && decodeEntry(this.#view, found)
@@ -430,14 +426,14 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * The entries of a range, in the order of their keys. They are read page by page, not from a snapshot. A key that
-   * exists throughout comes exactly once, also while nodes fail. A collection has a `type` instead of a value.
+   * exists throughout comes exactly once, also while nodes fail. Collections and queues are skipped.
    */
-  async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key> | CollectionEntry<Key>, void> {
+  async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key>, void> {
     for await (const page of this.#pages(options, true))
       for (const stored of page) yield await decodeEntry(this.#view, stored)
   }
 
-  /** Like `list`, but only the keys. */
+  /** Like `list`, but only the keys, including those of collections and queues. */
   async *keys(options?: ListOptions): AsyncGenerator<Key, void> {
     for await (const page of this.#pages(options, false)) for (const { key } of page) yield this.#view.decodeKey(key)
   }
@@ -703,6 +699,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         reverse: checkBoolean('options.reverse', given.reverse),
         order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
         withValues,
+        skipsCollections: withValues,
         // An empty range gets limit 0, because a node rejects swapped bounds, and over HTTP an empty upper bound means
         // unbounded.
         limit:

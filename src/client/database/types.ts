@@ -9,8 +9,6 @@ export type KeyInput = string | Uint8Array
 export interface Entry<Value = string, Key = string> {
   readonly key: Key
   readonly value: Value
-  /** Always undefined, which distinguishes an `Entry` from a `CollectionEntry`. */
-  readonly type?: undefined
   /**
    * The key's revision. It grows with every write of the key, and no revision is ever used again. Changing only the
    * expiry does not change it.
@@ -20,13 +18,8 @@ export interface Entry<Value = string, Key = string> {
   readonly expiresAt: number | undefined
 }
 
-/** The types of the collections that Redis clients make. `zset` is a sorted set. */
+/** The types of collections, as Redis names them. `zset` is a sorted set. */
 export type CollectionType = 'hash' | 'list' | 'set' | 'zset' | 'stream'
-
-/** A key that holds a collection. It can be replaced, deleted and given an expiry, but only Redis commands read it. */
-export interface CollectionEntry<Key = string> extends Omit<Entry<undefined, Key>, 'type'> {
-  readonly type: CollectionType
-}
 
 /** Options of every call. */
 export interface CallOptions {
@@ -162,12 +155,12 @@ export type WatchEvent<Value = string, Key = string> = {
    * damaged, or once they exceed 3 MiB in one event.
    */
   (
-    | (Omit<Entry<Value, Key>, 'type'> & { readonly type: 'set'; readonly previous: Value | undefined })
+    | (Entry<Value, Key> & { readonly type: 'set'; readonly previous: Value | undefined })
     /**
      * A Redis collection (hash, list, set and so on) was created or changed. `previous` is the key's old value, and is
      * undefined if that was a collection too.
      */
-    | (Omit<CollectionEntry<Key>, 'type'> & {
+    | (Entry<undefined, Key> & {
         readonly type: 'collection'
         readonly collectionType: CollectionType
         readonly previous: Value | undefined

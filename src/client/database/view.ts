@@ -5,7 +5,7 @@ import type { Bytes } from './bytes.js'
 import type { Encoding } from './encodings.js'
 import { GoKeyDbError, unchangedError } from './errors.js'
 import type { BackendHandle } from './backend-handle.js'
-import type { CollectionEntry, CollectionType, Entry, FenceOptions } from './types.js'
+import type { CollectionType, Entry, FenceOptions } from './types.js'
 
 /** One database of one client. */
 export interface Scope {
@@ -19,13 +19,14 @@ export interface View<Value, Key> extends Scope {
   readonly decodeKey: (stored: Bytes) => Key
 }
 
-export const decodeEntry = async <Value, Key>(
+/** @throws {GoKeyDbError} `wrong_type` for a collection; `invalid_value` if the view cannot decode the entry */
+export async function decodeEntry<Value, Key>(
   { encoding, decodeKey }: View<Value, Key>,
   { key, value = '', type, revision, expiresAtMs: expiresAt }: StoredEntry
-): Promise<Entry<Value, Key> | CollectionEntry<Key>> =>
-  type === undefined
-    ? { key: decodeKey(key), value: await encoding.decode(value, key), revision, expiresAt }
-    : { key: decodeKey(key), value: undefined, type, revision, expiresAt }
+): Promise<Entry<Value, Key>> {
+  if (type !== undefined) throw wrongType(key, type)
+  return { key: decodeKey(key), value: await encoding.decode(value, key), revision, expiresAt }
+}
 
 const READERS: Readonly<Record<CollectionType, string>> = {
   hash: 'db.hash(key)',

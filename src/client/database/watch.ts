@@ -123,10 +123,11 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     const { kind, key, revision } = change
     const previous = change.previous === undefined ? undefined : await encoding.decode(change.previous, key)
     if (kind === 'set') {
-      const entry = await decodeEntry(this.#view, change)
-      return entry.type === undefined
-        ? { ...entry, type: kind, previous, position }
-        : { ...entry, type: 'collection', collectionType: entry.type, previous, position }
+      const { type: collectionType, expiresAtMs: expiresAt } = change
+      if (collectionType === undefined)
+        return { ...(await decodeEntry(this.#view, change)), type: kind, previous, position }
+      const entry = { key: decodeKey(key), value: undefined, revision, expiresAt }
+      return { ...entry, type: 'collection', collectionType, previous, position }
     }
     return { type: kind === 'expired' ? kind : 'delete', key: decodeKey(key), revision, previous, position }
   }

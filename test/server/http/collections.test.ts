@@ -118,14 +118,14 @@ suite('a collection', ({ test, before, after }) => {
   })
 
   for (const way of ['opened', 'connected']) {
-    test(`has a type in a database that is ${way}, which can replace, expire and delete it`, async () => {
+    test(`is no entry of a database that is ${way}, which can replace, expire and delete it`, async () => {
       const db = way === 'opened' ? node : connected
       await redis.call(['ZADD', way, 1, 'secret'])
-      const entry = await db.getEntry(way)
-      equal([entry?.type, entry?.value, await db.has(way)], ['zset', undefined, true])
-      equal(await take(db.list({ prefix: way }), 1), [entry])
-      const { results } = (await db.atomic().get(way).commit()) as { results: unknown }
-      equal(results, [entry])
+      await db.setMany([1, 2].map((index) => [`${way}:${index}`, 'text']))
+      equal([await db.has(way), await take(db.keys({ prefix: way, limit: 1 }))], [true, [way]])
+      equal(await take(db.list({ prefix: way, limit: 1 })), [await db.getEntry(`${way}:1`)])
+      await rejects(db.getEntry(way), 'wrong_type')
+      await rejects(db.atomic().get(way).commit(), 'wrong_type')
       await rejects(db.get(way), 'wrong_type', /holds a zset/)
       await rejects(db.get(way, { consistency: 'local' }), 'wrong_type')
       await rejects(db.getMany([way, 'other']), 'wrong_type')

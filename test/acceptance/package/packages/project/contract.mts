@@ -26,7 +26,7 @@ async function use(db: Database): Promise<void> {
     stop.abort()
   }
   const listed: string[] = []
-  for await (const { key, type, value } of db.list({ prefix: 'user:' })) if (type === undefined) listed.push(key, value)
+  for await (const { key, value } of db.list({ prefix: 'user:' })) listed.push(key, value)
   assert.deepEqual(listed, ['user:ada', 'Ada'])
 
   const token = await db.lock('report', async (lock) => (lock.signal.aborted ? 0 : lock.token))
@@ -40,6 +40,7 @@ async function use(db: Database): Promise<void> {
   await byValibot.set('json', { name: 'Ada' })
   const ages: Array<number | undefined> = [(await byValibot.get('json'))?.age, (await byZod.get('json'))?.age]
   assert.deepEqual(ages, [0, 0])
+  assert.equal((await byZod.getEntry('json'))?.value.name, 'Ada')
 
   const invalid = { code: 'invalid_argument', outcome: 'unchanged' }
   // @ts-expect-error values are text
