@@ -97,7 +97,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   readonly #view: View<Value, Key>
 
   /** @internal */
-  constructor(view: View<Value, Key>) {
+  constructor(view?: View<Value, Key>) {
+    if (view?.handle === undefined) throw invalidArgument('new Database()', 'opens nothing; await open() or connect()')
     this.#view = view
   }
 

@@ -1,8 +1,7 @@
 /** What `gokeydb` and `gokeydb/client` both export. */
 export type { Atomic } from './atomic.js'
 export type { Member } from './backend.js'
-export { DELETE } from './database.js'
-export type { Database } from './database.js'
+export { Database, DELETE } from './database.js'
 export type { Schema, SchemaResult } from './encodings.js'
 export { GoKeyDbError } from './errors.js'
 export type { ErrorCode, Outcome } from './errors.js'

@@ -1,14 +1,14 @@
 /** What the README promises, as a user writes it. The lines that are marked as errors must not compile. */
 import assert from 'node:assert/strict'
 import { createRequire } from 'node:module'
-import { connect, DELETE, GoKeyDbError, open } from 'gokeydb'
-import type { Database } from 'gokeydb'
+import { connect, Database, DELETE, GoKeyDbError, open } from 'gokeydb'
 import * as client from 'gokeydb/client'
 import { GoKeyDbLevel } from 'gokeydb/level'
 import * as v from 'valibot'
 import { z } from 'zod'
 
 async function use(db: Database): Promise<void> {
+  assert.ok(db.json() instanceof Database)
   const { revision } = await db.set('greeting', 'hello', { ttl: 60_000 })
   assert.equal(await db.get('greeting'), 'hello')
   await assert.rejects(db.set('greeting', 'hi', { ifAbsent: true }), GoKeyDbError)
@@ -82,6 +82,7 @@ await again.close()
 
 // @ts-expect-error there is no such option
 await assert.rejects(open({ pth: './embedded' }), { code: 'invalid_argument' })
+assert.throws(() => new Database(), /await open\(\) or connect/)
 assert.equal(connect, client.connect)
 assert.equal(typeof GoKeyDbLevel, 'function')
 // This fails if a module has a top-level await.
