@@ -61,6 +61,7 @@ export const checkPrefix = (name: string, given: unknown): Bytes => checkBytes(n
 export const checkValue = (name: string, given: unknown): Bytes => checkBytes(name, given, VALUE_SIZE_BYTES_MAX)
 
 export function checkKey(name: string, given: unknown, sizeBytesMax = KEY_SIZE_BYTES_MAX): Bytes {
+  if (Array.isArray(given)) throw mustBe(name, 'a string or a Uint8Array', given, '; join its parts, as in "user:7"')
   const key = checkBytes(name, given, sizeBytesMax)
   if (key.length === 0) throw invalidArgument(name, 'must not be empty')
   return key

@@ -45,7 +45,10 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     this.#view = view
   }
 
-  /** Adds conditions, which are evaluated before any operation is applied. */
+  /**
+   * Adds conditions, which are evaluated before any operation is applied. For an entry that may be missing, write
+   * `check(entry ?? { key, absent: true })`.
+   */
   check(...conditions: ReadonlyArray<Condition<Input>>): this {
     return this.#build(() => {
       for (const condition of conditions) this.#checks.push(this.#encodeCheck(condition))
@@ -155,8 +158,10 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     })
   }
 
-  #encodeCheck(condition: Condition<Input>): MaybePromise<Check> {
+  #encodeCheck(condition: Condition<Input> | undefined): MaybePromise<Check> {
     const name = `conditions[${this.#checks.length}]`
+    if (condition === undefined)
+      throw invalidArgument(name, 'is undefined; for a key that may be missing, check(entry ?? { key, absent: true })')
     const given: Partial<Record<string, unknown>> = checkOptions<Record<string, unknown>>(
       condition,
       ['key', 'revision', 'absent', 'present', 'value', 'type', 'expiresAt'],

@@ -1,9 +1,9 @@
 /** Value encodings: how the client converts an application's values to bytes and back. */
-import { checkValue, describe, invalidArgument, isBytes, mustBe } from './arguments.js'
+import { checkValue, describe, invalidArgument, isBytes, mustBe, tagOf } from './arguments.js'
 import { bytesOf, quoteKey, textOf } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { messageOf, unchangedError } from './errors.js'
-import { findDifference, formatPath, keepUnknownFields } from './json-values.js'
+import { findDifference, formatPath, keepUnknownFields, valueAt } from './json-values.js'
 import type { Difference } from './json-values.js'
 import { andThen } from './maybe-promise.js'
 import type { MaybePromise } from './maybe-promise.js'
@@ -68,12 +68,21 @@ export function decodeTextKey(stored: Bytes): string {
   return text
 }
 
+/** What to store instead of a value that JSON cannot hold, by its type tag. */
+const ADVICE_BY_TAG: Readonly<Partial<Record<string, string>>> = {
+  BigInt: 'store a bigint as a string',
+  Date: 'store a Date as a string or a number, or use a schema that restores it, such as z.coerce.date()',
+  Map: 'store a Map as Object.fromEntries(map)',
+  Set: 'store a Set as an array'
+}
+
 function encodeJson(name: string, given: unknown): Bytes {
   let text: unknown
   try {
     text = JSON.stringify(given)
   } catch (error) {
-    throw invalidArgument(name, `cannot be written as JSON: ${messageOf(error)}`, error)
+    const advice = messageOf(error).includes('BigInt') ? `; ${ADVICE_BY_TAG['BigInt']}` : ''
+    throw invalidArgument(name, `cannot be written as JSON: ${messageOf(error)}${advice}`, error)
   }
   if (text === undefined) throw mustBe(name, 'something that JSON can hold', given)
   return checkValue(name, text)
@@ -106,7 +115,8 @@ function checkReadsBack(
   if (difference === undefined) return
   const [written, read] = [describe(difference.written), describe(difference.read)]
   const change = `${written} becomes ${read === written ? 'one of another class or content' : read}`
-  throw invalidArgument(name, `would not read back equal${formatPath(difference.path)}: ${change}; ${advice}`)
+  const remedy = (written === read ? undefined : ADVICE_BY_TAG[tagOf(difference.written)]) ?? advice
+  throw invalidArgument(name, `would not read back equal${formatPath(difference.path)}: ${change}; ${remedy}`)
 }
 
 const PLAIN_JSON: Encoding<unknown> = {
@@ -122,7 +132,7 @@ const PLAIN_JSON: Encoding<unknown> = {
 function parse<Value>(
   schema: Schema<unknown, Value>,
   input: unknown,
-  createError: (reason: string, cause: unknown) => Error
+  createError: (reason: string, cause: unknown, path?: readonly PropertyKey[]) => Error
 ): MaybePromise<Value> {
   const fail = (error: unknown): never => {
     throw createError(`made the schema throw: ${messageOf(error)}`, error)
@@ -136,8 +146,8 @@ function parse<Value>(
   return andThen('then' in validated ? Promise.resolve(validated).catch(fail) : validated, (result) => {
     if (result.issues === undefined) return result.value
     const { message = '', path = [] } = result.issues[0] ?? {}
-    const place = formatPath(path.map((step) => (typeof step === 'object' ? step.key : step)))
-    throw createError(`does not fit the schema${place}: ${message}`, result.issues)
+    const keys = path.map((step) => (typeof step === 'object' ? step.key : step))
+    throw createError(`does not fit the schema${formatPath(keys)}: ${message}`, result.issues, keys)
   })
 }
 
@@ -154,8 +164,11 @@ export function jsonEncoding<Value>(schema: Schema<unknown, Value> | undefined):
     return andThen(parse(schema, given, invalid), (output) => {
       const encodeChecked = (json: unknown, advice: string): MaybePromise<Bytes> => {
         const encoded = encodeJson(name, json)
-        const parsed = parse(schema, decodeJson(encoded, ''), (reason, cause) =>
-          invalid(`would not read back: its JSON ${reason}; ${advice}`, cause)
+        const parsed = parse(schema, decodeJson(encoded, ''), (reason, cause, path = []) =>
+          invalid(
+            `would not read back: its JSON ${reason}; ${ADVICE_BY_TAG[tagOf(valueAt(json, path))] ?? advice}`,
+            cause
+          )
         )
         return andThen(parsed, (read) => {
           checkReadsBack(name, { written: output, read }, advice)

@@ -21,6 +21,10 @@ const hasToJson = (value: Fields): boolean => typeof value['toJSON'] === 'functi
 const isRecord = (value: unknown): value is Fields => isObject(value) && tagOf(value) === 'Object' && !hasToJson(value)
 const fieldOf = (value: Fields, name: string): unknown => (Object.hasOwn(value, name) ? value[name] : undefined)
 
+/** The part of a value at a path, or undefined if there is none. */
+export const valueAt = (value: unknown, path: readonly PropertyKey[]): unknown =>
+  path.reduce((part, step) => (isObject(part) ? fieldOf(part, String(step)) : undefined), value)
+
 /** An object's prototype. Null for a plain object, also for one of another realm, such as a test runner's sandbox. */
 function classOf(value: Fields): unknown {
   const prototype: unknown = Object.getPrototypeOf(value)

@@ -482,6 +482,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     loop.self = loop
     const calls: ReadonlyArray<readonly [Promise<unknown>, RegExp]> = [
       [db.get(wrong(7)), /^key must be a string or a Uint8Array, not 7$/],
+      [db.get(wrong(['user', 7])), /^key must be.*join its parts/],
       [db.get(''), /^key must not be empty/],
       [db.get('ü'.repeat(513)), /^key has 1026 bytes/],
       [db.get('\ud800'), /^key has half of a surrogate pair/],
@@ -509,7 +510,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
       [db.setMany(wrong(['ab'])), /^entries\[0\] must be a pair/],
       [db.update('a', wrong('b')), /^change must be a function/],
       [db.atomic().set('', 'a').commit(), /^key must not be empty/],
-      [db.atomic().check(wrong(undefined)).commit(), /^conditions\[0\]/],
+      [db.atomic().check(wrong(undefined)).commit(), /^conditions\[0\] is undefined.*absent: true/],
       [
         db
           .atomic()

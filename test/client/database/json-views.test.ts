@@ -71,6 +71,16 @@ suite('a JSON view', ({ test, before, after }) => {
       await expectRejected([db.json(), ...viewsOf(v.unknown())], { a: [{ b: value }] }, /read back equal at a\.0\.b/)
   })
 
+  test('says what to store instead of a Date, a bigint, a Map or a Set', async () => {
+    for (const [schema, field, advice] of [
+      [v.date(), new Date(0), /at field.*z\.coerce\.date/],
+      [v.bigint(), 1n, /bigint as a string/],
+      [v.map(v.string(), v.number()), new Map(), /at field.*Object\.fromEntries/],
+      [v.set(v.number()), new Set(), /at field.*Set as an array/]
+    ] as const)
+      await expectRejected([db.json(), ...viewsOf(v.object({ field: schema }))], { field }, advice)
+  })
+
   test('takes undefined fields, plain objects of any origin, and a Date that the schema restores', async () => {
     const objects: unknown[] = [Object.create(null), runInNewContext('({ a: [1] })'), JSON.parse('{"__proto__":1}')]
     await db.json().set('taken', [{ constructor: undefined }, -0, ...objects])
