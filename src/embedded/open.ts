@@ -1,4 +1,4 @@
-import { createDatabase } from '../client/database/index.js'
+import { createDatabase, throwToCaller } from '../client/database/index.js'
 import type { Database } from '../client/database/index.js'
 import { startThread } from './node-thread.js'
 import type { OpenOptions } from './options.js'
@@ -19,4 +19,5 @@ import type { OpenOptions } from './options.js'
  * @throws {GoKeyDbError} `invalid_argument` names a wrong option; `open_failed` says why the node has not started;
  * `aborted`. Nothing is left open
  */
-export const open = async (options?: OpenOptions): Promise<Database> => createDatabase(await startThread(options))
+export const open = async (options?: OpenOptions): Promise<Database> =>
+  createDatabase(await startThread(options).catch(throwToCaller))

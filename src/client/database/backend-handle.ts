@@ -9,7 +9,7 @@ import type {
   Transaction,
   TransactionResponse
 } from './backend.js'
-import { abortError, closedError, unchangedError } from './errors.js'
+import { abortError, closedError, unchangedError, withCallerStack } from './errors.js'
 import type { GoKeyDbError, Outcome } from './errors.js'
 import { MessagePublisher } from './message-publisher.js'
 import { abortable, within } from './time.js'
@@ -50,6 +50,8 @@ export class BackendHandle {
     this.#pendingCount++
     try {
       return await body()
+    } catch (error) {
+      throw withCallerStack(error)
     } finally {
       if (--this.#pendingCount === 0) this.#onIdle?.()
     }

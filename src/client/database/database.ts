@@ -39,7 +39,7 @@ import { SortedSet } from './collections/sorted-set.js'
 import { runCommand } from './commands.js'
 import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.js'
 import type { Schema } from './encodings.js'
-import { closedError, GoKeyDbError, isTemporary, messageOf, unchangedError } from './errors.js'
+import { closedError, GoKeyDbError, isTemporary, messageOf, throwToCaller, unchangedError } from './errors.js'
 import { BackendHandle } from './backend-handle.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
@@ -518,9 +518,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     }
     if (await release()) return result
     const reason: unknown = lock.signal.reason
-    throw reason instanceof GoKeyDbError && reason.code === 'lock_lost'
-      ? reason
-      : lostError(lock.key, 'it was no longer held when the work was done')
+    if (reason instanceof GoKeyDbError && reason.code === 'lock_lost') throwToCaller(reason)
+    throw lostError(lock.key, 'it was no longer held when the work was done')
   }
 
   /** Like `lock`, for a lock that you release yourself: `await using lock = await db.acquire('report')`. */
@@ -576,7 +575,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         'invalid_argument',
         'leave() needs a database from open(): a client is no member, so call close()'
       )
-    await backend.leave()
+    await backend.leave().catch(throwToCaller)
     await this.close()
   }
 

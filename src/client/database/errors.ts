@@ -47,6 +47,25 @@ export class GoKeyDbError extends Error {
   }
 }
 
+/**
+ * Copies a `GoKeyDbError`, and appends the stack frames of the callers that await the current function. An error that
+ * was created in an I/O callback has none of them. It is a copy because the calls of a batch may share one error. Other
+ * errors are the application's, and are returned as they are.
+ */
+export function withCallerStack(error: unknown): unknown {
+  if (!(error instanceof GoKeyDbError) || error.constructor !== GoKeyDbError) return error
+  const copy = Object.assign(new GoKeyDbError(error.message, error), error)
+  const known = error.stack?.split('\n') ?? []
+  const added = copy.stack?.split('\n').filter((line) => !known.includes(line)) ?? []
+  copy.stack = [...known, ...added].join('\n')
+  return copy
+}
+
+/** `withCallerStack` as a rejection handler. */
+export function throwToCaller(error: unknown): never {
+  throw withCallerStack(error)
+}
+
 /** Codes after which the same request may succeed a little later, or at another node. */
 const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set([
   'unreachable',

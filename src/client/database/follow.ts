@@ -1,5 +1,5 @@
 /** The reconnect loop of watches and subscriptions. */
-import { GoKeyDbError, isTemporary } from './errors.js'
+import { GoKeyDbError, isTemporary, withCallerStack } from './errors.js'
 import { backoffMs, sleep } from './time.js'
 
 /** Emitted each time a watch or subscription has to fail over to another node. */
@@ -42,6 +42,24 @@ export async function* follow<Received, Event>(
     if (failures === 0 && !isOver()) yield { kind: 'interrupted', reason }
     await sleep(backoffMs(failures + 1), signal)
   }
+}
+
+/**
+ * Creates the `ready` promise of a stream, and aborts `ended` if it fails. Its rejection counts as handled, because
+ * iterating throws the same error, and few callers await both.
+ */
+export function awaitEstablished(begun: Promise<unknown>, ended: AbortController): Promise<void> {
+  const ready: Promise<void> = begun.then(
+    () => {},
+    (error: unknown) => {
+      // The stack comes first: V8 finds the caller only through a promise with a single handler.
+      const thrown = withCallerStack(error)
+      ready.catch(() => false)
+      ended.abort()
+      throw thrown
+    }
+  )
+  return ready
 }
 
 /**

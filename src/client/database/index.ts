@@ -20,7 +20,15 @@ export * from './bytes.js'
 export { followChanges } from './changes.js'
 export type { FollowedEvent } from './changes.js'
 export { createDatabase } from './database.js'
-export { abortError, closedError, isTemporary, messageOf, unchangedError } from './errors.js'
+export {
+  abortError,
+  closedError,
+  isTemporary,
+  messageOf,
+  throwToCaller,
+  unchangedError,
+  withCallerStack
+} from './errors.js'
 export { BackendHandle } from './backend-handle.js'
 export { STOP_SHARE } from './lease.js'
 export { LOCK_TTL_MS_DEFAULT, LOCK_TTL_MS_MAX, LOCK_TTL_MS_MIN } from './lock.js'

@@ -3,7 +3,7 @@ import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
 import { checkFunction, checkKey, checkMs, checkOptions, checkSignal } from './arguments.js'
 import { quoteKey } from './bytes.js'
 import { TEXT } from './encodings.js'
-import { abortError, closedError, GoKeyDbError, unchangedError } from './errors.js'
+import { abortError, closedError, GoKeyDbError, throwToCaller, unchangedError, withCallerStack } from './errors.js'
 import type { BackendHandle } from './backend-handle.js'
 import { STOP_SHARE } from './lease.js'
 import type { Lease } from './lease.js'
@@ -104,9 +104,12 @@ export class Lock implements AsyncDisposable {
   release(): Promise<boolean> {
     this.#released ??= this.#ended.signal.aborted
       ? Promise.resolve(false)
-      : this.#lease.release().finally(() => {
-          this.#ended.abort()
-        })
+      : this.#lease
+          .release()
+          .finally(() => {
+            this.#ended.abort()
+          })
+          .catch(throwToCaller)
     return this.#released
   }
 
@@ -162,7 +165,7 @@ export async function acquire(
     return await abortable(taking, signal, errorOf)
   } catch (error) {
     taking.then((lock) => lock.release()).catch(() => false)
-    throw error
+    throw withCallerStack(error)
   } finally {
     waiting.abort()
   }

@@ -1,8 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { checkEach, checkKey, checkOptions, checkSignal, invalidArgument } from './arguments.js'
 import type { Backend, ChannelEvent, SubscribeRequest } from './backend.js'
-import { closedError } from './errors.js'
-import { abortOnReturn, follow } from './follow.js'
+import { closedError, withCallerStack } from './errors.js'
+import { abortOnReturn, awaitEstablished, follow } from './follow.js'
 import type { Interruption } from './follow.js'
 import { linkSignals, onAbort } from './time.js'
 import type { SubscribeOptions, SubscriptionEvent } from './types.js'
@@ -42,12 +42,7 @@ export class Subscription<Value = string, Key = string>
   constructor(view: View<Value, Key>, options: SubscribeOptions) {
     this.#view = view
     const begun = this.#begin(options)
-    this.ready = begun.then(() => {})
-    // Avoids an unhandled rejection of `ready`. Iterating the subscription throws the same error, and few callers await
-    // both.
-    this.ready.catch(() => {
-      this.#ended.abort()
-    })
+    this.ready = awaitEstablished(begun, this.#ended)
     this.#events = abortOnReturn(this.#read(begun), this.#ended)
   }
 
@@ -97,6 +92,8 @@ export class Subscription<Value = string, Key = string>
         if (this.#ended.signal.aborted) return
         yield decoded
       }
+    } catch (error) {
+      throw withCallerStack(error)
     } finally {
       this.#ended.abort()
     }

@@ -12,8 +12,8 @@ import {
 import type { StoredChange, WatchRequest } from './backend.js'
 import { followChanges } from './changes.js'
 import type { FollowedEvent } from './changes.js'
-import { closedError } from './errors.js'
-import { abortOnReturn } from './follow.js'
+import { closedError, throwToCaller, withCallerStack } from './errors.js'
+import { abortOnReturn, awaitEstablished } from './follow.js'
 import { linkSignals, onAbort } from './time.js'
 import type { WatchEvent, WatchOptions } from './types.js'
 import { decodeEntry } from './view.js'
@@ -39,11 +39,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
   constructor(view: View<Value, Key>, options: WatchOptions | undefined) {
     this.#view = view
     const begun = this.#begin(options)
-    this.ready = begun.then(() => {})
-    // Avoids an unhandled rejection of `ready`. Iterating the watch throws the same error, and few callers await both.
-    this.ready.catch(() => {
-      this.#ended.abort()
-    })
+    this.ready = awaitEstablished(begun, this.#ended)
     this.#events = abortOnReturn(this.#read(begun), this.#ended)
   }
 
@@ -88,7 +84,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
 
   async *#read(begun: Promise<Begun>): AsyncGenerator<WatchEvent<Value, Key>, void> {
     const { signal } = this.#ended
-    const { request, first, ...rest } = await begun
+    const { request, first, ...rest } = await begun.catch(throwToCaller)
     let { source } = rest
     try {
       for (let next = first ?? (await source.next()); next.done !== true; next = await source.next()) {
@@ -112,6 +108,8 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
         if (event.kind === 'reset' || event.kind === 'current') yield { type: event.kind, position }
         this.#position = position ?? this.#position
       }
+    } catch (error) {
+      throw withCallerStack(error)
     } finally {
       this.#ended.abort()
       await source.return()

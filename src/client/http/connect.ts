@@ -10,7 +10,8 @@ import {
   GoKeyDbError,
   invalidArgument,
   mustBe,
-  unchangedError
+  unchangedError,
+  withCallerStack
 } from '../database/index.js'
 import type { Database } from '../database/index.js'
 import { HttpBackend } from './backend.js'
@@ -86,7 +87,7 @@ export async function connect(
     await backend.members({ signal })
   } catch (error) {
     await backend.close()
-    throw signal?.aborted === true ? abortError(signal, 'unchanged') : withAdvice(error)
+    throw signal?.aborted === true ? abortError(signal, 'unchanged') : withCallerStack(withAdvice(error))
   }
   return createDatabase(backend)
 }
