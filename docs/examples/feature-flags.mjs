@@ -15,11 +15,14 @@ const db = await connect(GOKEYDB_URL)
 const store = db.json(Flag)
 let flags = new Map()
 
-/** A user's number for a flag never changes, so raising the percentage only adds users. */
+/**
+ * A user's number for a flag never changes, so raising the percentage only adds users.
+ * @type {(user: string, name: string) => number}
+ */
 const numberOf = (user, name) => createHash('sha256').update(`${name} ${user}`).digest().readUInt32BE() % 100
 
 const server = createServer((request, response) => {
-  const user = request.url.slice(1)
+  const user = request.url?.slice(1) ?? ''
   const names = [...flags].filter(([name, { percent }]) => numberOf(user, name) < percent).map(([name]) => name)
   response.setHeader('content-type', 'application/json').end(JSON.stringify(names.sort()))
 })

@@ -12,6 +12,7 @@ const db = (await connect(GOKEYDB_URL)).database(1)
 const stopping = new AbortController()
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopping.abort())
 
+/** @param {import('gokeydb').Lock} lock */
 async function lead(lock) {
   console.log(`${name} leads`)
   while (!lock.signal.aborted) {

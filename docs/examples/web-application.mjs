@@ -12,10 +12,15 @@ const SESSION_TTL_MS = 30 * 60_000
 
 // All instances have the same options. The first three bootstrap the cluster, and any others join it.
 const db = await open({ path: DATA, listen: `${HOST}:${PEER_PORT}`, join: JOIN?.split(','), expect: 3, secret: SECRET })
+/** @type {import('gokeydb').Database<{ user: string | null }>} */
 const sessions = db.json()
 
+/**
+ * @param {import('node:http').IncomingMessage} request
+ * @param {import('node:http').ServerResponse} response
+ */
 async function handle(request, response) {
-  const [path, query] = request.url.split('?')
+  const [path, query] = (request.url ?? '').split('?')
   const id = /\bsession=([\w-]{36})/.exec(request.headers.cookie ?? '')?.[1]
   switch (`${request.method} ${path}`) {
     case 'POST /login': {
@@ -30,7 +35,7 @@ async function handle(request, response) {
       if (id !== undefined) await sessions.delete(`session:${id}`)
       return 'Goodbye.\n'
     case 'GET /': {
-      const session = id && (await sessions.get(`session:${id}`))
+      const session = id === undefined ? undefined : await sessions.get(`session:${id}`)
       return `Hello, ${session?.user ?? 'stranger'}. This is visit ${await db.incr('visits')}.\n`
     }
     default:

@@ -177,13 +177,12 @@ export type WatchEvent<Value = string, Key = string> = {
      * `reset`: discard your cached state, because the database was cleared, or the cluster no longer has the changes
      * that you missed. The present state follows as `set` and `collection` events. A `current` event marks its end.
      */
-    | {
-        readonly type: 'reset' | 'current'
+    | (({ readonly type: 'reset' } | { readonly type: 'current' }) & {
         readonly key?: undefined
         readonly value?: undefined
         readonly revision?: undefined
         readonly previous?: undefined
-      }
+      })
   )
 
 /** What to subscribe to: up to 1,000 channels and patterns, each of 1 to 1,024 bytes. */

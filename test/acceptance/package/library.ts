@@ -6,6 +6,7 @@ import { temporaryDirectory } from '../../process/processes.js'
 import { installPackages } from '../fetched.js'
 import { ROOT } from './checks.js'
 import type { Checks } from './checks.js'
+import { writeExamplesProject } from './examples.js'
 import { generateReference, REFERENCE } from './reference.js'
 import { waitForOutput, start } from './install-sandbox.js'
 import type { InstallSandbox } from './install-sandbox.js'
@@ -56,6 +57,10 @@ export const LIBRARY_CHECKS: Checks = { 'a strict TypeScript project compiles, a
  */
 export const TOOL_CHECKS: Checks = {
   'the declarations hold in TypeScript 6, and those of the client need no Node.js': checkDeclarations,
+  async 'the examples of the documentation compile as strict TypeScript'(sandbox) {
+    await writeExamplesProject(join(sandbox.directory, 'examples'))
+    await sandbox.run('node', TYPESCRIPT_7, '-p', 'examples')
+  },
   'publint and attw are content': checkManifest,
   async 'a store and a cluster work under node:test, also with mock timers'(sandbox) {
     await waitForOutput(sandbox.start('node', '--test', 'node-test.mjs'))
