@@ -5,6 +5,7 @@ import {
   checkInteger,
   parseExpiry,
   invalidArgument,
+  mustBe,
   parseRequestOptions,
   parseTtl
 } from './arguments.js'
@@ -24,8 +25,16 @@ import type {
   ReadOptions,
   SetExpiryOptions
 } from './types.js'
-import { resultLost, decodeEntry, fenceChecks, fenceError, decodeSum } from './view.js'
+import { checkScope, resultLost, decodeEntry, fenceChecks, fenceError, decodeSum } from './view.js'
 import type { View } from './view.js'
+
+/** What has been added to a transaction, through any of its views. */
+interface Draft {
+  readonly checks: Array<MaybePromise<Check>>
+  readonly operations: Array<MaybePromise<Operation>>
+  readonly decoders: Array<(result: OperationResult) => unknown>
+  buildError?: { readonly error: unknown }
+}
 
 /**
  * A transaction builder, created by `db.atomic()`. If all checks hold, the operations are applied atomically and in
@@ -35,14 +44,28 @@ import type { View } from './view.js'
  */
 export class Atomic<Value = string, Input = Value, Key = string, Results extends unknown[] = []> {
   readonly #view: View<Value, Key>
-  readonly #checks: Array<MaybePromise<Check>> = []
-  readonly #operations: Array<MaybePromise<Operation>> = []
-  readonly #decoders: Array<(result: OperationResult) => unknown> = []
-  #buildError: { readonly error: unknown } | undefined
+  #draft: Draft = { checks: [], operations: [], decoders: [] }
 
   /** @internal */
   constructor(view: View<Value, Key>) {
     this.#view = view
+  }
+
+  /**
+   * Continues this transaction in another view of its database:
+   * `accounts.atomic().set('account:1', account).with(db).set('email:ada', 'account:1')`.
+   * Collections and queues need `db.transaction`.
+   * @throws {GoKeyDbError} `invalid_argument`, synchronously, if `view` is no such view
+   */
+  with<NextValue, NextInput, NextKey>(view: {
+    atomic(): Atomic<NextValue, NextInput, NextKey>
+  }): Atomic<NextValue, NextInput, NextKey, Results> {
+    const next = (view as Partial<typeof view> | undefined)?.atomic?.()
+    if (!(next instanceof Atomic))
+      throw mustBe('view', 'a view such as db.json()', view, '; collections and queues need db.transaction')
+    checkScope(next.#view, this.#view)
+    next.#draft = this.#draft
+    return next as unknown as Atomic<NextValue, NextInput, NextKey, Results>
   }
 
   /**
@@ -51,7 +74,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
    */
   check(...conditions: ReadonlyArray<Condition<Input>>): this {
     return this.#build(() => {
-      for (const condition of conditions) this.#checks.push(this.#encodeCheck(condition))
+      for (const condition of conditions) this.#draft.checks.push(this.#encodeCheck(condition))
     })
   }
 
@@ -123,11 +146,11 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   commit(options?: FenceOptions & ReadOptions): Promise<CommitResult<Results>> {
     const { handle, database } = this.#view
     return handle.call(async () => {
-      if (this.#buildError !== undefined) throw this.#buildError.error
+      if (this.#draft.buildError !== undefined) throw this.#draft.buildError.error
       const given = checkOptions(options, ['signal', 'timeout', 'consistency', 'fence'])
       const fences = fenceChecks(database, given)
-      const added = [...this.#operations]
-      const encoded = andThen(resolveAll([...fences, ...this.#checks]), (checks) =>
+      const added = [...this.#draft.operations]
+      const encoded = andThen(resolveAll([...fences, ...this.#draft.checks]), (checks) =>
         andThen(resolveAll(added), (operations) => ({ database, checks, operations }))
       )
       const transaction = encoded instanceof Promise ? await encoded : encoded
@@ -147,7 +170,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
       for (const [index, result] of stored.entries()) {
         if (result === undefined) throw resultLost()
         try {
-          results.push(await this.#decoders[index]?.(result))
+          results.push(await this.#draft.decoders[index]?.(result))
         } catch (error) {
           throw isWrite(transaction) && transaction.operations[index]?.op === 'get'
             ? resultLost(messageOf(error), error)
@@ -159,7 +182,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   }
 
   #encodeCheck(condition: Condition<Input> | undefined): MaybePromise<Check> {
-    const name = `conditions[${this.#checks.length}]`
+    const name = `conditions[${this.#draft.checks.length}]`
     if (condition === undefined)
       throw invalidArgument(name, 'is undefined; for a key that may be missing, check(entry ?? { key, absent: true })')
     const given: Partial<Record<string, unknown>> = checkOptions<Record<string, unknown>>(
@@ -187,8 +210,8 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   ): Next {
     return this.#build(() => {
       const checked = checkKey('key', key)
-      this.#operations.push(operationOf(checked))
-      this.#decoders.push((result) => decode(result, checked))
+      this.#draft.operations.push(operationOf(checked))
+      this.#draft.decoders.push((result) => decode(result, checked))
     }) as unknown as Next
   }
 
@@ -196,7 +219,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     try {
       step()
     } catch (error) {
-      this.#buildError ??= { error }
+      this.#draft.buildError ??= { error }
     }
     return this
   }

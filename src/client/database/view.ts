@@ -13,6 +13,14 @@ export interface Scope {
   readonly database: number
 }
 
+/** Rejects a view of another client or database than the transaction's. */
+export function checkScope({ handle, database }: Scope, transaction: Scope): void {
+  if (handle !== transaction.handle)
+    throw invalidArgument('view', 'is from another open() or connect(); make it from the database of the transaction')
+  if (database !== transaction.database)
+    throw invalidArgument('view', `is of database ${database}; this transaction can use only ${transaction.database}`)
+}
+
 /** A database number with the encodings of its keys and values. */
 export interface View<Value, Key> extends Scope {
   readonly encoding: Encoding<Value>

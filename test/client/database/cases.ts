@@ -170,6 +170,20 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     equal((await db.atomic().commit()).ok, true)
   },
 
+  async 'commits a record and its index, each through its own view'(db) {
+    const accounts = db.json(v.object({ balance: v.number() }))
+    const [key, index] = ['{views}:account', '{views}:email']
+    const first = accounts.atomic().check((await accounts.getEntry(key)) ?? { key, absent: true })
+    const signUp = first.with(db).set(index, key).with(accounts).set(key, { balance: 5 }).get(key).with(db).get(index)
+    const done = await signUp.commit()
+    equal(done.ok && [done.results[2]?.value.balance, done.results[3]?.value], [5, key])
+    equal((await signUp.commit()).ok, false)
+    await rejects(first.set(key, wrong('text')).with(db).commit(), 'invalid_argument', /schema/)
+    const use = async (view: unknown): Promise<unknown> => db.atomic().with(wrong(view)).commit()
+    await rejects(use(db.database(1)), 'invalid_argument', /of database 1/)
+    await rejects(use(db.hash(key)), 'invalid_argument', /db\.transaction/)
+  },
+
   async 'updates by compare-and-set'(db) {
     await Promise.all(range(30).map(() => db.update('update', (value = '') => `${value}x`)))
     equal(await db.get('update'), 'x'.repeat(30))

@@ -6,6 +6,7 @@ import { commandError } from '../commands.js'
 import { GoKeyDbError, isTemporary } from '../errors.js'
 import { resolveAll } from '../maybe-promise.js'
 import type { MaybePromise } from '../maybe-promise.js'
+import { checkScope } from '../view.js'
 import type { Scope } from '../view.js'
 
 /** The maximum number of distinct reads of a transaction, and also of its writes. */
@@ -70,11 +71,8 @@ export class Attempt {
   }
 
   /** Rejects a view of another client or database. */
-  checkScope({ handle, database }: Scope): void {
-    if (handle !== this.#scope.handle)
-      throw invalidArgument('view', 'is from another open() or connect(); make it from the database of the transaction')
-    if (database !== this.#scope.database)
-      throw invalidArgument('view', `is of database ${database}; this transaction can use only ${this.#scope.database}`)
+  checkScope(view: Scope): void {
+    checkScope(view, this.#scope)
   }
 
   /** Repeats the reads of an earlier attempt atomically, in one request. */
