@@ -21,6 +21,11 @@ const CALLS: ReadonlyArray<() => Promise<unknown>> = [
   () => db.setMany([['k', '']]),
   () => db.update('k', () => ''),
   () => db.atomic().delete('k').commit(),
+  () => db.transaction((tx) => tx.delete('k')),
+  () => db.command(['DEL', 'k']),
+  () => db.hash('k').get('field'),
+  () => db.queue('q').add(1),
+  () => take(db.sortedSet('k')),
   () => db.count(),
   () => db.publish('c', ''),
   () => db.lock('k', () => 0),
@@ -51,6 +56,11 @@ suite("an error's stack", ({ test }) => {
       expect.equal([code, cause], ['forbidden', 'why'], String(call))
     }
     expect.not.match(SHARED.stack ?? '', 'applicationCode')
+  })
+
+  test('has the line that awaits a read in a transaction', async () => {
+    const { stack = '' } = await db.transaction((tx) => applicationCode(() => tx.get('k')))
+    expect.match(stack, 'applicationCode')
   })
 
   test('has the line that awaits open or connect', async () => {

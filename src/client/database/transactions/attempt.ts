@@ -3,7 +3,7 @@ import type { Command, Program, ProgramResponse, RawReply, RequestOptions } from
 import { identityOf, quoteKey } from '../bytes.js'
 import type { Bytes } from '../bytes.js'
 import { commandError } from '../commands.js'
-import { GoKeyDbError, isTemporary } from '../errors.js'
+import { GoKeyDbError, isTemporary, withCallerStack } from '../errors.js'
 import { resolveAll } from '../maybe-promise.js'
 import type { MaybePromise } from '../maybe-promise.js'
 import { checkScope } from '../view.js'
@@ -95,6 +95,8 @@ export class Attempt {
     this.#pendingCount++
     try {
       return await call()
+    } catch (error) {
+      throw withCallerStack(error)
     } finally {
       this.#pendingCount--
     }
