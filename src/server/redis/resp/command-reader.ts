@@ -1,6 +1,6 @@
+import { splitInline } from '../../../base/index.js'
 import { VALUE_BYTES_MAX } from '../../../ports/index.js'
 import { copyBuffers } from './copy-buffers.js'
-import { isHttpLine, splitInline } from './inline-command.js'
 import { scanGets, scanSets } from './runs.js'
 
 const [TAB, LF, CR, SPACE, DOLLAR, STAR, MINUS, ZERO, DELETE] = [0x09, 0x0a, 0x0d, 0x20, 0x24, 0x2a, 0x2d, 0x30, 0x7f]
@@ -322,7 +322,7 @@ export class CommandReader {
     const line = this.#line
     this.#line = ''
     if (isHttpLine(line)) return broken('this is HTTP, and the connection speaks the Redis protocol')
-    const args = splitInline(line)
+    const args = splitInline(line)?.map((word) => Buffer.from(word, 'latin1'))
     if (args === undefined) return broken('unbalanced quotes in request')
     if (args.length === 0) return undefined
     const sizeBytes = line.length + args.length * ARGUMENT_OVERHEAD_BYTES
@@ -332,3 +332,9 @@ export class CommandReader {
       : { kind: 'skipped', reason: reason === 'wait' ? 'over_budget' : reason, name: nameOf(args) }
   }
 }
+
+/**
+ * Whether a line is an HTTP request line or `Host` header. Such input must not be run as Redis commands, because a web
+ * page can make a browser send a request to any port, with commands in its body.
+ */
+export const isHttpLine = (line: string): boolean => / HTTP\/\d\.\d\r?$|^(?:POST |Host:)/i.test(line)

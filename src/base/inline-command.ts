@@ -1,4 +1,4 @@
-/** Inline commands: one line of words, as people type them in telnet. */
+/** Inline commands: one line of words, as people type them in telnet or redis-cli. */
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' }
 /** A word: plain characters, and then perhaps one part in quotes, which must end the word. */
@@ -8,27 +8,16 @@ const WORD = /([^ \t\r"']*)(?:"((?:[^"\\]|\\[^])*)"|'((?:\\'|\\(?!')|[^'\\])*)')
  * Splits a line into words, or returns undefined if its quotes do not match.
  * @param line in Latin-1, without its line feed
  */
-export function splitInline(line: string): Buffer[] | undefined {
-  const words: Buffer[] = []
+export function splitInline(line: string): string[] | undefined {
+  const words: string[] = []
   for (WORD.lastIndex = line.search(/[^ \t\r]|$/); WORD.lastIndex < line.length;) {
     const found = WORD.exec(line)
     if (found === null) return undefined
     const [, plain = '', double = '', single = ''] = found
-    words.push(
-      Buffer.from(
-        plain + double.replace(/\\(x[\da-fA-F]{2}|[^])/g, unescaped) + single.replaceAll("\\'", "'"),
-        'latin1'
-      )
-    )
+    words.push(plain + double.replace(/\\(x[\da-fA-F]{2}|[^])/g, unescaped) + single.replaceAll("\\'", "'"))
   }
   return words
 }
 
 const unescaped = (_all: string, escape: string): string =>
   escape.length === 3 ? String.fromCharCode(Number.parseInt(escape.slice(1), 16)) : (ESCAPES[escape] ?? escape)
-
-/**
- * Whether a line is an HTTP request line or `Host` header. Such input must not be run as Redis commands, because a web
- * page can make a browser send a request to any port, with commands in its body.
- */
-export const isHttpLine = (line: string): boolean => / HTTP\/\d\.\d\r?$|^(?:POST |Host:)/i.test(line)
