@@ -591,8 +591,12 @@ export interface CallRow<Request extends unknown[], Result> {
    * route's own work.
    */
   readonly costMs?: number
-  /** Removes the keys from the response that the client may not read. */
-  readonly redact?: (response: Result, isReadable: (key: PlacedKey) => boolean) => Result
+  /** Removes the keys and databases from the response that the client may not read. */
+  readonly redact?: (
+    response: Result,
+    isReadable: (key: PlacedKey) => boolean,
+    isDatabaseReadable: (database: number) => boolean
+  ) => Result
 }
 
 type ReportRow<Result> = Pick<CallRow<[], Result>, 'rejection'> & { readonly permission: CallPermission }
@@ -661,8 +665,15 @@ export const CALLS = {
    * does not wait for the partitions to confirm it.
    */
   changeAdmission: change<[change: AdmissionChange, options: CallOptions]>({ permission: 'admin' }),
-  /** Counts the keys of all databases, like `StoreApi.count`. */
-  keyspace: call<[options: CallOptions], KeyspaceResponse>({ permission: 'admin', rejection: failed }),
+  /** Counts the keys of each database of which the client may read all keys, like `StoreApi.count`. */
+  keyspace: call<[options: CallOptions], KeyspaceResponse>({
+    permission: 'none',
+    rejection: failed,
+    redact: (found, _isReadable, isDatabaseReadable) =>
+      found.kind === 'failed'
+        ? found
+        : { ...found, databases: found.databases.filter(({ database }) => isDatabaseReadable(database)) }
+  }),
   /** Loads a Lua script, or flushes all. Completes once the reachable members know of it. */
   changeScripts: call<[ScriptChange, CallOptions], ScriptChangeResponse>({ permission: 'admin', rejection: failed }),
   /** Brings `loadedScripts` up to date. Without a quorum, it gives up within four seconds. */

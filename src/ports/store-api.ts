@@ -167,6 +167,9 @@ export interface KeyBound {
   readonly isIncluded: boolean
 }
 
+/** The size limit of a glob pattern: more than enough for the longest key with every byte escaped. */
+export const KEY_PATTERN_BYTES_MAX = 4096
+
 /** The most keys in one page of a scan. */
 export const SCAN_LIMIT_MAX = 10_000
 

@@ -141,6 +141,8 @@ function guardedCalls(
     const isInvalidated = principal.invalidation?.() !== undefined
     return ({ database, key }) => !isInvalidated && principal.may('read', database, key)
   }
+  const isDatabaseReadable = (database: number): boolean =>
+    (principal.invalidation?.() ?? principal.authorizePrefix('read', database)) === undefined
   return callMethods(<Name extends CallName>(call: ApiCall<Name>) => {
     const { name, request, respond } = call
     const { permission, costMs, redact } = rowOf(name)
@@ -149,7 +151,7 @@ function guardedCalls(
     if (error !== undefined) return rejectApiCall(call, error)
     if (costMs !== undefined) slice.charge(costMs)
     const tell: typeof respond = (found) => {
-      respond(redact === undefined ? found : redact(found, readableNow()))
+      respond(redact === undefined ? found : redact(found, readableNow(), isDatabaseReadable))
     }
     return invokeCall(api, { name, request: request.map(own) as typeof request, respond: tell })
   })

@@ -11,7 +11,16 @@ const NAMES = Object.keys(CALLS) as CallName[]
  * The calls that every client may make. They are listed explicitly, so that opening another call to every client is a
  * decision that shows in a review.
  */
-const OPEN = ['plan', 'settings', 'watchMap', 'surveyMembers', 'surveyPartitions', 'surveyMasters', 'activity']
+const OPEN = [
+  'plan',
+  'settings',
+  'watchMap',
+  'surveyMembers',
+  'surveyPartitions',
+  'surveyMasters',
+  'activity',
+  'keyspace'
+]
 
 /**
  * Calls an API method with only its options argument, since the access checks read no other.
@@ -44,7 +53,7 @@ suite('the table of calls', ({ test }) => {
       expect.equal(make(api, 'plan', { partitions: 4 }), [{ kind: 'failed', detail }], 'a preview')
       for (const name of NAMES)
         expect.equal(make(api, name), OPEN.includes(name) ? [] : [CALLS[name].rejection(detail)], name)
-      expect.equal([...reached.keys()], OPEN)
+      expect.equal(new Set(reached.keys()), new Set(OPEN))
     }
   })
 

@@ -187,6 +187,8 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
     '{"db":2,"rollback":true,"checks":[{"key":"no","absent":true}],"commands":[["HSET","h",{"base64":"/w=="},1],["hgetall","h"]]}'
   ),
   http(200, 'POST /v1/watch?since=start', [FORM], 'key=k&prefix=n&db=0&db=1'),
+  http(200, 'GET /v1/kv?db=1&match=%5Ba-k%5D*&type=string'),
+  http(200, 'GET /v1/databases?timeout=900'),
   http(200, 'GET /v1/databases/1?consistency=local&timeout=900'),
   // The cursor points to the very start of bucket 1, which holds the key `s3232`.
   http(200, 'GET /v1/exports?id=$export&cursor=AAEAAAAAAAAAAAAAAAAAAAAAAA&timeout=900'),

@@ -131,6 +131,21 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(await send('GET /v1/watch?prefix=motd&since=wrong', one), /^403/)
     }))
 
+  test('the list of databases and a filtered scan count no key that the token may not read', () =>
+    withAuth({}, async ({ grant, send }) => {
+      const all = grant('all', { write: ['*'] })
+      const second = grant('second', { read: ['*'], databases: [2] })
+      const web = grant('web', { read: ['web:*'] })
+      for (const target of ['web:a?db=1', 'secret?db=1', 'k?db=2']) await send(`PUT /v1/kv/${target}`, all, 'v')
+      expect.is(await send('GET /v1/databases', all), '200 {"databases":[{"db":1,"keys":2},{"db":2,"keys":1}]}')
+      expect.is(await send('GET /v1/databases', second), '200 {"databases":[{"db":2,"keys":1}]}')
+      expect.is(await send('GET /v1/databases', web), '200 {"databases":[]}')
+      for (const query of ['match=*', 'match=web?*', 'type=string', 'prefix=s&match=web:*'])
+        expect.match(await send(`GET /v1/kv?db=1&${query}`, web), /^403/, query)
+      for (const query of ['match=web:*t', 'prefix=web:&match=secret'])
+        expect.is(await send(`GET /v1/kv?db=1&${query}`, web), '200 {"keys":[],"scanned":1}', query)
+    }))
+
   test('a clear of a whole database is audited, whichever permission is missing', () =>
     withAuth({}, async ({ grant, send, audited }) => {
       for (const token of [

@@ -73,7 +73,9 @@ const HTTP_FLOODS: readonly Flood[] = [
     'cluster/plan',
     'cluster/map',
     'cluster/map?after=0',
+    'databases',
     'databases/0',
+    'kv?limit=4&match=*k*k*x',
     `kv?limit=${SCAN_LIMIT_MAX}`,
     `kv?limit=${SCAN_LIMIT_MAX}&order=any`
   ].map((target) => ({ request: `GET /v1/${target}` })),

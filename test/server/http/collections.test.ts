@@ -32,6 +32,33 @@ suite('a collection', ({ test, before, after }) => {
   }
   const commands = (...all: unknown[][]): Promise<string> => send('/v1/commands', { commands: all })
 
+  test('is found by a scan with a pattern and a type, whose limit counts the examined keys', async () => {
+    await send('/v1/commands', {
+      db: 9,
+      commands: [
+        ['MSET', 'a1', 1, 'b1', 1],
+        ['SADD', 'b2', 1],
+        ['SADD', 'c1', 1]
+      ]
+    })
+    const scan = async (query: string, accept = '*/*'): Promise<string> =>
+      (await fetch(`${url}/v1/kv?db=9&${query}`, { headers: { accept } })).text()
+    const summarize = (text: string): string => (text.match(/(?<="key":"|"scanned":)\w+|cursor/g) ?? []).join(' ')
+    const { cursor } = JSON.parse(await scan('type=set&limit=2')) as { cursor: string }
+    for (const [query, expected] of Object.entries({
+      'match=?1&reverse=true': 'c1 b1 a1 4',
+      'match=b*&type=string': 'b1 2',
+      'match=*1&prefix=b': 'b1 2',
+      'type=set&limit=2': '2 cursor',
+      [`type=set&cursor=${cursor}`]: 'b2 c1 2'
+    }))
+      expect.is(summarize(await scan(query)), expected, query)
+    expect.is(summarize(await scan('match=*1&limit=3', 'application/x-ndjson')), 'a1 b1 cursor')
+    expect.match(await scan('type=tree'), /bad_request.*zset/)
+    expect.match(await scan(`match=${'a'.repeat(4097)}`), 'at most 4096')
+    await node.database(9).clear()
+  })
+
   test('is read and written by POST /v1/commands, with any bytes', async () => {
     expect.match(
       await commands(['hset', '{c}h', 'ü', { base64: '/w==' }], ['HGETALL', '{c}h'], ['BLPOP', '{c}l', 0]),

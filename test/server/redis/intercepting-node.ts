@@ -249,12 +249,14 @@ export class InterceptingNode implements RedisNode {
     return this.#driver.pubsub
   }
 
-  /** The full node API, for the HTTP server. Only `get`, `write` and `store` calls advance the simulation. */
+  /** The full node API, for the HTTP server. Only `get`, `write`, `store` and `keyspace` advance the simulation. */
   get api(): NodeApi {
     return new Proxy(this.#driver, {
       get: (driver, name) => {
         const found: unknown =
-          name === 'get' || name === 'write' || name === 'store' ? this[name] : Reflect.get(driver, name)
+          name === 'get' || name === 'write' || name === 'store' || name === 'keyspace'
+            ? this[name]
+            : Reflect.get(driver, name)
         return typeof found === 'function' ? (found.bind(driver) as unknown) : found
       }
     })

@@ -55,6 +55,31 @@ export const databaseRoutes = [
     })
   ),
   route({
+    id: 'listDatabases',
+    endpoint: 'GET /v1/databases',
+    need: 'read',
+    summary: 'The databases that have keys',
+    fields: { timeout },
+    responses: {
+      200: jsonResponse(
+        'Only those of which the client may read all keys, in ascending order.',
+        s.object({ databases: s.array(s.object({ db: s.database, keys: s.integer() })) })
+      )
+    },
+    handle(exchange, { timeout: timeoutMs }) {
+      exchange.runInOrder(MANY_KEYS, () => {
+        exchange.api.keyspace(
+          { timeoutMs },
+          exchange.awaitResponse((response) => {
+            if (response.kind === 'failed') return exchange.fail(response.detail)
+            const databases = response.databases.map(({ database, keyCount }) => ({ db: database, keys: keyCount }))
+            exchange.succeedJson(JSON.stringify({ databases }))
+          })
+        )
+      })
+    }
+  }),
+  route({
     id: 'countKeys',
     endpoint: `GET ${DATABASE_PATH}`,
     need: 'read',

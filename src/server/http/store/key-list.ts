@@ -49,6 +49,16 @@ export function keyLines(keys: readonly ScannedKey[]): Buffer {
   return json.bytes
 }
 
+/** Serializes the page of a filtered scan, which has examined `scannedCount` keys. It is not cached. */
+export const writeFilteredPage = (
+  keys: readonly ScannedKey[],
+  cursor: string | undefined,
+  scannedCount: number
+): Buffer => writePage(keys, `,"scanned":${scannedCount}${pageEnd(cursor)}`, undefined).bytes
+
+const pageEnd = (cursor: string | undefined): string =>
+  cursor === undefined ? '}' : `,"cursor":${JSON.stringify(cursor)}}`
+
 interface WrittenPage {
   readonly keys: readonly ScannedKey[]
   readonly bytes: Buffer
@@ -87,7 +97,7 @@ export class ScanPageWriter {
   write(keys: readonly ScannedKey[], cursor: string | undefined): Buffer {
     const sample = keys.length < KEPT_KEY_COUNT_MIN ? undefined : keys[keys.length >> 1]
     const before = sample && this.#kept.find((page) => page.keys.includes(sample))
-    const page = writePage(keys, cursor, before)
+    const page = writePage(keys, pageEnd(cursor), before)
     if (sample === undefined) return page.bytes
     if (before !== undefined || this.#seen.has(sample)) this.#keep(page, before)
     else this.#seen.add(sample)
@@ -105,14 +115,10 @@ export class ScanPageWriter {
 
 /**
  * Serializes one page of keys as JSON.
+ * @param end the JSON after the list of keys
  * @param before a cached earlier page. The JSON of the keys that are unchanged since then is copied from it
  */
-function writePage(
-  keys: readonly ScannedKey[],
-  cursor: string | undefined,
-  before: WrittenPage | undefined
-): WrittenPage {
-  const end = cursor === undefined ? '}' : `,"cursor":${JSON.stringify(cursor)}}`
+function writePage(keys: readonly ScannedKey[], end: string, before: WrittenPage | undefined): WrittenPage {
   const json = new JsonWriter(
     before === undefined ? sizeGuess(keys) + end.length : Math.ceil(before.bytes.length * 1.02)
   ).ascii(PAGE_START)

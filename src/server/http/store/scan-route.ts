@@ -1,8 +1,10 @@
+import { VALUE_TYPES } from '../../../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import {
   KEY_BYTES_MAX,
   type KeyBound,
   SCAN_LIMIT_MAX,
+  type ScannedKey,
   type ScanResponse,
   type ScanRequest,
   type StoreOptions
@@ -15,8 +17,9 @@ import { RequestError, badRequest, quote } from '../request/request-error.js'
 import { lineHeaders, NDJSON, responsesOverloaded, readJsonHeaders } from '../response/reply.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
 import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
-import { keyLines } from './key-list.js'
+import { keyLines, writeFilteredPage } from './key-list.js'
 import { unlessOneKey } from './key-routes.js'
+import { type ScanFilter, filterKeys, parseScanFilter } from './scan-filter.js'
 import { consistency, db, entrySchema } from './schemas.js'
 
 /**
@@ -45,6 +48,8 @@ const scanFields = {
   consistency,
   db,
   prefix: s.optional(s.bytes('Only keys that begin with these bytes.', 'gr')),
+  match: s.optional(s.bytes("Only keys that match this glob pattern, as in Redis' `SCAN`.", 'gr*ing')),
+  type: s.optional(s.described(s.picklist(...VALUE_TYPES), 'Only keys of this type.', 'string')),
   from: s.optional(s.bytes('The lower end of the range, included.', 'a')),
   after: s.optional(s.bytes('The lower end of the range, excluded.', 'a')),
   to: s.optional(s.bytes('The upper end of the range, excluded.', 'z')),
@@ -58,7 +63,7 @@ const scanFields = {
   limit: s.optional(
     s.described(
       s.integerBetween(1, Number.MAX_SAFE_INTEGER, EXPECTED_LIMIT),
-      `The most keys of a page (default ${LIMIT_DEFAULT}, at most ${SCAN_LIMIT_MAX}), or of a whole stream (default: all).`,
+      `The most keys of a page (default ${LIMIT_DEFAULT}, at most ${SCAN_LIMIT_MAX}), or of a whole stream (default: all). Keys that \`match\` or \`type\` leave out count too.`,
       1
     )
   ),
@@ -67,6 +72,7 @@ const scanFields = {
 
 const pageSchema = s.namedObject('Page', {
   keys: s.array(entrySchema),
+  scanned: s.optional(s.integer('With `match` or `type`: how many keys were examined for this page.')),
   cursor: s.optional(s.string('Requests the next page. Absent on the last one.'))
 })
 
@@ -107,17 +113,19 @@ export const scanRoutes = [
 function scan(exchange: Exchange, input: Input<typeof scanFields>): void {
   const isStream = exchange.method === 'GET' && exchange.header('accept')?.toLowerCase().includes(NDJSON) === true
   if (isStream && exchange.request.httpVersion === '1.0') return exchange.fail(streamNeedsChunks.detail)
-  const request = parseScanRequest(input, isStream)
+  const filter = parseScanFilter(input)
+  if (filter instanceof RequestError) return exchange.fail(filter.detail)
+  const request = parseScanRequest(filter === undefined ? input : { ...input, prefix: filter.prefix }, isStream)
   if (request instanceof RequestError) return exchange.fail(request.detail)
   const options = { timeoutMs: input.timeout, consistency: input.consistency }
   exchange.runInOrder(MANY_KEYS, () => {
-    if (isStream) new ScanStream(exchange, request, options).start()
+    if (isStream) new ScanStream(exchange, request, filter, options).start()
     else
       exchange.api.store.scan(
         request,
         options,
         exchange.awaitResponse((response) => {
-          respondWithPage(exchange, response)
+          respondWithPage(exchange, response, filter)
         })
       )
   })
@@ -161,9 +169,13 @@ function boundOf(included: Buffer | undefined, excluded: Buffer | undefined): Ke
   return key === undefined || key.length === 0 ? undefined : { key, isIncluded: included !== undefined }
 }
 
-function respondWithPage(exchange: Exchange, response: ScanResponse): void {
+function respondWithPage(exchange: Exchange, response: ScanResponse, filter: ScanFilter | undefined): void {
   if (response.kind === 'failed') return exchange.fail(response.detail)
-  exchange.succeed(exchange.shared.pages.write(response.keys, response.cursor), readJsonHeaders)
+  const { keys, cursor } = response
+  if (filter === undefined) return exchange.succeed(exchange.shared.pages.write(keys, cursor), readJsonHeaders)
+  filterKeys(exchange, keys, filter, (found) => {
+    exchange.succeed(writeFilteredPage(found, cursor, keys.length), readJsonHeaders)
+  })
 }
 
 /**
@@ -173,6 +185,7 @@ function respondWithPage(exchange: Exchange, response: ScanResponse): void {
 class ScanStream implements StreamOwner {
   readonly #exchange: Exchange
   readonly #request: ScanRequest
+  readonly #filter: ScanFilter | undefined
   readonly #options: StoreOptions
   /**
    * The response stream, created when the first page of keys arrives. Until then, a failure is sent as an ordinary
@@ -183,9 +196,10 @@ class ScanStream implements StreamOwner {
   #cursor: string | undefined
   #leftCount: number
 
-  constructor(exchange: Exchange, request: ScanRequest, options: StoreOptions) {
+  constructor(exchange: Exchange, request: ScanRequest, filter: ScanFilter | undefined, options: StoreOptions) {
     this.#exchange = exchange
     this.#request = request
+    this.#filter = filter
     this.#options = options
     this.#cursor = request.cursor
     this.#leftCount = request.limit
@@ -211,7 +225,9 @@ class ScanStream implements StreamOwner {
       request,
       this.#options,
       exchange.awaitResponse((response) => {
-        this.#onPage(response)
+        if (exchange.settled) return
+        if (response.kind === 'failed') return exchange.fail(response.detail)
+        filterKeys(exchange, response.keys, this.#filter, (found) => this.#onPage(response, found))
       })
     )
   }
@@ -221,13 +237,10 @@ class ScanStream implements StreamOwner {
     this.#end({ error: errorObject(detail), cursor }, 'broken')
   }
 
-  #onPage(response: ScanResponse): void {
+  #onPage(response: ScanResponse & { readonly kind: 'page' }, found: readonly ScannedKey[]): void {
     const exchange = this.#exchange
-    if (exchange.settled) return
-    if (response.kind === 'failed') return exchange.fail(response.detail)
     const stream = (this.#stream ??= new ResponseStream(exchange, lineHeaders, this))
-    if (response.keys.length > 0 && !stream.write(new SharedChunk(keyLines(response.keys))))
-      return exchange.fail(responsesOverloaded)
+    if (found.length > 0 && !stream.write(new SharedChunk(keyLines(found)))) return exchange.fail(responsesOverloaded)
     this.#cursor = response.cursor
     this.#leftCount -= response.keys.length
     if (response.cursor === undefined) stream.end('complete')
