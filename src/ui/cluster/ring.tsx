@@ -80,6 +80,10 @@ export function Ring({ overview, chosenNode }: RingProps): JSX.Element {
     event.preventDefault()
     setPosition(Math.max(0, Math.min(partitions.length - 1, (chosen?.partition ?? 0) + by)))
   }
+  // If one node is the master of all partitions, the centre names it once, instead of each arc.
+  const masters = new Set(partitions.map(({ master }) => master))
+  const soleMaster = masters.size === 1 ? (partitions[0]?.master ?? undefined) : undefined
+  const isNamed = soleMaster === undefined && partitions.length <= NAMED_COUNT_MAX
   const described = chosen ?? partitions[0]
   return (
     <div
@@ -111,15 +115,13 @@ export function Ring({ overview, chosenNode }: RingProps): JSX.Element {
         </pattern>
         {bands}
         {partitions.length <= NUMBERED_COUNT_MAX &&
-          partitions.map((partition) => (
-            <Labels key={partition.id} partition={partition} isNamed={partitions.length <= NAMED_COUNT_MAX} />
-          ))}
+          partitions.map((partition) => <Labels key={partition.id} partition={partition} isNamed={isNamed} />)}
         {chosen !== undefined && (
           <path class="chosen" d={sector(chosen.buckets, { inner: CENTRE_RADIUS, outer: MASTER_BAND.outer + 1 })} />
         )}
       </svg>
       <Marks />
-      <Centre partitions={partitions} chosen={chosen} />
+      <Centre partitions={partitions} chosen={chosen} soleMaster={soleMaster} />
     </div>
   )
 }
@@ -250,10 +252,12 @@ function linesOf({ partition, master, slaves, arriving, term }: Partition): stri
 
 function Centre({
   partitions,
-  chosen
+  chosen,
+  soleMaster
 }: {
   readonly partitions: readonly Partition[]
   readonly chosen: Partition | undefined
+  readonly soleMaster: string | undefined
 }): JSX.Element {
   if (chosen !== undefined) {
     const [title, ...lines] = linesOf(chosen)
@@ -271,6 +275,7 @@ function Centre({
     <div class="cluster-centre">
       <span class="count">{formatCount(partitions.length)}</span>
       <span class="muted">{partitions.length === 1 ? 'partition' : 'partitions'}</span>
+      {soleMaster !== undefined && <small>master {soleMaster}</small>}
       {masterless > 0 && <span class="badge critical">{formatCount(masterless)} without a master</span>}
     </div>
   )
