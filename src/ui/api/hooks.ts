@@ -39,26 +39,36 @@ export interface Loaded<Body> {
  * retried.
  */
 export function useJson<Body>(path: string | undefined, everyMs = Infinity): Loaded<Body> {
-  const [state, setState] = useState<{ path?: string; data?: Body | undefined; error?: ApiError }>({})
+  return usePolled(path, (signal) => requestJson<Body>(path ?? '', { signal }), everyMs)
+}
+
+/** Like `useJson`, for data that `load` fetches. `id` identifies the data, and must change whenever `load` does. */
+export function usePolled<Body>(
+  id: string | undefined,
+  load: (signal: AbortSignal) => Promise<Body>,
+  everyMs: number
+): Loaded<Body> {
+  const [state, setState] = useState<{ id?: string; data?: Body | undefined; error?: ApiError }>({})
   const [round, setRound] = useState(0)
   useWhileVisible(
     async (signal) => {
-      while (path !== undefined && !signal.aborted) {
+      while (id !== undefined && !signal.aborted) {
         try {
-          setState({ path, data: await requestJson<Body>(path, { signal }) })
+          const data = await load(signal)
+          if (!signal.aborted) setState({ id, data })
         } catch (thrown) {
           if (signal.aborted) return
           const error = asApiError(thrown)
-          setState((before) => ({ path, data: before.path === path ? before.data : undefined, error }))
+          setState((before) => ({ id, data: before.id === id ? before.data : undefined, error }))
           if (error.status === 401 || error.status === 403) return
         }
         if (everyMs === Infinity) return
         await pause(everyMs, signal)
       }
     },
-    [path, everyMs, round]
+    [id, everyMs, round]
   )
-  const { data, error } = state.path === path ? state : {}
+  const { data, error } = state.id === id ? state : {}
   return {
     data,
     error,

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { type ApiError, asApiError, pause, useWhileVisible } from '../api/index.js'
+import { type Loaded, usePolled } from '../api/index.js'
 import { Button, type Column, Dialog, ErrorNotice, formatDuration, Table } from '../parts/index.js'
 import { type Bytes, keyText } from './bytes.js'
 import type { Command, Reply } from './collections.js'
@@ -20,23 +20,8 @@ interface Props {
 }
 
 /** Polls commands that each reply with rows. The last rows stay after an error. */
-function useRows(database: DatabaseClient, commands: readonly Command[]): { lists?: Row[][]; error?: ApiError } {
-  const [state, setState] = useState<{ lists?: Row[][]; error?: ApiError }>({})
-  useWhileVisible(
-    async (signal) => {
-      for (; !signal.aborted; await pause(POLL_MS, signal)) {
-        try {
-          const lists = (await database.run(commands)) as Row[][]
-          if (!signal.aborted) setState({ lists })
-        } catch (thrown) {
-          setState((before) => ({ ...before, error: asApiError(thrown) }))
-        }
-      }
-    },
-    [database.number, JSON.stringify(commands)]
-  )
-  return state
-}
+const useRows = (database: DatabaseClient, commands: readonly Command[]): Loaded<Row[][]> =>
+  usePolled(JSON.stringify([database.number, commands]), () => database.run(commands) as Promise<Row[][]>, POLL_MS)
 
 const textColumn = (title: string, at: number): Column<Row> => ({
   title,
@@ -89,7 +74,7 @@ function RowTable({ label, columns, rows }: { label: string; columns: Column<Row
 
 /** Lists a stream's consumer groups, if it has any. */
 export function ConsumerGroups(props: Props): JSX.Element {
-  const { lists: [groups = []] = [], error } = useRows(props.database, [['XINFO', 'GROUPS', props.name]])
+  const { data: [groups = []] = [], error } = useRows(props.database, [['XINFO', 'GROUPS', props.name]])
   const [opened, setOpened] = useState<Bytes>()
   const button = (row: Row): JSX.Element => (
     <div class="keys-element-actions">
@@ -109,7 +94,7 @@ export function ConsumerGroups(props: Props): JSX.Element {
 }
 
 function GroupDialog({ database, name, group, onClose }: Props & { group: Bytes; onClose: () => void }): JSX.Element {
-  const { lists: [consumers, pending] = [], error } = useRows(database, [
+  const { data: [consumers, pending] = [], error } = useRows(database, [
     ['XINFO', 'CONSUMERS', name, group],
     ['XPENDING', name, group, '-', '+', ROW_COUNT_MAX + 1]
   ])
