@@ -20,17 +20,20 @@ class KeyTreeFixture {
   scanCount = 0
   failure: Error | undefined
 
-  constructor(keys: readonly string[], limitMax = Infinity) {
+  constructor(keys: readonly string[], limitMax = Infinity, isReversed = false) {
     this.keys = new Set(keys)
-    const scan: Scan = async ({ prefix, from, limit }) => {
+    const scan: Scan = async ({ prefix, from, limit, isReversed }) => {
       this.scanCount++
-      const found = [...this.keys].filter((key) => key.startsWith(prefix) && key >= from).sort()
+      const found = [...this.keys]
+        .filter((key) => key.startsWith(prefix) && (isReversed ? key < from : key >= from))
+        .sort()
+      if (isReversed) found.reverse()
       const page = found.slice(0, Math.min(limit, limitMax))
       await turn()
       if (this.failure !== undefined) throw this.failure
       return { keys: page.map((key) => ({ key: bytes(key), revision: 1 })), hasMore: found.length > page.length }
     }
-    this.tree = new KeyTree({ scan, prefix: bytes(''), separators: '/:', onChange: () => {} })
+    this.tree = new KeyTree({ scan, prefix: bytes(''), separators: '/:', isReversed, onChange: () => {} })
   }
 
   change(kind: 'set' | 'delete', key: string): void {
@@ -68,6 +71,17 @@ suite('the tree of keys', ({ test }) => {
     expect.equal(world.lines(), ['(previous)', ...keys.slice(200)])
     await world.tree.turn(bytes(''), 'previous')
     expect.equal(world.lines(), ['(previous)', ...keys.slice(100, 200), '(next)'])
+  })
+
+  test('in reverse, skips a large folder, and has each key on exactly one page', async () => {
+    const keys = numbered('k', 150).reverse()
+    const world = new KeyTreeFixture([...keys, 'z', 'z/', ...numbered('z/', 2000), '\xff'], Infinity, true)
+    await world.tree.refresh()
+    world.change('set', 'm')
+    expect.equal([world.lines(), world.scanCount], [['\xff', 'z/', 'z', 'm', ...keys.slice(0, 96), '(next)'], 2])
+    await world.tree.turn(bytes(''), 'next')
+    world.change('set', keys[95]!)
+    expect.equal(world.lines(), ['(previous)', ...keys.slice(96)])
   })
 
   test('keeps a change that overtakes a scan', async () => {
@@ -116,27 +130,32 @@ suite('the tree of keys', ({ test }) => {
     const key = fc.string({ unit: fc.constantFrom('a', 'b', '/', ':', '\xff'), minLength: 1, maxLength: 4 })
     const step = fc.tuple(fc.constantFrom('set', 'delete', 'delete', 'open', 'refresh', 'probe', 'wait'), key, fc.nat())
     await fc.assert(
-      fc.asyncProperty(fc.array(key), fc.array(step, { size: 'medium' }), async (keys, steps) => {
-        const world = new KeyTreeFixture(keys, 2)
-        const running = [world.tree.refresh()]
-        for (const [kind, key, choice] of steps) {
-          const folders = world.tree.rows().flatMap((row) => (row.kind === 'folder' ? row.entry.key : []))
-          if (kind === 'set') world.change(kind, key)
-          else if (kind === 'delete') world.change(kind, [...world.keys][choice % world.keys.size] ?? key)
-          else if (kind === 'open' && folders.length > 0)
-            running.push(world.tree.open(folders[choice % folders.length]!))
-          else if (kind === 'refresh') running.push(world.tree.refresh())
-          else if (kind === 'probe') running.push(world.tree.dropEmptyFolders())
-          else await turn()
+      fc.asyncProperty(
+        fc.array(key),
+        fc.array(step, { size: 'medium' }),
+        fc.boolean(),
+        async (keys, steps, isReversed) => {
+          const world = new KeyTreeFixture(keys, 2, isReversed)
+          const running = [world.tree.refresh()]
+          for (const [kind, key, choice] of steps) {
+            const folders = world.tree.rows().flatMap((row) => (row.kind === 'folder' ? row.entry.key : []))
+            if (kind === 'set') world.change(kind, key)
+            else if (kind === 'delete') world.change(kind, [...world.keys][choice % world.keys.size] ?? key)
+            else if (kind === 'open' && folders.length > 0)
+              running.push(world.tree.open(folders[choice % folders.length]!))
+            else if (kind === 'refresh') running.push(world.tree.refresh())
+            else if (kind === 'probe') running.push(world.tree.dropEmptyFolders())
+            else await turn()
+          }
+          await Promise.all(running)
+          for (let round = 0; round < 20; round++) await world.tree.dropEmptyFolders()
+          const fresh = new KeyTreeFixture([...world.keys], Infinity, isReversed)
+          await fresh.tree.refresh()
+          for (const row of world.tree.rows())
+            if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
+          expect.equal(world.lines(), fresh.lines())
         }
-        await Promise.all(running)
-        for (let round = 0; round < 20; round++) await world.tree.dropEmptyFolders()
-        const fresh = new KeyTreeFixture([...world.keys])
-        await fresh.tree.refresh()
-        for (const row of world.tree.rows())
-          if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
-        expect.equal(world.lines(), fresh.lines())
-      }),
+      ),
       { seed: 24, numRuns: 500 }
     )
   })

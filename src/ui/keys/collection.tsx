@@ -1,7 +1,17 @@
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type ApiError, asApiError } from '../api/index.js'
-import { announce, Button, type Column, Confirm, Dialog, ErrorNotice, Table } from '../parts/index.js'
+import {
+  announce,
+  Button,
+  type Column,
+  Confirm,
+  Dialog,
+  ErrorNotice,
+  formatIfTimestamp,
+  PageButtons,
+  Table
+} from '../parts/index.js'
 import { type Bytes, keyText, NO_BYTES, parseKey, slice } from './bytes.js'
 import type { Command, Element, Elements, Kind, Reply } from './collections.js'
 import { ConsumerGroups } from './consumer-groups.js'
@@ -44,6 +54,7 @@ interface Props {
  */
 interface Wanted {
   readonly places: readonly string[]
+  readonly isReversed: boolean
   readonly found?: Bytes
 }
 
@@ -52,16 +63,16 @@ interface Wanted {
  */
 type Loaded = Elements & { readonly wanted: Wanted; readonly count: number; readonly revision: number }
 
-const FIRST_PAGE: Wanted = { places: ['0'] }
+const firstPage = (isReversed: boolean): Wanted => ({ places: ['0'], isReversed })
 
 async function load({ database, name, kind, stored: { revision } }: Props, wanted: Wanted): Promise<Loaded> {
   const place = wanted.places.at(-1) ?? '0'
   for (let size = PAGE_ELEMENT_COUNT; ; size = Math.floor(size / 4)) {
     const [command, elementsOf] =
-      wanted.found === undefined ? kind.page(name, place, size) : kind.find(name, wanted.found)
+      wanted.found === undefined ? kind.page(name, place, size, wanted.isReversed) : kind.find(name, wanted.found)
     try {
       const [count, reply] = (await database.run([[kind.counter, name], command])) as [number, Reply]
-      return { ...elementsOf(reply), wanted, count, revision }
+      return { ...elementsOf(reply, count), wanted, count, revision }
     } catch (thrown) {
       // Retries with a smaller page, because large elements can exceed the reply size limit.
       if (asApiError(thrown).code !== 'bad_request' || size < 4) throw thrown
@@ -97,7 +108,7 @@ function useElements(props: Props, wanted: Wanted): { loaded?: Loaded; error?: A
 /** Shows one page of a collection. Only that page is read, so the collection may have any size. */
 export function CollectionView(props: Props): JSX.Element {
   const { database, name, kind, mayWrite, actions, refresh, onEdited } = props
-  const [wanted, setWanted] = useState(FIRST_PAGE)
+  const [wanted, setWanted] = useState(firstPage(kind.isReversedByDefault === true))
   const { loaded, error } = useElements(props, wanted)
   const [doing, setDoing] = useState<{ what: 'add' | 'edit' | 'remove'; element: Element; revision: number }>()
   const [fullValue, setFullValue] = useState<Bytes>()
@@ -167,11 +178,26 @@ export function CollectionView(props: Props): JSX.Element {
   return (
     <>
       <div class="row keys-between">
-        <Find
-          label={kind.findLabel}
-          found={wanted.found}
-          onFind={(found) => setWanted(found === '' ? FIRST_PAGE : { places: [], found })}
-        />
+        <div class="row">
+          <Find
+            label={kind.findLabel}
+            found={wanted.found}
+            onFind={(found) =>
+              setWanted(found === '' ? firstPage(wanted.isReversed) : { ...wanted, places: [], found })
+            }
+          />
+          {kind.orders !== undefined && wanted.found === undefined && (
+            <select
+              aria-label="Element order"
+              value={Number(wanted.isReversed)}
+              onChange={(event) => setWanted(firstPage(event.currentTarget.value === '1'))}
+            >
+              {kind.orders.map((order, at) => (
+                <option value={at}>{order}</option>
+              ))}
+            </select>
+          )}
+        </div>
         {mayWrite && (
           <div class="row keys-actions">
             {actions}
@@ -208,24 +234,42 @@ export function CollectionView(props: Props): JSX.Element {
           </p>
         </Confirm>
       )}
-      {fullValue !== undefined && (
-        <Dialog title="The complete value" onClose={() => setFullValue(undefined)}>
-          <ValueView value={fullValue} label="Value" />
-          <div class="row end">
-            <Button onClick={() => setFullValue(undefined)}>Close</Button>
-          </div>
-        </Dialog>
-      )}
+      {fullValue !== undefined && <ValueDialog value={fullValue} onClose={() => setFullValue(undefined)} />}
     </>
   )
 }
 
-function Cell({ bytes, onShow }: { readonly bytes: Bytes; readonly onShow: (bytes: Bytes) => void }): JSX.Element {
+export function ValueDialog({ value, onClose }: { readonly value: Bytes; readonly onClose: () => void }): JSX.Element {
+  return (
+    <Dialog title="The complete value" onClose={onClose}>
+      <ValueView value={value} label="Value" />
+      <div class="row end">
+        <Button onClick={onClose}>Close</Button>
+      </div>
+    </Dialog>
+  )
+}
+
+/** The beginning of a value, and a button that calls `onShow` if there is more. */
+export function Cell({
+  bytes,
+  onShow
+}: {
+  readonly bytes: Bytes
+  readonly onShow: (bytes: Bytes) => void
+}): JSX.Element {
   if (bytes === '') return <i class="muted">empty</i>
   const text = shortText(bytes)
+  const date = formatIfTimestamp(text)
   return (
     <>
       <bdi class="mono">{text}</bdi>
+      {date !== undefined && (
+        <>
+          {' '}
+          <small class="muted keys-date">{date}</small>
+        </>
+      )}
       {text.length > CELL_MAX.characters && (
         <Button kind="quiet" onClick={() => onShow(bytes)}>
           Show all
@@ -287,16 +331,7 @@ function Pager({ loaded, onTurn }: { readonly loaded: Loaded; readonly onTurn: (
         {places.length > 1 && `Page ${places.length}: `}
         {elements.length} of {count.toLocaleString('en')}
       </small>
-      {(places.length > 1 || next !== undefined) && (
-        <div class="row">
-          <Button isBusy={places.length === 1} onClick={() => onTurn({ places: places.slice(0, -1) })}>
-            Previous
-          </Button>
-          <Button isBusy={next === undefined} onClick={() => onTurn({ places: [...places, next ?? '0'] })}>
-            Next
-          </Button>
-        </div>
-      )}
+      <PageButtons cursors={places} next={next} onTurn={(turned) => onTurn({ ...wanted, places: turned })} />
     </div>
   )
 }

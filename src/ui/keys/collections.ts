@@ -23,8 +23,8 @@ export interface Elements {
   readonly next?: string | undefined
 }
 
-/** A command, and how to read its reply. */
-export type Query = readonly [Command, (reply: Reply) => Elements]
+/** A command, and how to read its reply, given the number of elements in the collection. */
+export type Query = readonly [Command, (reply: Reply, length: number) => Elements]
 
 export interface Kind {
   readonly title: string
@@ -39,11 +39,14 @@ export interface Kind {
   readonly counter: string
   /** Whether elements are identified by index, so that an edit can shift which element a name refers to. */
   readonly isPositional?: true
+  /** The names of the stored order and of its reverse, if the elements have an order. */
+  readonly orders?: readonly [forward: string, reversed: string]
+  readonly isReversedByDefault?: true
   /**
    * The query that reads one page of elements.
    * @param place the page's cursor, or `0` for the first page
    */
-  page(key: Bytes, place: string, count: number): Query
+  page(key: Bytes, place: string, count: number, isReversed: boolean): Query
   find(key: Bytes, text: Bytes): Query
   /** The command that adds an element. Its reply is 0 if the element already exists. */
   add(key: Bytes, element: Element): Command
@@ -110,15 +113,18 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     findLabel: 'Find an index',
     counter: 'LLEN',
     isPositional: true,
-    page: (key, place, count) => [
-      ['LRANGE', key, place, Number(place) + count],
-      (values) =>
-        toPage(
-          (values as Bytes[]).map((value, at) => named(Number(place) + at, value)),
-          count,
-          ({ name }) => name
-        )
-    ],
+    orders: ['Head first', 'Tail first'],
+    page: (key, place, count, isReversed) => {
+      const [first, next] = [Number(place), Number(place) + count]
+      const elementsOf = (values: Bytes[], length: number): Element[] =>
+        isReversed
+          ? values.toReversed().map((value, at) => named(length - 1 - first - at, value))
+          : values.map((value, at) => named(first + at, value))
+      return [
+        isReversed ? ['LRANGE', key, -1 - next, -1 - first] : ['LRANGE', key, first, next],
+        (values, length) => toPage(elementsOf(values as Bytes[], length), count, () => next)
+      ]
+    },
     find: (key, index) => [['LINDEX', key, index], (value) => ifFound(value !== null, named(index, value))],
     add: (key, { value }) => ['RPUSH', key, value],
     change: (key, { name }, { value }) => [['LSET', key, name, value]],
@@ -156,8 +162,10 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     nameLabel: 'Score',
     findLabel: 'Find a member',
     counter: 'ZCARD',
-    page: (key, place, count) => [
-      ['ZRANGE', key, place, Number(place) + count, 'WITHSCORES'],
+    orders: ['Lowest first', 'Highest first'],
+    isReversedByDefault: true,
+    page: (key, place, count, isReversed) => [
+      [isReversed ? 'ZREVRANGE' : 'ZRANGE', key, place, Number(place) + count, 'WITHSCORES'],
       (flat) =>
         toPage(
           pairs(flat).map(({ name, value }) => named(value, name)),
@@ -180,8 +188,12 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     nameLabel: 'Field',
     findLabel: 'Find an ID',
     counter: 'XLEN',
-    page: (key, place, count) => [
-      ['XRANGE', key, place, '+', 'COUNT', count + 1],
+    orders: ['Oldest first', 'Newest first'],
+    isReversedByDefault: true,
+    page: (key, place, count, isReversed) => [
+      isReversed
+        ? ['XREVRANGE', key, place === '0' ? '+' : place, '-', 'COUNT', count + 1]
+        : ['XRANGE', key, place, '+', 'COUNT', count + 1],
       (reply) => toPage(entries(reply), count, ({ name }) => name)
     ],
     find: (key, id) => [['XRANGE', key, id, id, 'COUNT', 100], (reply) => ({ elements: entries(reply) })],

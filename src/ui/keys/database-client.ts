@@ -1,11 +1,12 @@
 /**
- * The requests of the keys view. Keys go in a query or in JSON, never in a path, from which browsers remove `.` and
+ * The requests of the views on data. Keys go in a query or in JSON, never in a path, from which browsers remove `.` and
  * `..`.
  */
 import { readEvents, requestJson } from '../api/index.js'
 import { type Bytes, fromJson, fromText, percentEncode } from './bytes.js'
 import type { CollectionType, Command, Reply } from './collections.js'
-import type { Change, Scan } from './key-tree.js'
+import type { KeyFilter, SearchPage } from './key-search.js'
+import { ABOVE_ALL_KEYS, type Change, type Scan } from './key-tree.js'
 import type { Watch } from './live-changes.js'
 import type { Scope } from './permissions.js'
 
@@ -30,13 +31,15 @@ interface KeyJson {
 interface Page {
   readonly keys: readonly KeyJson[]
   readonly cursor?: string
+  readonly scanned?: number
 }
 
 type Result =
   | { readonly missing: true }
   | (Omit<KeyJson, 'key'> & { readonly value?: string; readonly encoding?: string })
 
-type ReplyJson = null | number | string | ReplyJson[] | { readonly base64: string } | { readonly error: string }
+/** A Redis reply as `POST /v1/commands` sends it. */
+export type ReplyJson = null | number | string | ReplyJson[] | { readonly base64: string } | { readonly error: string }
 
 const PAGE_KEY_COUNT_MAX = 10_000
 /** The longest deadline that a node accepts. */
@@ -58,7 +61,7 @@ const checkOf = (key: Bytes, revision: number | 'any'): object => ({
  * Decodes a Redis reply from its JSON form.
  * @throws the first error in the reply
  */
-function decodeReply(json: ReplyJson): Reply {
+export function decodeReply(json: ReplyJson): Reply {
   if (json === null || typeof json === 'number') return json
   if (typeof json === 'string') return fromText(json)
   if (Array.isArray(json)) return json.map(decodeReply)
@@ -77,13 +80,26 @@ export class DatabaseClient {
     this.number = number
   }
 
-  readonly scan: Scan = async ({ prefix, from, limit }, signal) => {
-    const path = `/v1/kv?db=${this.number}&values=false&limit=${limit}&prefix=${percentEncode(prefix)}&from=${percentEncode(from)}`
+  readonly scan: Scan = async ({ prefix, from, limit, isReversed = false }, signal) => {
+    const bound = `${isReversed ? 'reverse=true&to' : 'from'}=${from === ABOVE_ALL_KEYS ? '' : percentEncode(from)}`
+    const path = `/v1/kv?db=${this.number}&values=false&limit=${limit}&prefix=${percentEncode(prefix)}&${bound}`
     let page = await requestJson<Page>(path, { signal })
     // Skips empty pages, which a scan returns if it runs out of time, as among very many expired keys.
     while (page.keys.length === 0 && page.cursor !== undefined)
       page = await requestJson<Page>(path, { query: { cursor: page.cursor }, signal })
     return { keys: page.keys.map(listed), hasMore: page.cursor !== undefined }
+  }
+
+  /** Examines the next `limit` keys with the filter's prefix, and returns those that match. */
+  async search(
+    { prefix, pattern, type, isReversed }: KeyFilter,
+    page: { limit: number; cursor: string | undefined },
+    signal?: AbortSignal
+  ): Promise<SearchPage> {
+    const path = `/v1/kv?db=${this.number}&values=false&prefix=${percentEncode(prefix)}&match=${percentEncode(pattern) || '*'}`
+    const query = { ...page, type, reverse: isReversed }
+    const { keys, cursor, scanned = 0 } = await requestJson<Page>(path, { query, ...(signal && { signal }) })
+    return { keys: keys.map(listed), cursor, scannedCount: scanned }
   }
 
   /**
@@ -105,16 +121,25 @@ export class DatabaseClient {
 
   /** Executes Redis commands atomically. For writes, `changed` names the key and its expected revision. */
   async run(commands: readonly Command[], changed?: { key: Bytes; revision: number | 'any' }): Promise<Reply[]> {
+    const checks = changed && [checkOf(changed.key, changed.revision)]
+    return (await this.send(commands, { isRead: changed === undefined, checks })).map(decodeReply)
+  }
+
+  /** Like `run`, but returns the replies undecoded, including errors. */
+  async send(
+    commands: readonly Command[],
+    { isRead = false, checks }: { isRead?: boolean; checks?: object[] | undefined } = {}
+  ): Promise<ReplyJson[]> {
     const { replies } = await requestJson<{ replies: ReplyJson[] }>('/v1/commands', {
       method: 'POST',
-      isRead: changed === undefined,
+      isRead,
       json: {
         db: this.number,
-        checks: changed && [checkOf(changed.key, changed.revision)],
+        checks,
         commands: commands.map(([name, ...args]) => [name, ...args.map((arg) => ({ base64: btoa(String(arg)) }))])
       }
     })
-    return replies.map(decodeReply)
+    return replies
   }
 
   /** Sets the key's value, if the key still has this `revision`. Without `ttlSeconds`, the key keeps its expiry. */

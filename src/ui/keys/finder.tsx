@@ -1,21 +1,20 @@
 /** The controls that choose which keys the tree shows. */
 import type { JSX } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
 import type { TokenPermissions } from '../api/index.js'
-import { Button, Field } from '../parts/index.js'
+import { Button, Field, useDebouncedInput } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.js'
+import { KINDS } from './collections.js'
+import { DatabaseField, DatabaseList, type DatabaseSize, databaseOf } from './databases.js'
+import type { KeyFilter } from './key-search.js'
 import { scopesOf } from './permissions.js'
 
 /** The state of the keys view that is kept in the URL. */
-export interface KeysLocation {
+export interface KeysLocation extends KeyFilter {
   readonly db: number
-  readonly prefix: Bytes
   readonly separators: string
   readonly key: Bytes | undefined
 }
 
-const DATABASE_MAX = 65_535
-const TYPING_MS = 250
 const DEFAULT_SEPARATORS = '/:'
 const SEPARATORS = new Map([
   [DEFAULT_SEPARATORS, '/ and :'],
@@ -25,9 +24,15 @@ const SEPARATORS = new Map([
   ['/:.-_', '/ : . - _'],
   ['', 'nothing']
 ])
-
-const parseDatabase = (text: string): number | undefined =>
-  /^\d{1,5}$/.test(text) && Number(text) <= DATABASE_MAX ? Number(text) : undefined
+const TYPES = new Map([
+  ['', 'Any'],
+  ['string', 'String'],
+  ...Object.entries(KINDS).map(([type, { title }]) => [type, title] as const)
+])
+const ORDERS = new Map([
+  ['asc', 'A to Z'],
+  ['desc', 'Z to A']
+])
 
 /** Parses the URL's parameters. A missing database or prefix defaults to one that the token may read. */
 export function parseLocation(parameters: URLSearchParams, permissions: TokenPermissions): KeysLocation {
@@ -38,9 +43,13 @@ export function parseLocation(parameters: URLSearchParams, permissions: TokenPer
     .sort((a, b) => a.length - b.length)
   const separators = parameters.get('folders') ?? DEFAULT_SEPARATORS
   const key = bytesIn('key')
+  const type = parameters.get('type') ?? ''
   return {
-    db: parseDatabase(parameters.get('db') ?? '') ?? permissions.db[0] ?? 0,
+    db: databaseOf(parameters, permissions),
     prefix: bytesIn('prefix') ?? widest,
+    pattern: bytesIn('match') ?? NO_BYTES,
+    type: type !== '' && TYPES.has(type) ? type : undefined,
+    isReversed: parameters.get('order') === 'desc',
     separators: SEPARATORS.has(separators) ? separators : DEFAULT_SEPARATORS,
     key: key === '' ? undefined : key
   }
@@ -48,128 +57,115 @@ export function parseLocation(parameters: URLSearchParams, permissions: TokenPer
 
 /** The inverse of `parseLocation`. Omits default values. */
 export function parametersFor(
-  { db, prefix, separators, key }: KeysLocation,
+  { db, prefix, pattern, type, isReversed, separators, key }: KeysLocation,
   permissions: TokenPermissions
 ): Record<string, string> {
   const usual = parseLocation(new URLSearchParams(), permissions)
   return {
     ...((db !== 0 || usual.db !== 0) && { db: String(db) }),
     ...(prefix !== usual.prefix && { prefix: keyText(prefix) }),
+    ...(pattern !== '' && { match: keyText(pattern) }),
+    ...(type !== undefined && { type }),
+    ...(isReversed && { order: 'desc' }),
     ...(separators !== usual.separators && { folders: separators }),
     ...(key !== undefined && { key: keyText(key) })
   }
 }
 
-/**
- * Debounces a text input: `take` gets the text once the user pauses typing. If `shown` changes for another reason, it
- * replaces the text.
- */
-function useDebouncedInput(
-  shown: string,
-  means: (text: string) => string,
-  take: (text: string) => void
-): { value: string; onInput: (event: { currentTarget: HTMLInputElement }) => void } {
-  const [text, setText] = useState(shown)
-  const latest = useRef({ take, taken: shown })
-  latest.current.take = take
-  useEffect(() => {
-    if (shown !== latest.current.taken) setText((latest.current.taken = shown))
-  }, [shown])
-  useEffect(() => {
-    if (means(text) === shown) return undefined
-    const timer = setTimeout(() => {
-      latest.current.taken = means(text)
-      latest.current.take(text)
-    }, TYPING_MS)
-    return () => {
-      clearTimeout(timer)
-    }
-  }, [text])
-  return {
-    value: text,
-    onInput: (event) => {
-      setText(event.currentTarget.value)
-    }
-  }
+interface FieldProps<Value> {
+  readonly label: string
+  readonly value: Value
+  readonly onChange: (value: Value) => void
+}
+
+function SearchField({ label, value, onChange, example }: FieldProps<Bytes> & { example?: string }): JSX.Element {
+  const input = useDebouncedInput(
+    keyText(value),
+    (text) => keyText(parseKey(text)),
+    (text) => onChange(parseKey(text))
+  )
+  return (
+    <Field label={label}>
+      {(control) => (
+        <input
+          {...control}
+          {...input}
+          type="search"
+          class="mono"
+          placeholder={example}
+          maxLength={KEY_BYTES_MAX}
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+        />
+      )}
+    </Field>
+  )
+}
+
+function SelectField({
+  label,
+  value,
+  onChange,
+  options
+}: FieldProps<string> & { options: Map<string, string> }): JSX.Element {
+  return (
+    <Field label={label}>
+      {(control) => (
+        <select {...control} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+          {[...options].map(([option, name]) => (
+            <option value={option}>{name}</option>
+          ))}
+        </select>
+      )}
+    </Field>
+  )
 }
 
 export function Finder({
   place,
   permissions,
+  databases,
   go
 }: {
   readonly place: KeysLocation
   readonly permissions: TokenPermissions
+  readonly databases: readonly DatabaseSize[]
   readonly go: (to: Partial<KeysLocation>) => void
 }): JSX.Element {
-  const db = useDebouncedInput(
-    String(place.db),
-    (text) => String(parseDatabase(text) ?? place.db),
-    (text) => {
-      go({ db: parseDatabase(text) ?? place.db, key: undefined })
-    }
-  )
-  const prefix = useDebouncedInput(
-    keyText(place.prefix),
-    (text) => keyText(parseKey(text)),
-    (text) => {
-      go({ prefix: parseKey(text) })
-    }
-  )
   const scopes = scopesOf(permissions, 'read')
-  const databases = [...new Set([...permissions.db, place.db])]
+  const choice = { db: place.db, onChoose: (db: number) => go({ db, key: undefined }) }
   return (
     <div class="card keys-finder" role="search">
       <div class="keys-finder-fields">
-        <Field label="Find by prefix">
-          {(control) => (
-            <input
-              {...control}
-              {...prefix}
-              type="search"
-              class="mono"
-              maxLength={KEY_BYTES_MAX}
-              autocomplete="off"
-              autocapitalize="off"
-              spellcheck={false}
-            />
-          )}
-        </Field>
-        <Field label="Database" error={parseDatabase(db.value) === undefined ? '0 to 65,535' : undefined}>
-          {(control) =>
-            permissions.db.length === 0 ? (
-              <input {...control} {...db} type="number" min={0} max={DATABASE_MAX} />
-            ) : (
-              <select
-                {...control}
-                value={place.db}
-                onChange={(event) => {
-                  go({ db: Number(event.currentTarget.value), key: undefined })
-                }}
-              >
-                {databases.map((each) => (
-                  <option value={each}>{each}</option>
-                ))}
-              </select>
-            )
-          }
-        </Field>
-        <Field label="Folders end at">
-          {(control) => (
-            <select
-              {...control}
-              value={place.separators}
-              onChange={(event) => {
-                go({ separators: event.currentTarget.value })
-              }}
-            >
-              {[...SEPARATORS].map(([separators, name]) => (
-                <option value={separators}>{name}</option>
-              ))}
-            </select>
-          )}
-        </Field>
+        <SearchField label="Find by prefix" value={place.prefix} onChange={(prefix) => go({ prefix })} />
+        <SearchField
+          label="Find by pattern"
+          example="e.g. user:*:cart"
+          value={place.pattern}
+          onChange={(pattern) => go({ pattern })}
+        />
+        <SelectField
+          label="Key type"
+          options={TYPES}
+          value={place.type ?? ''}
+          onChange={(type) => go({ type: type || undefined })}
+        />
+        <SelectField
+          label="Key order"
+          options={ORDERS}
+          value={place.isReversed ? 'desc' : 'asc'}
+          onChange={(order) => go({ isReversed: order === 'desc' })}
+        />
+        <DatabaseField {...choice} permissions={permissions} />
+        <SelectField
+          label="Folders end at"
+          options={SEPARATORS}
+          value={place.separators}
+          onChange={(separators) => go({ separators })}
+        />
       </div>
+      <DatabaseList {...choice} databases={databases} />
       {!scopes.some(({ kind, bytes }) => kind === 'prefix' && bytes === '') && (
         <div class="row keys-scopes">
           <span class="muted">The token {permissions.name} may read</span>

@@ -16,10 +16,11 @@ export interface Change extends ListedKey {
 }
 
 /**
- * A function that lists keys in byte order, beginning with `from`. An empty result means that there are no more keys.
+ * A function that lists keys in byte order, beginning with `from`; with `isReversed`, the keys below `from`, downwards.
+ * An empty result means that there are no more keys.
  */
 export type Scan = (
-  range: { prefix: Bytes; from: Bytes; limit: number },
+  range: { prefix: Bytes; from: Bytes; limit: number; isReversed?: boolean },
   signal: AbortSignal
 ) => Promise<{ keys: readonly ListedKey[]; hasMore: boolean }>
 
@@ -40,6 +41,8 @@ export type Row = { readonly id: string; readonly depth: number; readonly folder
   | { readonly kind: 'failed'; readonly error: unknown }
 )
 
+/** The position at which a reversed scan begins. */
+export const ABOVE_ALL_KEYS = '\u0100' as Bytes
 /** The number of entries (keys and subfolders) on one page of a folder. */
 export const PAGE_ENTRY_COUNT = 100
 /** The maximum number of open folders, which bounds the rows. Opening one more closes the one that was opened first. */
@@ -58,12 +61,13 @@ const SKIPPING_SCAN_LIMIT = 20
 const PROBE_COUNT_MAX = 4
 
 /**
- * An expanded folder of the key tree. `entries` is its current page, which begins at the last key in `starts` and ends
- * before `next`.
+ * An expanded folder of the key tree. `entries` is its current page, from the last position in `starts` to `next`. In
+ * either order, a position lies just below the key that names it.
  */
 class Folder {
   readonly prefix: Bytes
-  /** The start keys of all pages up to and including the current one. */
+  readonly isReversed: boolean
+  /** The start positions of all pages up to and including the current one. */
   readonly starts: Bytes[]
   entries: Entry[] = []
   /** Where the next page begins. Undefined on the last page. */
@@ -72,9 +76,11 @@ class Folder {
   error: unknown
   reading = new AbortController()
 
-  constructor(prefix: Bytes) {
-    this.prefix = this.next = prefix
-    this.starts = [prefix]
+  constructor(prefix: Bytes, isReversed: boolean) {
+    this.prefix = prefix
+    this.isReversed = isReversed
+    this.next = isReversed ? ABOVE_ALL_KEYS : prefix
+    this.starts = [this.next]
   }
 
   get start(): Bytes {
@@ -82,7 +88,21 @@ class Folder {
   }
 
   has(key: Bytes): boolean {
-    return key >= this.start && (this.next === undefined || key < this.next)
+    return !this.#isBefore(key, this.start) && (this.next === undefined || this.#isBefore(key, this.next))
+  }
+
+  /** Compares two keys, or two positions, in the folder's order. */
+  precedes(first: Bytes, second: Bytes): boolean {
+    return this.isReversed ? first > second : first < second
+  }
+
+  countBefore(position: Bytes): number {
+    return this.entries.findLastIndex(({ key }) => this.#isBefore(key, position)) + 1
+  }
+
+  /** The position after an entry and all keys in it. Undefined if no key can follow. */
+  positionAfter({ key, isFolder }: Entry): Bytes | undefined {
+    return this.isReversed ? key : isFolder ? afterPrefix(key) : after(key)
   }
 
   lists(key: Bytes): boolean {
@@ -91,7 +111,7 @@ class Folder {
 
   /** The index of the entry with this key in the sorted `entries`, or else the index at which it would be inserted. */
   indexOf(key: Bytes): number {
-    const index = this.entries.findIndex((entry) => entry.key >= key)
+    const index = this.entries.findIndex((entry) => !this.precedes(entry.key, key))
     return index === -1 ? this.entries.length : index
   }
 
@@ -106,7 +126,12 @@ class Folder {
   }
 
   trim(): void {
-    this.next = this.entries.splice(PAGE_ENTRY_COUNT)[0]?.key ?? this.next
+    const [cut] = this.entries.splice(PAGE_ENTRY_COUNT)
+    if (cut !== undefined) this.next = this.isReversed ? this.entries.at(-1)?.key : cut.key
+  }
+
+  #isBefore(key: Bytes, position: Bytes): boolean {
+    return this.isReversed ? key >= position : key < position
   }
 }
 
@@ -137,17 +162,19 @@ export class KeyTree {
     scan,
     prefix,
     separators,
+    isReversed,
     onChange
   }: {
     scan: Scan
     prefix: Bytes
     separators: string
+    isReversed: boolean
     onChange: () => void
   }) {
     this.#scan = scan
     this.#separators = separators
     this.#onChange = onChange
-    this.#root = new Folder(prefix)
+    this.#root = new Folder(prefix, isReversed)
   }
 
   rows(): Row[] {
@@ -180,7 +207,7 @@ export class KeyTree {
     if (this.#folderAt(prefix) !== undefined) return
     const oldest = [...this.#open.keys()].find((other) => !prefix.startsWith(other))
     if (this.#open.size >= OPEN_FOLDER_COUNT_MAX && oldest !== undefined) this.close(oldest)
-    const folder = new Folder(prefix)
+    const folder = new Folder(prefix, this.#root.isReversed)
     this.#open.set(prefix, folder)
     this.#onChange()
     await this.#read(folder)
@@ -266,10 +293,11 @@ export class KeyTree {
     const { signal } = (folder.reading = new AbortController())
     let from: Bytes | undefined = folder.start
     let limit = SCAN_LIMIT
+    const { prefix, isReversed } = folder
     try {
-      while (from !== undefined && folder.indexOf(from) < PAGE_ENTRY_COUNT && !signal.aborted) {
+      while (from !== undefined && folder.countBefore(from) < PAGE_ENTRY_COUNT && !signal.aborted) {
         const start: Bytes = from
-        await this.#scanAndUse({ prefix: folder.prefix, from, limit }, signal, ({ keys, hasMore }) => {
+        await this.#scanAndUse({ prefix, from, limit, isReversed }, signal, ({ keys, hasMore }) => {
           const found = keys
             .map((listed) => this.#entryOf(folder, listed))
             .filter((entry, index, all) => entry.key !== all[index - 1]?.key)
@@ -312,13 +340,17 @@ export class KeyTree {
    */
   #merge(folder: Folder, from: Bytes, found: readonly Entry[], hasMore: boolean): Bytes | undefined {
     const last = found.at(-1)
-    const end = !hasMore || last === undefined ? undefined : last.isFolder ? afterPrefix(last.key) : after(last.key)
+    const end = !hasMore || last === undefined ? undefined : folder.positionAfter(last)
     // Ignore a scan that starts beyond the page's end (`next`), since it would leave a gap. The end can move back
     // during a scan if new keys fill the page.
-    if (folder.next !== undefined && from > folder.next) return undefined
-    const first = folder.indexOf(from)
-    folder.entries.splice(first, (end === undefined ? folder.entries.length : folder.indexOf(end)) - first, ...found)
-    if (end === undefined || (folder.next !== undefined && end > folder.next)) folder.next = end
+    if (folder.next !== undefined && folder.precedes(folder.next, from)) return undefined
+    const first = folder.countBefore(from)
+    folder.entries.splice(
+      first,
+      (end === undefined ? folder.entries.length : folder.countBefore(end)) - first,
+      ...found
+    )
+    if (end === undefined || (folder.next !== undefined && folder.precedes(folder.next, end))) folder.next = end
     folder.trim()
     return end
   }

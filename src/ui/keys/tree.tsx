@@ -3,11 +3,14 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { asApiError, useStore } from '../api/index.js'
 import { ErrorNotice } from '../parts/index.js'
 import { type Bytes, keyText } from './bytes.js'
-import { PAGE_ENTRY_COUNT, type Row, rowId } from './key-tree.js'
+import { type KeyTree, PAGE_ENTRY_COUNT, type Row, rowId } from './key-tree.js'
 import type { Listing } from './use-keys.js'
 
 interface TreeProps {
-  readonly listing: Listing
+  /** The matches of a search have no folders to open or close. */
+  readonly listing: Pick<Listing, 'rows'> & {
+    readonly tree: Pick<KeyTree, 'turn'> & Partial<Pick<KeyTree, 'open' | 'close'>>
+  }
   readonly openKey: Bytes | undefined
   readonly empty: string
   readonly treeRef: Ref<HTMLUListElement>
@@ -64,8 +67,8 @@ export function Tree({
   const use = (row: Row, movesFocus: boolean): void => {
     moveTo(rows.indexOf(row))
     if (row.kind === 'key') onOpenKey(row.entry.key, movesFocus)
-    else if (row.kind === 'folder' && row.isOpen) tree.close(row.entry.key)
-    else if (row.kind === 'folder') void tree.open(row.entry.key)
+    else if (row.kind === 'folder' && row.isOpen) tree.close?.(row.entry.key)
+    else if (row.kind === 'folder') void tree.open?.(row.entry.key)
     else if (row.kind !== 'loading') {
       void tree.turn(row.folder, row.kind === 'failed' ? 'same' : row.kind)
       setActive({ id: '', index: rows.findIndex((other) => other.folder === row.folder) })

@@ -38,19 +38,21 @@ export interface OpenKey {
 
 interface Shown {
   readonly database: DatabaseClient
-  /** The prefix of the keys that the tree lists. Undefined if the user's token may not list that prefix. */
+  /** The prefix of the keys that the tree lists. Undefined during a search, or if the token may not list them. */
   readonly prefix: Bytes | undefined
   readonly separators: string
+  readonly isReversed: boolean
   readonly key: Bytes | undefined
   readonly isPaused: boolean
 }
 
-function createListing(database: DatabaseClient, prefix: Bytes, separators: string): Listing {
+function createListing(database: DatabaseClient, prefix: Bytes, separators: string, isReversed: boolean): Listing {
   const rows = new ObservableValue<readonly Row[]>([])
   const tree: KeyTree = new KeyTree({
     scan: database.scan,
     prefix,
     separators,
+    isReversed,
     onChange: () => {
       rows.set(tree.rows())
     }
@@ -71,15 +73,15 @@ function createOpenKey(database: DatabaseClient, key: Bytes): OpenKey {
   return { key, state, reread }
 }
 
-export function useKeys({ database, prefix, separators, key, isPaused }: Shown): {
+export function useKeys({ database, prefix, separators, isReversed, key, isPaused }: Shown): {
   listing: Listing | undefined
   open: OpenKey | undefined
   liveness: Liveness
   refresh: () => Promise<void>
 } {
   const listing = useMemo(
-    () => (prefix === undefined ? undefined : createListing(database, prefix, separators)),
-    [database, prefix, separators]
+    () => (prefix === undefined ? undefined : createListing(database, prefix, separators, isReversed)),
+    [database, prefix, separators, isReversed]
   )
   const open = useMemo(() => (key === undefined ? undefined : createOpenKey(database, key)), [database, key])
   const [liveness, onLiveness] = useState<Liveness>('connecting')

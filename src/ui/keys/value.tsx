@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useId, useMemo, useState } from 'preact/hooks'
-import { Button, formatBytes } from '../parts/index.js'
+import { Button, formatBytes, formatIfTimestamp } from '../parts/index.js'
 import { type Bytes, slice } from './bytes.js'
 import { type Format, detectFormats, hexDump, indentedTokens, readableText } from './values.js'
 
@@ -103,7 +103,11 @@ function contentOf(
   if (format === 'hex')
     return { content: [hexDump(slice(value, 0, limit), innerWidth < 640 ? 8 : 16)], isCut: value.length > limit }
   const text = readableText(value) ?? ''
-  if (format === 'text') return { content: [text.slice(0, limit)], isCut: text.length > limit }
+  if (format === 'text')
+    return {
+      content: [<span data-date={formatIfTimestamp(text)}>{text.slice(0, limit)}</span>],
+      isCut: text.length > limit
+    }
   const tokens: string[] = []
   let length = 0
   for (const token of indentedTokens(text)) {
@@ -118,7 +122,13 @@ function contentOf(
       : /^[\w-]/.test(token)
         ? 'literal'
         : undefined
-    return kind === undefined ? token : <span class={`keys-json-${kind}`}>{token}</span>
+    return kind === undefined ? (
+      token
+    ) : (
+      <span class={`keys-json-${kind}`} data-date={formatIfTimestamp(token)}>
+        {token}
+      </span>
+    )
   })
   return { content: [...coloured, tokens.slice(COLOURED_TOKEN_COUNT_MAX).join('')], isCut: length > limit }
 }

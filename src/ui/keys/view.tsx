@@ -1,25 +1,17 @@
 import type { ComponentChildren, JSX, Ref, RefObject } from 'preact'
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type TokenPermissions, hashFor, useJson, useLocation } from '../api/index.js'
-import {
-  Badge,
-  Button,
-  Card,
-  Notice,
-  ErrorNotice,
-  type Tone,
-  pluralize,
-  formatBytes,
-  useKeptFocus
-} from '../parts/index.js'
+import { Badge, Button, Card, Notice, type Tone, pluralize, formatBytes, useKeptFocus } from '../parts/index.js'
 import { type Bytes, NO_BYTES, keyText } from './bytes.js'
 import { DatabaseClient } from './database-client.js'
+import { type DatabaseSize, describeOtherDatabases, useDatabases, withPermissions } from './databases.js'
 import { DeletePrefix } from './delete-prefix.js'
 import { NewKey } from './edit-key.js'
 import { Finder, type KeysLocation, parametersFor, parseLocation } from './finder.js'
 import type { Liveness } from './live-changes.js'
 import { OpenKeyView } from './open-key.js'
 import { type Scope, allows, scopesOf } from './permissions.js'
+import { SearchProgress, useSearch } from './search.js'
 import { Tree } from './tree.js'
 import { mayLeave } from './unsaved.js'
 import { useKeys } from './use-keys.js'
@@ -33,14 +25,11 @@ const LIVENESS: Readonly<Record<Liveness | 'paused', readonly [Tone, string]>> =
 }
 const TOTALS_MS = 5000
 
-export function KeysView(): JSX.Element {
-  const { data: permissions, error } = useJson<TokenPermissions>('/v1/rights', 30_000)
-  return permissions === undefined ? <ErrorNotice error={error} /> : <Keys permissions={permissions} />
-}
+export const KeysView = withPermissions(Keys)
 
 function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.Element {
   const place = parseLocation(useLocation().parameters, permissions)
-  const { db, prefix, separators, key } = place
+  const { db, prefix, pattern, type, isReversed, separators, key } = place
   const database = useMemo(() => new DatabaseClient(db), [db])
   const may =
     (right: 'read' | 'write', kind: Scope['kind']) =>
@@ -51,11 +40,20 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
   useLayoutEffect(() => {
     setDoing(undefined)
   }, [db, key]) // closes the form, also after back or forward navigation
+  const isSearch = pattern !== '' || type !== undefined
+  const [search, restartSearch] = useSearch(database, isSearch ? { prefix, pattern, type, isReversed } : undefined)
   const readable = {
-    prefix: may('read', 'prefix')(prefix) ? prefix : undefined,
+    prefix: !isSearch && may('read', 'prefix')(prefix) ? prefix : undefined,
     key: key !== undefined && may('read', 'key')(key) ? key : undefined
   }
-  const { listing, open, liveness, refresh: reread } = useKeys({ database, separators, isPaused, ...readable })
+  const {
+    listing,
+    open,
+    liveness,
+    refresh: reread
+  } = useKeys({ database, separators, isReversed, isPaused, ...readable })
+  const shown = search === undefined ? listing : { tree: search, rows: search.rows }
+  const { databases, reload: reloadDatabases } = useDatabases(isPaused)
   const mayCount = may('read', 'prefix')(NO_BYTES)
   const { data: totals, reload: recount } = useJson<{ keys: number; bytes: number }>(
     mayCount ? `/v1/databases/${db}` : undefined,
@@ -63,6 +61,7 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
   )
   const refresh = (): Promise<void> => {
     recount()
+    reloadDatabases()
     return reread()
   }
   /** Reloads the open key after a change. Does not wait for the tree, which may take a hundred scans. */
@@ -91,22 +90,22 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
   const saved = (key: Bytes): void => {
     focus('heading')
     show({ key })
+    restartSearch()
     void refresh().then(() => listing?.tree.reveal(key))
   }
   const openKey = (key: Bytes, movesFocus: boolean): void => {
     if (movesFocus) focus('heading')
     go({ key })
   }
-  const empty = prefix === '' ? 'This database has no keys.' : 'No key has this prefix.'
   const hasPanel = doing === 'new' || key !== undefined
   return (
     <div ref={useKeptFocus()} class={`keys-view ${hasPanel ? 'keys-with-panel' : ''}`}>
-      <Finder place={place} permissions={permissions} go={go} />
+      <Finder place={place} permissions={permissions} databases={databases} go={go} />
       <Card
         title={`Database ${db}`}
         class="keys-list"
         actions={
-          listing && (
+          (listing !== undefined || isPaused) && (
             <LiveSwitch
               state={isPaused ? 'paused' : liveness}
               onSwitch={() => {
@@ -121,7 +120,8 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
             {totals !== undefined && `${pluralize(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}
           </small>
         )}
-        {listing === undefined ? (
+        {search && <SearchProgress search={search} onRestart={restartSearch} />}
+        {shown === undefined ? (
           <Notice>
             <p>
               Your token may not list {prefix === '' ? 'all keys' : 'the keys with this prefix'} in database {db}.
@@ -129,11 +129,11 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
           </Notice>
         ) : (
           <Tree
-            key={`${db} ${prefix}`}
-            listing={listing}
+            key={`${db} ${prefix} ${pattern} ${type} ${isReversed}`}
+            listing={shown}
             openKey={key}
             treeRef={treeRef}
-            empty={empty}
+            empty={explainEmpty(place, databases)}
             onFolder={(at) => {
               folder.prefix = at
             }}
@@ -149,14 +149,17 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
             >
               New key
             </Button>
-            <Button
-              kind="quiet"
-              onClick={() => {
-                if (doing !== 'new' || mayLeave()) setDoing('delete')
-              }}
-            >
-              Delete by prefix
-            </Button>
+            {/* Below the matches of a search, this button would seem to delete only those. */}
+            {!isSearch && (
+              <Button
+                kind="quiet"
+                onClick={() => {
+                  if (doing !== 'new' || mayLeave()) setDoing('delete')
+                }}
+              >
+                Delete by prefix
+              </Button>
+            )}
           </div>
         )}
       </Card>
@@ -189,7 +192,10 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
             open={open}
             mayWrite={may('write', 'key')(open.key)}
             refresh={refreshKey}
-            onDeleted={close}
+            onDeleted={() => {
+              search?.remove(open.key)
+              close()
+            }}
             onEdited={() => {
               focus('heading')
             }}
@@ -211,6 +217,15 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
       )}
     </div>
   )
+}
+
+function explainEmpty({ db, prefix, pattern, type }: KeysLocation, databases: readonly DatabaseSize[]): string {
+  if (pattern === '' && type === undefined)
+    return prefix === ''
+      ? `This database has no keys. ${describeOtherDatabases(databases, db)}`
+      : 'No key has this prefix.'
+  const hint = pattern === '' || pattern.includes('*') ? '' : ` To match a part of a key, write *${keyText(pattern)}*.`
+  return `No matches${prefix === '' ? '' : ' with this prefix'}.${hint}`
 }
 
 /**

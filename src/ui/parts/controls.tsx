@@ -38,3 +38,25 @@ export function Field({ label, hint, error, children }: FieldProps): JSX.Element
     </div>
   )
 }
+
+interface PageButtonsProps<Cursor> {
+  /** The cursors of all pages up to and including the current one. */
+  readonly cursors: readonly Cursor[]
+  readonly next: Cursor | undefined
+  readonly onTurn: (cursors: Cursor[]) => void
+}
+
+/** The buttons Previous and Next, if there are several pages. */
+export function PageButtons<Cursor>({ cursors, next, onTurn }: PageButtonsProps<Cursor>): JSX.Element | null {
+  if (cursors.length <= 1 && next === undefined) return null
+  return (
+    <div class="row end">
+      <Button isBusy={cursors.length === 1} onClick={() => onTurn(cursors.slice(0, -1))}>
+        Previous
+      </Button>
+      <Button isBusy={next === undefined} onClick={() => onTurn([...cursors, next!])}>
+        Next
+      </Button>
+    </div>
+  )
+}

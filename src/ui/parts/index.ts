@@ -1,8 +1,9 @@
 /** The components that all views share. */
-export { Button, Field } from './controls.js'
+export { Button, Field, PageButtons } from './controls.js'
+export { useDebouncedInput } from './debounced-input.js'
 export { Confirm, Dialog, FormDialog } from './dialog.js'
 export { DurationField } from './duration-field.js'
-export { formatDate, formatDuration, parseDuration } from './times.js'
+export { formatDate, formatDuration, formatIfTimestamp, parseDuration } from './times.js'
 export { download } from './download.js'
 export { pluralize, formatBytes, formatCount, formatMs, formatTime } from './format.js'
 export { useKeptFocus } from './kept-focus.js'

@@ -36,3 +36,12 @@ export function formatDuration(ms: number): string {
 
 /** Formats Unix time in ms as a date and time in the user's time zone. */
 export const formatDate = (atMs: number): string => calendar.format(atMs)
+
+/**
+ * Formats text as a date if it looks like Unix time in seconds or ms, or like a stream ID, between 2014 and 2039. That
+ * is a guess, so the date belongs beside the text, not in its place.
+ */
+export function formatIfTimestamp(text: string): string | undefined {
+  const seconds = Number(/^(\d{10})(?:\d{3}-\d+|(?:\d{3})?(?:\.\d+)?)$/.exec(text)?.[1])
+  return seconds >= 1.4e9 && seconds < 2.2e9 ? formatDate(1000 * seconds) : undefined
+}

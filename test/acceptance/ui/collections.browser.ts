@@ -10,6 +10,9 @@ const editor = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { na
 const press = (tab: BrowserTab, text: string, name: string): Promise<void> =>
   rows(tab).filter({ hasText: text }).getByRole('button', { name }).click()
 
+const order = ({ page }: BrowserTab, name: string): Promise<unknown> =>
+  page.getByLabel('Element order').selectOption(name)
+
 /** Waits until the table begins with these rows. */
 const expectElements = (tab: BrowserTab, expected: readonly string[]): Promise<void> =>
   eventually(`the table begins with ${JSON.stringify(expected)}`, async () => {
@@ -47,7 +50,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
   test('a hash is created with any bytes, edited, and follows the changes of others', async () => {
     const tab = await open(`${cluster.urls[0]}/#/keys`)
     await button(tab, 'New key').click()
-    await tab.page.getByLabel('Type').selectOption('Hash')
+    await tab.page.getByLabel('Type', { exact: true }).selectOption('Hash')
     await save(tab, 'Ada', { Key: 'user', Field: 'name\\xff', 'Expires after': '1h' })
     await expectElements(tab, ['name\\xff Ada'])
     await button(tab, 'Add').click()
@@ -92,6 +95,12 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await save(tab, 'last')
     await expectElements(tab, ['-1 last'])
     expect.equal(await run('LRANGE', 'jobs', 49, 50), ['job-51.', 'job-52.'])
+    await tab.page.getByLabel('Find an index').fill('')
+    await order(tab, 'Tail first')
+    await expectElements(tab, ['4997 last', '4996 job-4998.'])
+    await button(tab, 'Next').click()
+    await remove(tab, 'job-4949.')
+    await expectElements(tab, ['4946 job-4948.'])
   })
 
   test('sets, sorted sets and streams are shown and changed', async () => {
@@ -107,6 +116,8 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await save(tab, 'lovelace', { Score: 'many' })
     await expectText(tab, 'A score is a number')
     await save(tab, 'lovelace', { Score: '2.5' })
+    await expectElements(tab, ['2.5 lovelace', '2 grace'])
+    await order(tab, 'Lowest first')
     await expectElements(tab, ['2 grace', '2.5 lovelace'])
     await row(tab, 'events').click()
     await expectElements(tab, ['1-1 kind login who ada'])
@@ -119,6 +130,20 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await tab.page.getByLabel('Find an ID').fill('nonsense')
     await tab.page.keyboard.press('Enter')
     await expectText(tab, /Invalid stream ID/)
+  })
+
+  test('a stream begins with its newest entries, and shows their times', async () => {
+    const id = (at: number): string => `1750000000000-${at}`
+    const commands = Array.from({ length: 52 }, (_, at) => ['XADD', 'log', id(at), 'n', at])
+    await other.json('POST', '/v1/commands', { commands })
+    const tab = await openKey('log')
+    await expectElements(tab, [`${id(51)} n 51`])
+    await expectText(tab, /1[56] Jun 2025/)
+    await button(tab, 'Next').click()
+    await expectElements(tab, [`${id(1)} n 1`, `${id(0)} n 0`])
+    await order(tab, 'Oldest first')
+    await expectElements(tab, [`${id(0)} n 0`, `${id(1)} n 1`])
+    await tab.screenshot('keys-stream')
   })
 
   test('a stream shows its consumer groups, and follows their deliveries', async () => {

@@ -70,6 +70,17 @@ browserSuite(`the page with ${KEY_COUNT} keys`, ({ before, after, test }, open) 
       )
       expect.ok((await tab.page.getByRole('treeitem').count()) <= 204)
 
+      await timed('searching all keys by pattern', async () => {
+        await tab.page.getByLabel('Find by pattern').fill('*/0025700')
+        await button(tab, /^(Continue|Search again)$/).waitFor()
+        while (await button(tab, 'Continue').isVisible()) {
+          await button(tab, 'Continue').click()
+          await button(tab, /^(Continue|Search again)$/).waitFor({ timeout: 300_000 })
+        }
+        await expectText(tab, `Found 1 in ${(await other.keyCount(0)).toLocaleString('en')} keys.`)
+      })
+      await tab.page.getByLabel('Find by pattern').fill('')
+      await row(tab, 'event:').waitFor()
       await timed('finding one key', async () => {
         await tab.page.getByLabel('Find by prefix').fill('tenant/{0000040}/0025700')
         await expectRows(tab, ['tenant/{0000040}/0025700'])
