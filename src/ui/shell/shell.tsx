@@ -15,7 +15,8 @@ import { type View, VIEWS } from './views.js'
  * open.
  */
 export function Shell(): JSX.Element {
-  const { view: name } = useLocation()
+  const { view: name, parameters } = useLocation()
+  const db = parameters.get('db')
   const view = VIEWS.find((each) => each.name === name) ?? VIEWS[0]
   const secret = useStore(token)
   const rejected = useStore(authError)
@@ -43,7 +44,10 @@ export function Shell(): JSX.Element {
         </span>
         <nav aria-label="Views">
           {VIEWS.map((each) => (
-            <a href={hashFor(each.name)} aria-current={each === view ? 'page' : undefined}>
+            <a
+              href={hashFor(each.name, each.hasDatabase && db !== null ? { db } : {})}
+              aria-current={each === view ? 'page' : undefined}
+            >
               {each.title}
             </a>
           ))}

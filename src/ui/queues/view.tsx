@@ -1,0 +1,134 @@
+import type { JSX } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
+import { type TokenPermissions, hashFor, useLocation, usePolled } from '../api/index.js'
+import { type Bytes, NO_BYTES, keyText, parseKey } from '../keys/bytes.js'
+import { DatabaseClient } from '../keys/database-client.js'
+import { DatabasePicker, databaseOf, describeOtherDatabases, useDatabases, withPermissions } from '../keys/databases.js'
+import { allows, scopesOf } from '../keys/permissions.js'
+import { Badge, Card, type Column, ErrorNotice, formatCount, PageButtons, Table, useKeptFocus } from '../parts/index.js'
+import { PAGE_QUEUE_COUNT, findQueues, intersectPrefixes } from './discovery.js'
+import { FailedJobs } from './failed-jobs.js'
+import { BULLMQ, type JobCounts, LIBRARY, type QueueLayout } from './layouts.js'
+
+/** Queues are polled, because a delayed job becomes due without any write. */
+const POLL_MS = 3000
+
+interface QueueRow {
+  readonly queue: Bytes
+  readonly counts: JobCounts
+}
+
+export const QueuesView = withPermissions(Queues)
+
+function Queues({ permissions }: { readonly permissions: TokenPermissions }): JSX.Element {
+  const { parameters } = useLocation()
+  const db = databaseOf(parameters, permissions)
+  const database = useMemo(() => new DatabaseClient(db), [db])
+  const { databases } = useDatabases()
+  const shared = { database, permissions, opened: parseKey(parameters.get('queue') ?? '') }
+  const empty = allows(permissions, 'read', db, { kind: 'prefix', bytes: LIBRARY.root })
+    ? `No queue of db.queue() has jobs in this database. ${describeOtherDatabases(databases, db)}`
+    : 'No queue that your token may read has jobs in this database.'
+  const choose = (chosen: number): void => {
+    location.hash = hashFor('queues', { db: String(chosen) })
+  }
+  return (
+    <div ref={useKeptFocus()} class="stack">
+      <DatabasePicker db={db} permissions={permissions} databases={databases} onChoose={choose} />
+      <QueueList key={`library ${db}`} {...shared} layout={LIBRARY} title="Queues" empty={empty} />
+      <QueueList key={`bull ${db}`} {...shared} layout={BULLMQ} title="BullMQ queues" />
+    </div>
+  )
+}
+
+interface ListProps {
+  readonly database: DatabaseClient
+  readonly permissions: TokenPermissions
+  readonly layout: QueueLayout
+  readonly title: string
+  /** The queue whose failed jobs are shown. */
+  readonly opened: Bytes
+  /** The text for an empty list. Without it, an empty list is hidden. */
+  readonly empty?: string
+}
+
+function QueueList({ database, permissions, layout, title, opened, empty }: ListProps): JSX.Element {
+  const db = database.number
+  const readable = scopesOf(permissions, 'read').filter(
+    (scope) => scope.kind === 'prefix' && allows(permissions, 'read', db, scope)
+  )
+  const prefixes = intersectPrefixes(
+    layout.root,
+    readable.map(({ bytes }) => bytes)
+  )
+  const [starts, setStarts] = useState([NO_BYTES])
+  const start = starts.at(-1) ?? NO_BYTES
+  // An empty queue has no keys. It stays listed, so that a queue whose workers keep up does not come and go.
+  const seen = useMemo(() => new Set<Bytes>(), [start])
+  const load = async (signal: AbortSignal): Promise<{ rows: QueueRow[]; next: Bytes | undefined }> => {
+    const { queues, next } = await findQueues(database.scan, { layout, prefixes, start }, signal)
+    if (seen.size > PAGE_QUEUE_COUNT) seen.clear()
+    for (const queue of queues) seen.add(queue)
+    const rows: QueueRow[] = []
+    for (const queue of [...seen].sort()) {
+      signal.throwIfAborted()
+      const counts = await layout.count(database, queue)
+      if (counts !== undefined) rows.push({ queue, counts })
+    }
+    return { rows, next }
+  }
+  const { data, error, reload } = usePolled(start, load, POLL_MS)
+  const { rows = [], next } = data ?? {}
+  const link = ({ queue }: QueueRow): JSX.Element => (
+    <a href={hashFor('queues', { db: String(db), queue: keyText(queue) })} aria-current={queue === opened}>
+      <bdi class="mono">{keyText(layout.nameOf(queue))}</bdi>
+    </a>
+  )
+  const columns: Array<Column<QueueRow>> = [
+    { title: 'Queue', cell: link },
+    ...['Waiting', 'Delayed', 'Active'].map((state, at) => ({
+      title: state,
+      cell: ({ counts }: QueueRow) => formatCount(counts[at]!),
+      isNumber: true
+    })),
+    {
+      title: 'Failed',
+      cell: ({ counts: [, , , failed] }) => (failed === 0 ? '0' : <Badge tone="critical">{formatCount(failed)}</Badge>),
+      isNumber: true
+    }
+  ]
+  const isPaged = starts.length > 1 || next !== undefined
+  return (
+    <>
+      {(empty !== undefined || rows.length > 0 || isPaged || error !== undefined) && (
+        <Card
+          title={title}
+          class="queues-list"
+          actions={rows.length > 0 && <small class="muted">Choose a queue to see its failed jobs.</small>}
+        >
+          <ErrorNotice error={error} />
+          {data && (
+            <Table
+              label={title}
+              columns={columns}
+              rows={rows}
+              keyOf={({ queue }) => queue}
+              empty={isPaged || empty === undefined ? 'None on this page.' : empty}
+            />
+          )}
+          <PageButtons cursors={starts} next={next} onTurn={setStarts} />
+        </Card>
+      )}
+      {opened.startsWith(layout.root) && (
+        <FailedJobs
+          key={opened}
+          database={database}
+          layout={layout}
+          queue={opened}
+          mayChange={layout === LIBRARY && allows(permissions, 'write', db, { kind: 'prefix', bytes: opened })}
+          onChanged={reload}
+        />
+      )}
+    </>
+  )
+}
