@@ -95,6 +95,7 @@ const SLOW: readonly string[] = [
 
 /** The files of `npm run suite -- long`, which is part of the tier `rest`. */
 const LONG: readonly string[] = [
+  'node/transactions/job-queues.',
   'client/backup/collections.',
   'client/backup/transactions.',
   'client/database/programs.',

@@ -26,6 +26,7 @@ import { longProgramMutants } from './long-programs.js'
 import { twoPhaseLivenessMutants } from './two-phase-liveness.js'
 import { programMutants } from './programs.js'
 import { pubSubMutants } from './pubsub.js'
+import { queueMutants } from './queues.js'
 import { readMutants } from './reads.js'
 import { relayMutants } from './relays.js'
 import { routingMutants } from './routing.js'
@@ -84,6 +85,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...patchMutants,
   ...batchMutants,
   ...groupMutants,
+  ...queueMutants,
   ...twoPhaseMutants,
   ...twoPhaseStoreMutants,
   ...untaggedMutants,
