@@ -24,6 +24,7 @@ async function checkContract(sandbox: InstallSandbox): Promise<void> {
     symlinkSync(await tool(name), join(directory, 'node_modules', name))
   await sandbox.run('node', TYPESCRIPT_7)
   expect.is(await sandbox.run('node', 'contract.mjs'), 'kept')
+  await sandbox.run('node', 'application.mjs')
 }
 
 async function checkDeclarations(sandbox: InstallSandbox): Promise<void> {
