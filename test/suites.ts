@@ -133,6 +133,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('embedded/main'),
     'applications with `open` and `connect` that are killed, blocked and frozen'
   ),
+  bank: row('rest', 20, acceptance('bank/main'), 'the example bank through 20 kills and a rolling deploy'),
   level: row('rest', 30, acceptance('level/main'), 'the test suite of abstract-level on three nodes'),
   runtimes: row('rest', 10, acceptance('runtimes/main'), 'gokeydb/client in Deno and Bun'),
   recipes: row(
