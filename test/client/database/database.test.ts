@@ -16,6 +16,7 @@ suite('databases that share a node', ({ test, before, after }) => {
   const client = (changed: Partial<Backend> = {}): Database =>
     createDatabase({
       transact: (...args) => counted(node.transact(...args)),
+      run: (...args) => counted(node.run(...args)),
       scan: (...args) => counted(node.scan(...args)),
       watch: (...args) => counted(node.watch(...args)),
       clear: (...args) => node.clear(...args),
