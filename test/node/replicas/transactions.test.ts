@@ -4,7 +4,9 @@ import { dataRange, ALL_BUCKETS } from '../../../src/core/disk-format/index.js'
 import type { NodeParts } from '../../../src/node/assembly.js'
 import { PartitionClock } from '../../../src/node/replicas/proposals/partition-clock.js'
 import type { RequestQueue } from '../../../src/node/replicas/proposals/request-queue.js'
+import { nothingHeld } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
+import { OPTIONS, replyOf, stepOf } from '../program-world.js'
 import { requestScaling, waitForPlanEnd, startGrownCluster } from '../scaling-world.js'
 import { callStore, transact, valueAt } from '../store-world.js'
 
@@ -120,6 +122,25 @@ suite('transactions in a cluster', ({ test }) => {
       [await run('first', add('n')), await run('third', { op: 'delete', key: bytes('n') })],
       [first, deleted]
     )
+  })
+
+  test('of commands get a new slot on a full disk with many records only if they remove something', async () => {
+    const world = await startGrownCluster('full', 'a', 16)
+    const requester = { client: { name: 'app', isAdmin: false, held: nothingHeld() }, invalidation: undefined }
+    const run = async (slot: string, ...words: string[]): Promise<unknown> => {
+      const steps = [{ ...stepOf(words), isTransaction: true, idempotency: { key: bytes(slot), sequence: 1 } }]
+      return replyOf(
+        await callStore(world, 'a', (store, done) =>
+          store.run({ database: 1, protocol: 2, steps }, { ...OPTIONS, requester }, done)
+        )
+      )
+    }
+    await run('push', 'rpush', 'q', 'x'.repeat(2 ** 20), 'job')
+    await run('large', 'lpop', 'q')
+    world.node('a').disk.availableBytes = -1
+    await world.run(5000)
+    expect.is(await run('nothing', 'lpop', 'none'), 'disk_full')
+    for (let count = 0; count < 2; count++) expect.equal(await run('move', 'rpoplpush', 'q', 'active'), ['job'])
   })
 
   test('with a slot can delete on a full disk, also a key that is absent', async () => {

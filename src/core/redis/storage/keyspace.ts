@@ -552,6 +552,11 @@ export class Keyspace {
     return this.#programHasRemoved && !this.#programHasAdded
   }
 
+  /** Whether the program has removed a key or an element. */
+  get hasRemoved(): boolean {
+    return this.#programHasRemoved
+  }
+
   keepStep(): void {
     this.#programHasRemoved ||= this.#hasRemoved
     this.#programHasAdded ||= this.#hasAdded

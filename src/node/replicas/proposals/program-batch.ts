@@ -109,6 +109,8 @@ export class ProgramBatch {
   readonly #takeReserve: (work: PendingWrite) => boolean
   #revision: number
   #bytes = 0
+  /** Whether the current program needs an idempotency record for which a full disk has room only if it removes data. */
+  #mustRemove = false
 
   /**
    * @param stamp the timestamp of the Raft log entry that will hold this batch's changes
@@ -226,7 +228,7 @@ export class ProgramBatch {
     // and bulk writes (blocks) that turn out to write nothing. Such a bulk write could be a retry, which must get its
     // original result.
     const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
-    if (outcome === 'disk-full' || (mustShrink && !isExempt)) {
+    if (outcome === 'disk-full' || (mustShrink && !isExempt) || (this.#mustRemove && !keys.hasRemoved)) {
       keys.undoProgram()
       return undefined
     }
@@ -248,12 +250,16 @@ export class ProgramBatch {
       return mustShrink ? undefined : this.#add(work, program, keys.takeChanges(), repeated)
     }
     if (output === 'unknown-time') throw new UnknownTimeError()
-    if (output === 'disk-full' || (mustShrink && !hasOnlyRemoved)) return undefined
+    if (output === 'disk-full' || ((mustShrink || this.#mustRemove) && !hasOnlyRemoved)) return undefined
     return this.#add(work, program, changes, output)
   }
 
   #beginAttempt(work: PendingWrite, program: Program): ProgramOutput | undefined {
-    return this.#retries.begin(program, () => this.#takeReserve(work))
+    this.#mustRemove = false
+    return this.#retries.begin(program, () => {
+      this.#mustRemove = this.#freeSpace !== 'ample'
+      return this.#takeReserve(work)
+    })
   }
 
   #add(

@@ -278,8 +278,7 @@ export class WriteAdmission {
 
   /** Admits a program's small idempotency record beyond `countIdempotencyBytesLeft`, if it fits its client's share. */
   takeReserve(work: PendingWrite, nowMs: number): boolean {
-    if (work.client === undefined || !this.#queue.replica.group.hasReserve) return false
-    return this.#fitsReserve(work, NO_OPERATIONS, NOTHING_TOUCHED, nowMs)
+    return work.client !== undefined && this.#fitsReserve(work, NO_OPERATIONS, NOTHING_TOUCHED, nowMs)
   }
 
   mastershipEnded(): void {

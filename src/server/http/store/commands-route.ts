@@ -12,7 +12,7 @@ import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
 import { type Route, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import { RequestError } from '../request/request-error.js'
 import { withBatchBody } from './batch-route.js'
-import { invalidSchema, transactionFields } from './batch-schemas.js'
+import { checkSchema, invalidSchema, transactionFields } from './batch-schemas.js'
 import { parseCommands } from './commands-request.js'
 import { parseIdempotencyKey, rejectConditions } from './conditions.js'
 import { errorOf } from './outcomes.js'
@@ -38,7 +38,7 @@ const commandsSchema = s.namedObject(
   'Commands',
   {
     db: transactionFields.db,
-    checks: s.described(transactionFields.checks, 'As in a batch, but not of values.'),
+    checks: s.optional(s.array(checkSchema, 'As in a batch, but not of values. At most 128 without `rollback`.')),
     commands: commandListSchema,
     rollback: s.optional(s.boolean('Default false. True: the first command that fails undoes the others.'))
   },
