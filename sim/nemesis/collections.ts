@@ -22,7 +22,7 @@ export function collectionsScenario(seed: string, options: DrawOptions): Scenari
   const random = new Prng(`${seed}/collections`)
   const share = random.below(8)
   const store: StoreLoad = {
-    workloads: [share < 2 ? 'queues' : 'collections'],
+    workloads: share < 2 ? ['queues'] : share % 4 === 3 ? ['collections'] : ['collections', 'retried-programs'],
     operationsPerSecond: options.operationsPerSecond ?? (share === 2 ? 15 : 30),
     timeoutUsMin: 200_000,
     timeoutUsMax: random.pick([300_000, 1_000_000, 4_000_000])
@@ -49,7 +49,10 @@ export function drawLongPrograms(seed: string, base: Scenario): Scenario {
 
 /** Adds clients that run Redis commands on collections, including blocking commands such as `BLPOP`. */
 export const addCollections = (seed: string, base: Scenario, options: DrawOptions): Scenario =>
-  drawLongPrograms(seed, addWorkloads(withWideLinks(base), ['collections'], options.operationsPerSecond ?? 15))
+  drawLongPrograms(
+    seed,
+    addWorkloads(withWideLinks(base), ['collections', 'retried-programs'], options.operationsPerSecond ?? 15)
+  )
 
 /**
  * Generates a random scenario in which consumer groups work while a master crashes, responses are lost, and one

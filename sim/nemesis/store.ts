@@ -23,6 +23,7 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   collections: ['collections'],
   queues: ['queues'],
   groups: ['collections', 'groups'],
+  'retried-programs': ['retried-programs'],
   untagged: ['untagged', 'transactions', 'expiry', 'counters', 'slots', 'watches', 'backups']
 }
 

@@ -20,8 +20,8 @@ const PLAN_US = 1_300_000
 /** The sets of workloads that can run on keys without hash tags. Each seed runs only one set, to stay quick. */
 const MIXES: ReadonlyArray<readonly Workload[]> = [
   ['collections'],
-  ['collections'],
-  ['collections', 'backups'],
+  ['collections', 'retried-programs'],
+  ['collections', 'retried-programs', 'backups'],
   ['transactions', 'expiry', 'watches'],
   ['transactions', 'expiry', 'scans', 'backups'],
   ['transactions', 'counters', 'slots'],

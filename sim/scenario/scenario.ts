@@ -160,12 +160,13 @@ export const WORKLOADS = [
   'collections',
   'queues',
   'groups',
+  'retried-programs',
   'untagged'
 ] as const
 export type Workload = (typeof WORKLOADS)[number]
 
 /** The workloads whose runs skip the slow final checks, so that thousands of seeds can run. */
-export const BRIEF_WORKLOADS: readonly Workload[] = ['blocks', 'collections', 'queues', 'untagged']
+export const BRIEF_WORKLOADS: readonly Workload[] = ['blocks', 'collections', 'queues', 'retried-programs', 'untagged']
 
 export interface StoreLoad {
   /** Random transactions per second. The other workloads' rates are proportional to this. */

@@ -25,8 +25,9 @@ export function needsUpgrade({ kind, payload }: LogEntry): boolean {
 function isAboveVersion1(write: LoggedWrite): boolean {
   if (write.op === 'transaction') return spansBuckets(write.transaction)
   if (write.op !== 'effects') return false
-  const { keys, trees, otherBuckets } = write.effects
+  const { keys, trees, otherBuckets, idempotency } = write.effects
   return (
+    idempotency !== undefined ||
     otherBuckets.length > 0 ||
     keys.some(({ revisionOffsets, isSilent }) => isSilent || revisionOffsets !== undefined) ||
     [...keys, ...trees].some(({ patch }) => patch?.overwrites !== undefined)

@@ -33,6 +33,7 @@ import { runLocks } from './workloads/locks.js'
 import type { Lock } from './workloads/locks.js'
 import { isOrderly, QueueWorkload } from './workloads/queues.js'
 import { RestoreClient } from './workloads/restores.js'
+import { RetriedProgramWorkload } from './workloads/retried-programs.js'
 import { runScans } from './workloads/scans.js'
 import type { Scan } from './workloads/scans.js'
 import { runSlots } from './workloads/slots.js'
@@ -165,6 +166,7 @@ export class StoreRun {
     if (this.#has('blocks')) this.#blockClients = new BlockWorkload(stage, this.#scans)
     if (this.#has('collections')) this.#collectionClients = new CollectionWorkload(stage, this.#report)
     if (this.#collectionClients !== undefined) this.#watchers.push(this.#collectionClients.startWatcher(this.#broken))
+    if (this.#has('retried-programs')) new RetriedProgramWorkload(stage, 'retried').start()
     if (this.#has('groups')) this.#groupClients = new GroupWorkload(stage, this.#report)
     if (this.#has('queues'))
       this.#queueClients = new QueueWorkload(stage, isOrderly(this.#context.scenario), this.#report)

@@ -20,6 +20,70 @@ const KEYSPACE = 'src/core/redis/storage/keyspace.ts'
 export const programMutants: readonly Mutant[] = [
   {
     ...ATOMIC,
+    id: 'error-not-rolled-back',
+    about: 'A step with rollback continues after an error.',
+    file: 'src/core/redis/run.ts',
+    find: 'rollsBack === true && isError(reply)',
+    replace: 'rollsBack === false && isError(reply)',
+    scenario: 'retried-programs'
+  },
+  {
+    ...ATOMIC,
+    id: 'rollback-keeps-writes',
+    about: 'A rollback is reported, but the earlier commands keep their writes.',
+    file: 'src/core/redis/run.ts',
+    find: 'keys.undoStep()\n      if (error instanceof StepI',
+    replace:
+      'if (error instanceof RollbackError) keys.keepStep()\n      keys.undoStep()\n      if (error instanceof StepI',
+    scenario: 'retried-programs'
+  },
+  {
+    ...ATOMIC,
+    id: 'failed-program-not-recorded',
+    about: 'A conflict or rollback gets no idempotency record.',
+    file: 'src/core/kv/idempotent-step.ts',
+    find: '|| reply === undefined',
+    replace: "|| reply === undefined || reply.startsWith('-')",
+    scenario: 'retried-programs'
+  },
+  {
+    ...ATOMIC,
+    id: 'program-record-not-stored',
+    about: "Replicas drop a program's idempotency record.",
+    file: 'src/core/kv/entry-applier.ts',
+    find: 'this.#storeIdempotency(effects.idempotency)',
+    replace: 'this.#storeIdempotency([])',
+    scenario: 'retried-programs'
+  },
+  {
+    ...ATOMIC,
+    id: 'duplicate-program-in-one-entry',
+    about: 'A master overlooks the idempotency records of the entry that it is building.',
+    file: 'src/node/replicas/proposals/program-deduplicator.ts',
+    find: 'this.#written.get(text) ?? ',
+    replace: '',
+    scenario: 'retried-programs'
+  },
+  {
+    ...ATOMIC,
+    id: 'coordinator-repeats-program',
+    about: 'The transaction coordinator runs a retried program again.',
+    file: 'src/core/transactions/batch-executor.ts',
+    find: 'attempt?.output ?? ',
+    replace: '',
+    scenario: 'retried-programs-across-partitions'
+  },
+  {
+    ...ATOMIC,
+    id: 'coordinator-forgets-long-program',
+    about: 'A program that the transaction coordinator runs in the worker gets no idempotency record.',
+    file: 'src/core/transactions/batch-executor.ts',
+    find: 'changes, this.#jobAttempt)',
+    replace: 'changes, undefined)',
+    scenario: 'retried-programs-across-partitions'
+  },
+  {
+    ...ATOMIC,
     id: 'program-batch-on-a-stale-state',
     about: 'A master runs programs before it has applied its last entry.',
     file: 'src/node/replicas/proposals/long-program-runner.ts',

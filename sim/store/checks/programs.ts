@@ -15,6 +15,7 @@ import { show, textOf } from '../text.js'
 import type { EventCounters } from '../event-counters.js'
 import type { CheckContext } from './check-context.js'
 import { linearizeOptimisticRead } from './optimistic-reads.js'
+import { hasSlot } from './retried-programs.js'
 import type { Placed } from './writes.js'
 
 const hasTimedOut = ({ request, response }: ProgramCall): boolean =>
@@ -73,7 +74,7 @@ export function checkPrograms(
       owners.set(program, call)
       return true
     })
-  const writes = calls.filter((call) => !isUnlogged(call, model))
+  const writes = calls.filter((call) => !isUnlogged(call, model) && !hasSlot(call))
   for (const call of writes)
     if (outcomeOf(call) === 'succeeded' && !isApartAtFirstStep(call) && !place(call))
       report('program', call.returnedUs, `no log has this result between call and response: ${describeCall(call)}`)
@@ -90,7 +91,7 @@ export function checkPrograms(
   for (const program of model.programs) {
     const owner = owners.get(program)
     if (owner?.response?.kind === 'ran') placed.set(owner, [program])
-    if (owner === undefined && program.calls.length > 0 && !isFruitless(program.output.replies))
+    if (owner === undefined && !program.calls.every(hasSlot) && !isFruitless(program.output.replies))
       report(
         'program',
         program.loggedUs,

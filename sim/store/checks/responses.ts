@@ -8,6 +8,7 @@ import type { CheckContext } from './check-context.js'
 import { ReadFloorTracker } from './read-floor-tracker.js'
 import { checkPrograms, checkUnlogged, checkWatched, isUnlogged } from './programs.js'
 import { checkRead } from './reads.js'
+import { checkRetriedPrograms } from './retried-programs.js'
 import { checkCount, checkPage, checkScan } from './scans.js'
 import { checkPrefixCleared, checkWrites } from './writes.js'
 import type { Placed } from './writes.js'
@@ -40,6 +41,7 @@ export function checkResponses(
   const placed = checkWrites(checkContext, clients)
   checkBlocks(checkContext, clients.blocks, placed)
   checkPrograms(checkContext, clients.programs, placed)
+  checkRetriedPrograms(checkContext, clients.programs, placed)
   checkWatched(checkContext)
   add([...placed.keys()], ({ floors }, call) => {
     for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs)

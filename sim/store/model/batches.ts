@@ -6,7 +6,7 @@ import { toRevision } from '../../../src/base/index.js'
 import { decodeProgramOutput, encodeProgramOutput, SKIPPED_CALL } from '../../../protocols/kv/index.js'
 import type { Effects, KeyEffect } from '../../../protocols/kv/index.js'
 import { textOf } from '../text.js'
-import { markIn } from './programs.js'
+import { isRepetition, markIn, needsRecord } from './programs.js'
 import type { LoggedCall } from './programs.js'
 
 /**
@@ -15,9 +15,12 @@ import type { LoggedCall } from './programs.js'
  */
 export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength: number } {
   const { replies, revisionOffsets } = decodeProgramOutput(effects.result.output!)
+  const records = [...(effects.idempotency ?? [])]
   if (revisionOffsets === undefined)
-    return { calls: [{ result: effects.result, takeKeys: () => effects.keys }], batchLength: 0 }
-  const starts = replies.flatMap((reply, at) => (markIn(reply) === undefined ? [] : [at]))
+    return { calls: [{ result: effects.result, takeKeys: () => effects.keys, stored: records[0] }], batchLength: 0 }
+  const starts = replies.flatMap((reply, at) =>
+    markIn(reply) !== undefined || needsRecord(reply) || isRepetition(reply) ? [at] : []
+  )
   const pending = new Set(effects.keys.flatMap(splitEffect))
   const offsets = [...revisionOffsets].filter((offset) => offset !== SKIPPED_CALL)
   const calls = offsets.map((offset, at): LoggedCall => {
@@ -28,6 +31,7 @@ export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength
     })
     return {
       result: { ...effects.result, revision: toRevision(effects.result.revision - offset), output },
+      stored: needsRecord(replies[starts[at]!]) ? records.shift() : undefined,
       takeKeys(written) {
         // The batch's last call is assigned all logged key changes that no earlier call has claimed, so that none goes
         // unchecked.

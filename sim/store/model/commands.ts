@@ -16,6 +16,7 @@ export function parseReply(text: string): Reply {
     const number = Number(line.slice(1))
     at += line.length + 2
     if (line[0] === ':') return number
+    if (/^-(CONFLICT|ROLLBACK) /.test(line)) return line.split(' ', 3).join(' ')
     if (line[0] !== '$' && line[0] !== '*') return line.split(' ')[0]!
     if (number < 0) return null
     return line[0] === '*' ? Array.from({ length: number }, next) : text.slice(at, (at += number + 2) - 2)

@@ -3,7 +3,7 @@
  * origin, and the effects, in order for each participant. So the model searches for client calls, and a serial order of
  * them, for which it computes exactly those results and effects.
  */
-import { isReadOnly } from '../../../protocols/kv/index.js'
+import { decodeProgramOutput, isReadOnly } from '../../../protocols/kv/index.js'
 import type { Commit, Effects, KeyEffect, StoreResult } from '../../../protocols/kv/index.js'
 import { outcomeOf } from '../clients.js'
 import type { Call, ProgramCall, TransactionCall } from '../clients.js'
@@ -15,7 +15,7 @@ import { recordNameOf, repeatResult } from './idempotency.js'
 import type { FirstResult } from './idempotency.js'
 import { covers } from './locks.js'
 import type { Lock } from './locks.js'
-import { applyPatch, evaluateEffects } from './programs.js'
+import { applyPatch, evaluateEffects, needsRecord } from './programs.js'
 import type { AppliedProgram, ProgramState } from './programs.js'
 import type { Item, KeyTimelineIndex } from './timelines.js'
 
@@ -180,11 +180,19 @@ export class DecidedBatch {
       choices = [...choices.map((parts) => [...parts, effects]), ...(isOptional ? choices : [])]
     }
     const possible = this.#history.programs.filter((call) => call.peer === peer)
-    return choices.map((parts) => {
-      const logged = { result, takeKeys: () => parts.flatMap(({ keys }) => keys) }
-      const { items, violation, ...program } = evaluateEffects(logged, possible, state)
-      return violation ?? { revision, items, parts, program }
-    })
+    const records = needsRecord(decodeProgramOutput(result.output!).replies[0])
+      ? this.#decision.participants.flatMap(
+          ({ commit }) => commit.idempotency.find((part) => !isAccountedFor(part, writes)) ?? []
+        )
+      : [undefined]
+    if (records.length === 0) return ['a program gets no idempotency record']
+    return choices.flatMap((parts) =>
+      records.map((stored) => {
+        const logged = { result, stored, takeKeys: () => parts.flatMap(({ keys }) => keys) }
+        const { items, violation, ...program } = evaluateEffects(logged, possible, state)
+        return violation ?? { revision, items, parts: stored ? [...parts, stored] : parts, program }
+      })
+    )
   }
 
   /** Like `#explainProgram`, for a transaction. */

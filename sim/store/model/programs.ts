@@ -5,7 +5,14 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { decodeProgramOutput, typeOfTag } from '../../../protocols/kv/index.js'
-import type { Effects, Patch, ProgramOutput, ProgramStep, StepCheck } from '../../../protocols/kv/index.js'
+import type {
+  Effects,
+  IdempotencyEffect,
+  Patch,
+  ProgramOutput,
+  ProgramStep,
+  StepCheck
+} from '../../../protocols/kv/index.js'
 import type { ProgramCall } from '../clients.js'
 import { show, textOf } from '../text.js'
 import { bucketFor, tagIn } from './buckets.js'
@@ -47,6 +54,8 @@ export interface LoggedCall extends Pick<Effects, 'result'> {
    * @param written the writes that the reference model predicts for the call
    */
   takeKeys(written: Written): Effects['keys']
+  /** The idempotency record of a call that `needsRecord`. */
+  readonly stored?: IdempotencyEffect | undefined
 }
 
 /**
@@ -57,6 +66,25 @@ export interface LoggedCall extends Pick<Effects, 'result'> {
 export const markOf = (name: string): string => `mark:${name}`
 export const markIn = (reply = ''): string | undefined => /^-ERR unknown command '(mark:.*)'/.exec(reply)?.[1]
 export const isMarked = (steps: readonly ProgramStep[]): boolean => steps.length > 1
+
+/** A program with an idempotency slot has no marker. It begins by setting and getting a value with this prefix. */
+export const SLOT_MARK = 'slot-mark:'
+/** Whether a logged reply is that of a program that has run under an idempotency slot. */
+export const needsRecord = (reply = ''): boolean =>
+  /^(-CONFLICT |-ROLLBACK |\*\d+\r\n\+OK\r\n\$\d+\r\nslot-mark:)/.test(reply)
+/** Whether a logged reply comes from an idempotency record. `checkRetriedPrograms` checks what its client got. */
+export const isRepetition = (reply = ''): boolean => reply.startsWith('@')
+
+/** An idempotency record's name ends with the key, and its value begins with the sequence number. */
+function isRecordOf({ steps, bucket }: ProgramCall['request'], stored: IdempotencyEffect | undefined): boolean {
+  const slot = steps[0]?.idempotency
+  if (slot === undefined || stored === undefined) return slot === stored
+  return (
+    stored.bucket === bucket &&
+    textOf(stored.record).endsWith(textOf(slot.key)) &&
+    Buffer.from(stored.value).readDoubleBE() === slot.sequence
+  )
+}
 
 function contentOf(stored: Item | undefined): Content | undefined {
   const item = visible(stored)
@@ -81,6 +109,20 @@ function holds(check: StepCheck, keys: Keys, find: Find): boolean {
   return check.kind === 'revision'
     ? exists && find(key)?.revision === check.revision
     : exists === (check.kind !== 'absent')
+}
+
+/** Runs a step with `rollsBack`. Unless the reply is a list, the caller discards its writes. */
+function runWithRollback({ checks, commands }: ProgramStep, keys: Keys, find: Find): Reply {
+  const revisionOf = (key: string): number => (keys.get(key) === undefined ? 0 : find(key)!.revision)
+  const failed = checks.map((check) => holds(check, keys, find)).indexOf(false)
+  if (failed >= 0) return `-CONFLICT ${failed} ${revisionOf(textOf(checks[failed]!.key))}`
+  const replies: Reply[] = []
+  for (const words of commands) {
+    const reply = words[0] === 'revision' ? revisionOf(words[1]!) : runCommand(keys, words, undefined)
+    if (typeof reply === 'string' && reply.startsWith('-')) return `-ROLLBACK ${replies.length} ${reply.slice(1)}`
+    replies.push(reply)
+  }
+  return replies
 }
 
 /**
@@ -135,6 +177,11 @@ export function runSteps(
     const given = told[replies.length]
     const each: readonly (Reply | undefined)[] = isTransaction && Array.isArray(given) ? given : [given]
     try {
+      if (step.rollsBack === true) {
+        replies.push(runWithRollback(step, keys, find))
+        if (Array.isArray(replies.at(-1))) written = draft
+        continue
+      }
       // Accepts any abort of a `WATCH` transaction, since spurious aborts are allowed. `checkWatched` finds
       // transactions that should have aborted but did not.
       const isAborted = given === null && checks.some(({ since }) => since !== undefined)
@@ -197,7 +244,7 @@ interface Before {
  * @param possible the calls that the originating node had sent to this database by then, and that the partition may run
  */
 export function evaluateEffects(
-  { result, takeKeys }: LoggedCall,
+  { result, takeKeys, stored }: LoggedCall,
   possible: readonly ProgramCall[],
   before: Before & ProgramState
 ): {
@@ -207,13 +254,14 @@ export function evaluateEffects(
   violation: string | undefined
 } {
   const output = decodeProgramOutput(result.output!)
-  const [first] = output.replies
+  const first = isRepetition(output.replies[0]) ? undefined : output.replies[0]
   const mark = markIn(first)
   // Replay on the model each client call that could have produced this log entry's program (sequence of Redis
   // commands). A program without replies matches no call: it is a garbage collection, or a blocking command that found
   // no element.
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
+    .filter(({ request }) => isRecordOf(request, stored))
     .map((call) => ({ call, ...compare(call.request, before, output) }))
   const fitting = tries.filter((each) => each.violation === undefined)
   const written: Written = (fitting[0] ?? tries.at(-1))?.written ?? new Map()
