@@ -7,6 +7,8 @@ import { DELETE } from '../../../src/client/database/public.js'
 import type { Database, Lock, WatchEvent } from '../../../src/client/database/index.js'
 import { equal, eventually, gate, ok, range, rejects, take } from './check.js'
 import { QUEUE_CASES } from './queue-cases.js'
+import { COLLECTION_CASES } from './collection-cases.js'
+import { TRANSACTION_CASES } from './transaction-cases.js'
 
 const bytes = (...each: number[]): Uint8Array => new Uint8Array(each)
 const brief = (events: ReadonlyArray<WatchEvent<unknown>>): unknown[] =>
@@ -567,5 +569,8 @@ export const UNTAGGED_CASES: typeof CASES = {
     await rejects(db.set('guarded', 'late', { fence: old }), 'lock_lost')
     await rejects(db.atomic().delete('guarded').delete('also guarded').commit({ fence: old }), 'lock_lost')
     equal(await db.getMany(['guarded', 'also guarded']), ['2', 'a'])
-  }
+  },
+
+  ...TRANSACTION_CASES,
+  ...COLLECTION_CASES
 }

@@ -4,7 +4,7 @@ import { startCluster } from '../../../src/testing.js'
 import { suite } from '../../harness.js'
 import { eventually, json, sendHttp, temporaryDirectory } from '../../process/processes.js'
 import { CASES, UNTAGGED_CASES } from './cases.js'
-import { equal } from './check.js'
+import { equal, take } from './check.js'
 
 interface Opened {
   readonly db: Database
@@ -30,19 +30,29 @@ function runCases(way: string, start: () => Promise<Opened>, cases: typeof CASES
   })
 }
 
-const ALL_CASES = { ...CASES, ...UNTAGGED_CASES }
-runCases('in memory', async () => ({ db: await open() }), ALL_CASES)
-runCases('on disk', async () => ({ db: await open({ path: temporaryDirectory() }) }), ALL_CASES)
-runCases(
-  'that is a member of three',
-  async () => {
-    const cluster = await startCluster({ nodes: 3 })
+const MODES: Readonly<Record<string, (partitions: number | 'auto') => Promise<Opened>>> = {
+  'in memory': async (partitions) => ({ db: await open({ partitions }) }),
+  'on disk': async (partitions) => ({ db: await open({ path: temporaryDirectory(), partitions }) }),
+  async 'that is a member of three'(partitions) {
+    const cluster = await startCluster({ nodes: 3, partitions })
     return { db: cluster.nodes[1]!, beside: cluster }
   },
-  ALL_CASES
-)
-runCases('that is connected to four partitions', () => connectToNewNode(4), ALL_CASES)
-runCases('in memory with four partitions', async () => ({ db: await open({ partitions: 4 }) }), UNTAGGED_CASES)
+  'that is connected': connectToNewNode
+}
+
+for (const [mode, start] of Object.entries(MODES)) {
+  // The default, `auto`, is one partition for up to three nodes.
+  runCases(`${mode}, with one partition`, () => start('auto'), { ...CASES, ...UNTAGGED_CASES })
+  runCases(`${mode}, with 16 partitions`, () => start(16), { ...CASES, ...UNTAGGED_CASES })
+}
+
+runCases('with large elements', () => connectToNewNode('auto'), {
+  async 'iterates over more of them than fit into a reply'(db) {
+    const list = db.listView('large')
+    for (let count = 0; count < 40; count++) await list.push('x'.repeat(1024 * 1024))
+    equal((await take(list)).length, 40)
+  }
+})
 
 /**
  * A `fetch` that sends each batch of transactions twice, as a client does whose first response was lost.

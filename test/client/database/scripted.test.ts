@@ -124,3 +124,35 @@ suite('a watch', ({ test }) => {
     expect.is(openCount, 0)
   })
 })
+
+suite('a transaction', ({ test }) => {
+  test('that always conflicts ends with an error that names its keys', async () => {
+    const db = scripted({
+      run: ({ isReadOnly }) =>
+        Promise.resolve(isReadOnly ? { kind: 'committed', replies: [1, 'a'] } : { kind: 'conflict' })
+    })
+    const failed = db.transaction(async (tx) => tx.set('k', `${await tx.get('k')}!`), { timeout: 1 })
+    await rejects(failed, 'contended', /\("k"\) were changed during each of \d+ attempts/)
+  })
+
+  test('whose commit has an unknown outcome does not run again', async () => {
+    let attempts = 0
+    const failed = scripted({ run: () => Promise.reject(gone()) }).transaction((tx) => tx.incr('k', ++attempts))
+    await rejects(failed, 'unreachable', /./, 'unknown')
+    expect.is(attempts, 1)
+  })
+
+  test('succeeds if only the replies of its commit are lost', async () => {
+    const db = scripted({ run: () => Promise.resolve({ kind: 'committed', replies: undefined }) })
+    expect.is(await db.transaction((tx) => tx.incr('k')), undefined)
+  })
+
+  test('whose callback waits for close does not keep the database open', async () => {
+    const db = scripted()
+    await rejects(
+      db.transaction(() => db.close(), { timeout: 10 }),
+      'closed'
+    )
+    await db.close()
+  })
+})

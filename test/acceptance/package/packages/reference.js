@@ -28,7 +28,7 @@ const isPublic = (member) =>
   !has(member, ts.ModifierFlags.NonPublicAccessibilityModifier) &&
   // abstract-level marks its private methods with an underscore.
   !/^[#_]/.test(member.name?.getText() ?? '') &&
-  !ts.getJSDocTags(member).some(({ tagName }) => tagName.text === 'internal')
+  !ts.getJSDocTags(member).some(({ tagName }) => ['internal', 'hidden'].includes(tagName.text))
 
 /** The docstring as Markdown, with a list of its tags. */
 function docOf(node, name) {
