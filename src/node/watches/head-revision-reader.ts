@@ -95,14 +95,14 @@ export class HeadRevisionReader {
     if (response.kind === 'failed') round.failure ??= response.detail
     else {
       const width = response.range.last - response.range.first + 1
-      for (const bucket of scope.buckets.slice(
+      const buckets = scope.buckets.slice(
         scope.indexFrom(response.range.first),
         scope.indexFrom(response.range.last + 1)
-      )) {
-        if (width < (widths.get(bucket) ?? 0)) continue
-        widths.set(bucket, width)
-        position.set(bucket, response.revision)
-      }
+      )
+      const won = buckets.filter((bucket) => width >= (widths.get(bucket) ?? 0))
+      for (const bucket of won) widths.set(bucket, width)
+      if (won.length === buckets.length) position.fill(response.range, response.revision)
+      else for (const bucket of won) position.set(bucket, response.revision)
     }
     if (--round.openCount > 0) return
     this.#isDue = true

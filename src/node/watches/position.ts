@@ -60,14 +60,24 @@ export class BucketSet {
 
 export const EVERY_BUCKET = new BucketSet(Array.from({ length: BUCKET_COUNT }, (_, bucket) => toBucket(bucket)))
 
-/** A watch's progress: for each bucket in `scope`, the revision that it has reached, or `UNKNOWN`. */
+/**
+ * A watch's progress: for each bucket in `scope`, the revision that it has reached, or `UNKNOWN`. It is run-length
+ * encoded, with about one run for each partition, because thousands of watches of all buckets may catch up at once.
+ */
 export class Position {
   readonly scope: BucketSet
-  readonly #revisions: number[]
+  /** For each run: the index of its first bucket in `scope`, and its revision. */
+  readonly #starts: number[] = []
+  readonly #revisions: number[] = []
 
   constructor(scope: BucketSet, revisionOf: (bucket: Bucket) => number = () => UNKNOWN) {
     this.scope = scope
-    this.#revisions = scope.buckets.map((bucket) => revisionOf(bucket))
+    for (let index = 0, last = NaN; index < scope.buckets.length; index++) {
+      const revision = revisionOf(scope.buckets[index]!)
+      if (revision === last) continue
+      this.#starts.push(index)
+      this.#revisions.push((last = revision))
+    }
   }
 
   /**
@@ -76,23 +86,23 @@ export class Position {
    */
   at(bucket: Bucket): number {
     const index = this.scope.indexFrom(bucket)
-    return this.scope.buckets[index] === bucket ? this.#revisions[index]! : UNKNOWN
+    return this.scope.buckets[index] === bucket ? this.#revisions[this.#runAt(index)]! : UNKNOWN
   }
 
   set(bucket: Bucket, revision: number): void {
-    this.#revisions[this.scope.indexFrom(bucket)] = revision
+    this.fill({ first: bucket, last: bucket }, revision)
+  }
+
+  fill(range: BucketRange, revision: number): void {
+    this.#update(range, () => revision)
   }
 
   /**
    * Advances this watch position to at least `revision` in each bucket of the range. Buckets whose revision is unknown
    * stay unknown.
    */
-  raise({ first, last }: BucketRange, revision: number): void {
-    const revisions = this.#revisions
-    for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
-      const before = revisions[index]!
-      if (before < revision && before !== UNKNOWN) revisions[index] = revision
-    }
+  raise(range: BucketRange, revision: number): void {
+    this.#update(range, (before) => (before === UNKNOWN ? before : Math.max(before, revision)))
   }
 
   /**
@@ -102,8 +112,9 @@ export class Position {
   lowest({ first, last }: BucketRange): Bucket | undefined {
     let found: Bucket | undefined
     let lowest = Infinity
-    for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
-      const revision = this.#revisions[index]!
+    const [from, end] = [this.scope.indexFrom(first), this.scope.indexFrom(last + 1)]
+    for (let index = from, run = this.#runAt(from); index < end; index = this.#starts[++run] ?? end) {
+      const revision = this.#revisions[run]!
       if (revision >= lowest || revision === UNKNOWN) continue
       lowest = revision
       found = this.scope.buckets[index]
@@ -111,9 +122,62 @@ export class Position {
     return found
   }
 
+  /**
+   * Of the buckets in which this position is behind `other`, the first with the lowest revision. `other` must have
+   * all buckets of `scope`.
+   */
+  lowestBehind(other: Position, scope = this.scope): Bucket | undefined {
+    let found: Bucket | undefined
+    let lowest = Infinity
+    for (let bucket = scope.buckets[0]; bucket !== undefined;) {
+      const revision = this.at(bucket)
+      if (revision < lowest && revision < other.at(bucket)) [found, lowest] = [bucket, revision]
+      bucket = scope.buckets[scope.indexFrom(Math.min(this.nextRunAfter(bucket), other.nextRunAfter(bucket)))]
+    }
+    return found
+  }
+
   /** Whether this position is behind `other` in some bucket of `scope`. */
   isBehind(other: Position, scope = this.scope): boolean {
-    return scope.buckets.some((bucket) => this.at(bucket) < other.at(bucket))
+    return this.lowestBehind(other, scope) !== undefined
+  }
+
+  /** The next bucket with another revision than `bucket`, or `BUCKET_COUNT`. */
+  nextRunAfter(bucket: Bucket): number {
+    const start = this.#starts[this.#runAt(this.scope.indexFrom(bucket)) + 1]
+    return start === undefined ? BUCKET_COUNT : this.scope.buckets[start]!
+  }
+
+  #runAt(index: number): number {
+    let low = 0
+    for (let high = this.#starts.length - 1; low < high;) {
+      const middle = (low + high + 1) >>> 1
+      if (this.#starts[middle]! <= index) low = middle
+      else high = middle - 1
+    }
+    return low
+  }
+
+  /** Makes a run begin at this index of `scope`. @returns that run */
+  #split(index: number): number {
+    if (index === this.scope.buckets.length) return this.#starts.length
+    const run = this.#runAt(index)
+    if (this.#starts[run] === index) return run
+    this.#starts.splice(run + 1, 0, index)
+    this.#revisions.splice(run + 1, 0, this.#revisions[run]!)
+    return run + 1
+  }
+
+  #update({ first, last }: BucketRange, revisionOf: (before: number) => number): void {
+    const revisions = this.#revisions
+    const from = this.#split(this.scope.indexFrom(first))
+    const end = this.#split(this.scope.indexFrom(last + 1))
+    for (let run = from; run < end; run++) revisions[run] = revisionOf(revisions[run]!)
+    for (let run = Math.min(end, revisions.length - 1); run >= from && run > 0; run--) {
+      if (revisions[run] !== revisions[run - 1]) continue
+      this.#starts.splice(run, 1)
+      revisions.splice(run, 1)
+    }
   }
 }
 
@@ -162,7 +226,7 @@ function writePosition(
   for (let index = 0, next = 0; index < buckets.length && writer.length <= bytesMax;) {
     const first = buckets[index]!
     const revision = position.at(first)
-    do index++
+    do index = scope.indexFrom(position.nextRunAfter(buckets[index]!))
     while (index < buckets.length && position.at(buckets[index]!) === revision)
     const last = buckets[index - 1]!
     writer
@@ -230,8 +294,7 @@ function readRanges(reader: Reader, scope: BucketSet): Position {
     next = first + reader.varint() + 1
     const revision = reader.varint()
     if (next > BUCKET_COUNT) throw new DecodeError('too many buckets')
-    for (const bucket of scope.buckets.slice(scope.indexFrom(first), scope.indexFrom(next)))
-      position.set(bucket, revision)
+    position.fill({ first: toBucket(first), last: toBucket(next - 1) }, revision)
   }
   return position
 }

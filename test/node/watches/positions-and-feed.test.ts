@@ -33,6 +33,38 @@ const scopeOf = (buckets: readonly number[]): BucketSet =>
 const word = fc.string({ unit: fc.constantFrom('a', 'b', '{', '}'), maxLength: 6 })
 
 suite('the positions of watches', ({ test }) => {
+  test('a position behaves like a list with a revision for each bucket', () => {
+    const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(12), fc.nat(12), fc.integer({ min: -1, max: 3 })))
+    fc.assert(
+      fc.property(fc.uniqueArray(fc.nat(12), { minLength: 1 }), steps, (chosen, steps) => {
+        const scope = scopeOf(chosen)
+        const position = new Position(scope)
+        const other = new Position(EVERY_BUCKET, (bucket) => (bucket >> 2) % 4)
+        const list = Array<number>(25).fill(-1)
+        const lowest = (has: (bucket: number) => boolean): number | undefined =>
+          scope.buckets.filter(has).sort((a, b) => list[a]! - list[b]!)[0]
+        for (const [isFill, first, more, revision] of steps) {
+          const range = rangeOf(first, first + more)
+          expect.is(
+            position.lowest(range),
+            lowest((at) => at >= first && at <= range.last && list[at] !== -1)
+          )
+          position[isFill ? 'fill' : 'raise'](range, revision)
+          for (let at = first; at <= range.last; at++)
+            if (isFill || (list[at] !== -1 && list[at]! < revision)) list[at] = revision
+          for (const bucket of scope.buckets) {
+            const next = scope.buckets.find((at) => at > bucket && list[at] !== list[bucket]) ?? 1024
+            expect.equal([position.at(bucket), position.nextRunAfter(bucket)], [list[bucket], next])
+          }
+          expect.is(
+            position.lowestBehind(other),
+            lowest((at) => list[at]! < other.at(toBucket(at)))
+          )
+        }
+      })
+    )
+  })
+
   test('a position is read back as it was written, and is safe in a URL', () => {
     const buckets = fc.uniqueArray(fc.nat(1023), { minLength: 1, maxLength: 200, size: 'max' })
     fc.assert(
