@@ -385,6 +385,8 @@ export interface WatchReader {
    * `WatchHandle.resume`
    */
   event(event: WatchEvent): boolean
+  /** For a reader that shares its connection: called before each event but `ended`. False pauses it, as from `event`. */
+  hasCapacity?(): boolean
 }
 
 export interface WatchHandle {
@@ -521,7 +523,10 @@ export function createStoreApi(take: (call: StoreCall) => void): StoreApi {
     },
     watch: (request, given) => {
       let isCancelled = false
-      const reader: WatchReader = { event: (event) => isCancelled || given.event(event) }
+      const reader: WatchReader = {
+        event: (event) => isCancelled || given.event(event),
+        hasCapacity: () => given.hasCapacity?.() !== false
+      }
       take({ call: 'watch', request, reader })
       return {
         resume: () => {

@@ -97,8 +97,13 @@ export class ReaderQueue {
     return this.#isBlocked
   }
 
+  /** Like `isBlocked`, but also pauses if other watches have filled the reader's connection. */
+  blockIfFull(): boolean {
+    return (this.#isBlocked ||= this.reader.hasCapacity?.() === false)
+  }
+
   push(sharedEvent: SharedEvent): void {
-    if (!this.#isBlocked) {
+    if (!this.blockIfFull()) {
       this.#hand(sharedEvent.event)
       return
     }
@@ -117,7 +122,7 @@ export class ReaderQueue {
     this.#isBlocked = false
     let count = 0
     for (const sharedEvent of this.#sharedEvents) {
-      if (this.#isBlocked) break
+      if (this.blockIfFull()) break
       count++
       this.#release(sharedEvent)
       this.#hand(sharedEvent.event)

@@ -257,6 +257,7 @@ function guardedReader(reader: WatchReader, { invalidation }: Principal): WatchR
   if (invalidation === undefined) return reader
   let hasEnded = false
   return {
+    hasCapacity: () => reader.hasCapacity?.() !== false,
     event: (event) => {
       if (hasEnded) return false
       const detail = invalidation()
