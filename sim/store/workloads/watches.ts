@@ -141,7 +141,8 @@ export class StoreWatcher extends SimulatedClient implements WatchHistory {
       this.#lost(connection)
       return true
     }
-    if (this.stage.isClosing || !this.random.chance(1, 30)) return true
+    // Pauses are frequent within the state, because changes then come between its pages.
+    if (this.stage.isClosing || !this.random.chance(1, this.hasPosition ? 30 : 3)) return true
     connection.isPaused = true
     this.after(this.pick([1000, 300_000]), () => {
       connection.isPaused = false

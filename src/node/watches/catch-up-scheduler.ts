@@ -1,6 +1,6 @@
 import { toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import type { ChangeSpan } from '../../../protocols/kv/index.js'
+import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import { deliver } from './delivery.js'
 import type { HeadRevisionReader } from './head-revision-reader.js'
 import type { LiveFeed } from './live-feed.js'
@@ -23,8 +23,8 @@ const READ_BYTES = 4 * 1024 * 1024
  */
 const DOUBTFUL_PULLS_MAX = 240
 /**
- * A watch with `latestOnly` delivers only each key's newest change. To find changes to coalesce, it fetches ahead of
- * its client until this many bytes are queued. Other watches do not fetch ahead.
+ * A watch fetches changes ahead of its reader until this many bytes are queued. So a slow reader does not depend on the
+ * history, which the writes of other keys displace, and `latestOnly` finds changes to coalesce.
  */
 const READ_AHEAD_BYTES = 1024 * 1024
 
@@ -41,6 +41,8 @@ interface CatchUp {
    * of changes. Undefined at other times.
    */
   state: CurrentStateReader | undefined
+  /** The bytes of changes that were queued since the last page of `state`. They are limited, so that pages continue. */
+  aheadBytes: number
   /**
    * For a watch that starts over by reading all existing keys: the position at which it is up to date, and gets its
    * `current` event. Set once the keys are read. Keys that were written during the read are skipped by it, and arrive
@@ -80,6 +82,7 @@ export class CatchUpScheduler {
    */
   readonly #crowdedBytes: number
   readonly #all = new Map<Watch, CatchUp>()
+  readonly #index = new TargetIndex<Watch>()
   /**
    * Watches that are catching up on past changes. Those in `#due` may be able to make progress now. Those in `#queued`
    * wait only because too many reads are in flight.
@@ -113,11 +116,13 @@ export class CatchUpScheduler {
       position: own,
       index: new TargetIndex(),
       state,
+      aheadBytes: 0,
       currentAt: undefined,
       pull: undefined,
       laggingBucket: undefined
     }
     catchUp.index.add(watch)
+    this.#index.add(watch)
     this.#all.set(watch, catchUp)
     this.#due.add(catchUp)
   }
@@ -126,6 +131,7 @@ export class CatchUpScheduler {
     const catchUp = this.#all.get(watch)
     if (catchUp === undefined) return
     this.#all.delete(watch)
+    this.#index.delete(watch)
     this.#due.delete(catchUp)
     this.#queued.delete(catchUp)
     if (catchUp.pull === undefined) return
@@ -148,12 +154,35 @@ export class CatchUpScheduler {
    * all earlier changes of these buckets.
    */
   onFeedSpan(span: ChangeSpan): void {
-    for (const catchUp of this.#all.values()) {
-      if (catchUp.state !== undefined || !hasCapacity(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range))
-        continue
-      this.#take(catchUp, span)
+    this.#offer(span, this.#all.values())
+  }
+
+  #offer(span: ChangeSpan, catchUps: Iterable<CatchUp>): void {
+    let byWatch: ((watch: Watch) => readonly Change[]) | undefined
+    for (const catchUp of catchUps) {
+      const { watch } = catchUp
+      if (!this.#takesChanges(catchUp) || !watch.scope.overlaps(span.range)) continue
+      byWatch ??= this.#groupByWatch(span.changes)
+      this.#take(catchUp, { ...span, changes: byWatch(watch) })
       this.#due.add(catchUp)
     }
+  }
+
+  /** Finds the changes that may concern each watch, so that thousands of watches do not each search them all. */
+  #groupByWatch(changes: readonly Change[]): (watch: Watch) => readonly Change[] {
+    if (this.#all.size === 1 || changes.some(({ kind }) => kind === 'cleared')) return () => changes
+    const byTarget = new Map<ReadonlySet<Watch>, Change[]>()
+    for (const change of changes) {
+      for (const watches of this.#index.matching(change.database, change.key)) {
+        const own = byTarget.get(watches)
+        if (own === undefined) byTarget.set(watches, [change])
+        else own.push(change)
+      }
+    }
+    const byWatch = new Map<Watch, readonly Change[]>()
+    for (const [watches, own] of byTarget)
+      for (const watch of watches) byWatch.set(watch, byWatch.has(watch) ? changes : own)
+    return (watch) => byWatch.get(watch) ?? []
   }
 
   /**
@@ -165,8 +194,10 @@ export class CatchUpScheduler {
     const { position, watch } = catchUp
     const lowest = position.lowest(span.range)
     if (lowest !== undefined && position.at(lowest) < span.after) return lowest
+    const { bytes } = watch.queue
     deliver(span, catchUp, this.#parts.owner.timeline, () => this.#isCrowdedOut(watch))
     if (watch.latestOnly) watch.queue.keepLatest()
+    catchUp.aheadBytes += watch.queue.bytes - bytes
     return undefined
   }
 
@@ -186,20 +217,27 @@ export class CatchUpScheduler {
     for (const catchUp of this.#queued) {
       if (this.#reading.size >= readsMax) return
       this.#queued.delete(catchUp)
-      if (!this.#wantsMore(catchUp)) continue
-      if (catchUp.state === undefined) this.#pull(catchUp)
-      else this.#readPage(catchUp, catchUp.state)
+      const { watch, state } = catchUp
+      if (state !== undefined && this.#takesPage(watch)) this.#readPage(catchUp, state)
+      else if (this.#takesChanges(catchUp) && !this.#isCrowdedOut(watch)) this.#pull(catchUp)
     }
   }
 
+  /** A page for a full connection has to be queued, so it is read only while the node's queues are nearly empty. */
+  #takesPage({ queue }: Watch): boolean {
+    return !(queue.totalBytes > this.#crowdedBytes / 4 ? queue.blockIfFull() : queue.isBlocked)
+  }
+
   /**
-   * Whether to fetch more changes for a watch. Changes for a paused reader count against the node's queue limit, so
-   * reading ahead is only worthwhile if they can be coalesced (`latestOnly`).
+   * Between the pages of its state, a watch takes changes only while its reader pauses. It takes none while a page is
+   * in flight, which might then follow a change with an older value of its key.
    */
-  #wantsMore({ watch, state }: CatchUp): boolean {
-    return watch.latestOnly && state === undefined
-      ? hasCapacity(watch) && !this.#isCrowdedOut(watch)
-      : !watch.queue.isBlocked
+  #takesChanges(catchUp: CatchUp): boolean {
+    const { watch, state, pull, aheadBytes } = catchUp
+    if (state === undefined) return hasCapacity(watch)
+    return (
+      watch.queue.isBlocked && aheadBytes <= READ_AHEAD_BYTES && (pull !== undefined || !this.#reading.has(catchUp))
+    )
   }
 
   #isCrowdedOut({ queue }: Watch): boolean {
@@ -226,7 +264,8 @@ export class CatchUpScheduler {
     if (
       watch.stage !== 'catching-up' ||
       !hasCapacity(watch) ||
-      watch.scope.buckets.some((bucket) => position.at(bucket) !== feed.position.at(bucket))
+      position.isBehind(feed.position, watch.scope) ||
+      feed.position.isBehind(position, watch.scope)
     )
       return false
     this.delete(watch)
@@ -243,14 +282,7 @@ export class CatchUpScheduler {
   #pull(catchUp: CatchUp): void {
     const { feed, pulls, owner } = this.#parts
     const { watch, position } = catchUp
-    let bucket = catchUp.laggingBucket
-    for (const each of bucket === undefined ? watch.scope.buckets : []) {
-      if (
-        position.at(each) < feed.position.at(each) &&
-        (bucket === undefined || position.at(each) < position.at(bucket))
-      )
-        bucket = each
-    }
+    const bucket = catchUp.laggingBucket ?? position.lowestBehind(feed.position)
     if (bucket === undefined) return
     this.#reading.add(catchUp)
     catchUp.pull = pulls.start(
@@ -258,16 +290,23 @@ export class CatchUpScheduler {
       (result) => {
         catchUp.pull = undefined
         this.#endRead(catchUp)
-        if (result.kind === 'span')
-          catchUp.laggingBucket = result.span.upTo > result.span.after ? this.#take(catchUp, result.span) : undefined
+        if (result.kind === 'span') this.#onPulled(catchUp, result.span)
         else if (result.kind === 'gone') owner.reset(watch)
         else owner.end(watch, result.detail)
       }
     )
   }
 
+  #onPulled(catchUp: CatchUp, span: ChangeSpan): void {
+    catchUp.laggingBucket = undefined
+    if (span.upTo <= span.after) return
+    catchUp.laggingBucket = this.#take(catchUp, span)
+    this.#offer(span, this.#queued) // after a failover, all watches of a client need the same spans
+  }
+
   #readPage(catchUp: CatchUp, state: CurrentStateReader): void {
     const { watch } = catchUp
+    catchUp.aheadBytes = 0
     this.#reading.add(catchUp)
     state.next((page) => {
       this.#parts.soon(() => {
@@ -305,4 +344,4 @@ export class CatchUpScheduler {
   }
 }
 
-const hasCapacity = ({ latestOnly, queue }: Watch): boolean => queue.bytes <= (latestOnly ? READ_AHEAD_BYTES : 0)
+const hasCapacity = ({ queue }: Watch): boolean => queue.bytes <= READ_AHEAD_BYTES
