@@ -35,7 +35,8 @@ export const MEMORY_BUDGETS = {
    * event (7 MiB) fits into half of it, and that of a Redis step with 8 MiB of values (11 MiB) into all of it.
    */
   watchQueuesBytesMax: { least: 16 * MIB, most: 64 * MIB },
-  watchesBytesMax: { least: 6 * MIB, most: 96 * MIB },
+  /** At least enough for one client's 5,000 watches, each of a key of 500 bytes. */
+  watchesBytesMax: { least: 12 * MIB, most: 96 * MIB },
   historyMemoryBytesMax: { least: 2 * MIB, most: 8 * MIB },
   requestsMax: { least: 2000, most: 10_000 },
   /**

@@ -127,8 +127,8 @@ suite('contention between watches', ({ test }) => {
     )
     const targets = Array.from({ length: 1000 }, (_, i) => oneKey(`${i}`.padEnd(1024)))
     const firsts = []
-    for (let i = 0; i < 5; i++) firsts.push((await new WatchClient(world, targets).open('a')).ended?.code ?? 'begun')
-    expect.equal(firsts, ['begun', 'begun', 'begun', 'overloaded', 'overloaded'])
+    for (let i = 0; i < 8; i++) firsts.push((await new WatchClient(world, targets).open('a')).ended?.code ?? 'begun')
+    expect.equal(firsts, [...Array<string>(6).fill('begun'), 'overloaded', 'overloaded'])
   })
 
   test('many pulls of large changes are not all served in one turn', async () => {
