@@ -323,10 +323,15 @@ export class NodeThread implements Backend {
         if (this.#streams.has(notice.id)) this.#endStream(notice.id, errorOf(notice.failure))
         else this.#calls.fail(notice.id, errorOf(notice.failure))
         break
-      case 'event':
-        this.#streams.get(notice.id)?.events.push(notice)
-        this.#streams.get(notice.id)?.wake()
+      case 'event': {
+        const inbox = this.#streams.get(notice.id)
+        // A mark replaces an unread one, so that an idle watch that nobody reads does not grow.
+        const replaced =
+          notice.event.kind === 'mark' && inbox?.events.at(-1)?.event.kind === 'mark' ? inbox.events.pop() : undefined
+        inbox?.events.push(replaced ? { ...notice, sizeBytes: notice.sizeBytes + replaced.sizeBytes } : notice)
+        inbox?.wake()
         break
+      }
       case 'log': {
         const { level, msg, ...fields } = JSON.parse(notice.line) as { level: keyof Logger; msg: string; time?: string }
         delete fields.time
