@@ -46,7 +46,8 @@ import {
   TOKEN_PATTERNS_SIZE_BYTES_MAX,
   TOKEN_PATTERN_COUNT_MAX,
   VERSION_SIZE_BYTES_MAX,
-  WATCHED_COUNT_MAX
+  WATCHED_COUNT_MAX,
+  WATCH_UPDATE_BYTES_MAX
 } from './limits.js'
 import type {
   ActivityReply,
@@ -178,6 +179,7 @@ import type {
   SurveyRequest,
   TransactionActivity,
   VerdictState,
+  WatchUpdate,
   WatchedKeys,
   WatchedReply,
   WatchedRequest,
@@ -6221,6 +6223,37 @@ export function readEpochReply(reader: Reader): EpochReply {
 
 export const epochReplyCodec = messageCodec('epoch reply', writeEpochReply, readEpochReply)
 
+export function writeWatchUpdate(writer: Writer, message: WatchUpdate): void {
+  writer.string(1, message.to)
+  assert(message.body.length <= WATCH_UPDATE_BYTES_MAX, 'body out of range')
+  writer.bytes(2, message.body)
+}
+
+export function readWatchUpdate(reader: Reader): WatchUpdate {
+  let seen = 0
+  let to!: PeerId
+  let body!: Uint8Array
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        to = readPeerId(reader)
+        break
+      case 2:
+        body = new Uint8Array(reader.bytes(WATCH_UPDATE_BYTES_MAX))
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('watch update', seen, 0b110)
+  const message: WatchUpdate = { kind: 'watch-update', to, body }
+  return message
+}
+
+export const watchUpdateCodec = messageCodec('watch update', writeWatchUpdate, readWatchUpdate)
+
 export function writeRelayedMember(writer: Writer, message: RelayedMember): void {
   assert(message.member >= 1 && message.member <= 4294967295, 'member id out of range')
   writer.uint(1, message.member)
@@ -6442,6 +6475,7 @@ const fieldByForwardableMessageKind = {
   'clients-reply': 73,
   'epoch-request': 74,
   'epoch-reply': 75,
+  'watch-update': 80,
   'route-report': 40,
   sightings: 41
 }
@@ -6521,7 +6555,12 @@ const forwardableMessageDecoders: FrameCodec<ForwardableMessage>['decoders'] = [
   readClientsRequest,
   readClientsReply,
   readEpochRequest,
-  readEpochReply
+  readEpochReply,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readWatchUpdate
 ]
 
 export function writeForwardableMessage(writer: Writer, message: ForwardableMessage): void {
@@ -6682,6 +6721,12 @@ export function writeForwardableMessage(writer: Writer, message: ForwardableMess
       writer.end(begun75)
       break
     }
+    case 'watch-update': {
+      const begun80 = writer.begin(80)
+      writeWatchUpdate(writer, message)
+      writer.end(begun80)
+      break
+    }
     case 'route-report': {
       const begun40 = writer.begin(40)
       writeRouteReport(writer, message)
@@ -6808,6 +6853,10 @@ export const forwardableMessageCodec = {
         }
         case 'epoch-reply': {
           writeEpochReply(writer, message)
+          break
+        }
+        case 'watch-update': {
+          writeWatchUpdate(writer, message)
           break
         }
         case 'route-report': {
@@ -7112,6 +7161,7 @@ const fieldByClusterMessageKind = {
   'clients-reply': 73,
   'epoch-request': 74,
   'epoch-reply': 75,
+  'watch-update': 80,
   'route-report': 40,
   'bootstrap-status': 30,
   sightings: 41
@@ -7198,7 +7248,12 @@ const clusterMessageDecoders: FrameCodec<ClusterMessage>['decoders'] = [
   readClientsRequest,
   readClientsReply,
   readEpochRequest,
-  readEpochReply
+  readEpochReply,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readWatchUpdate
 ]
 
 export function writeClusterMessage(writer: Writer, message: ClusterMessage): void {
@@ -7431,6 +7486,12 @@ export function writeClusterMessage(writer: Writer, message: ClusterMessage): vo
       writer.end(begun75)
       break
     }
+    case 'watch-update': {
+      const begun80 = writer.begin(80)
+      writeWatchUpdate(writer, message)
+      writer.end(begun80)
+      break
+    }
     case 'route-report': {
       const begun40 = writer.begin(40)
       writeRouteReport(writer, message)
@@ -7611,6 +7672,10 @@ export const clusterMessageCodec = {
         }
         case 'epoch-reply': {
           writeEpochReply(writer, message)
+          break
+        }
+        case 'watch-update': {
+          writeWatchUpdate(writer, message)
           break
         }
         case 'route-report': {

@@ -208,3 +208,5 @@ export const SIGHTING_ADDRESS_COUNT_MAX = 4
 /** Limits of a member's report of the keys and prefixes that its clients watch: their number, and their total bytes. */
 export const WATCHED_COUNT_MAX = 4096
 export const WATCHED_BYTES_MAX = 128 * 1024
+/** The size limit of a body of `POST /v1/watches`, which nodes forward. */
+export const WATCH_UPDATE_BYTES_MAX = 64 * KIB

@@ -1483,6 +1483,17 @@ export interface EpochReply {
   readonly epoch: Epoch
 }
 
+/**
+ * A client's update of its stream of watches, for the node that serves the stream. A receiver other than `to` passes it
+ * on. Sent from cluster version 5 on.
+ */
+export interface WatchUpdate {
+  readonly kind: 'watch-update'
+  readonly to: PeerId
+  /** The body of `POST /v1/watches`. */
+  readonly body: Uint8Array
+}
+
 /** A member whose last connection with the sender was relayed. */
 export interface RelayedMember {
   readonly member: MemberId
@@ -1546,6 +1557,7 @@ export type ForwardableMessage =
   | ClientsReply
   | EpochRequest
   | EpochReply
+  | WatchUpdate
   | RouteReport
   | Sightings
 
@@ -1643,6 +1655,7 @@ export type ClusterMessage =
   | ClientsReply
   | EpochRequest
   | EpochReply
+  | WatchUpdate
   | RouteReport
   | BootstrapStatus
   | Sightings

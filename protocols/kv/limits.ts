@@ -137,6 +137,8 @@ export const CLUSTER_VERSION_ATOMIC_PARTITIONS = 3
 export const CLUSTER_VERSION_LOADED_SCRIPTS = 4
 /** The first cluster version in which replicas serve `CountQuery.listsDatabases`. */
 export const CLUSTER_VERSION_KEYSPACE = 4
+/** The first cluster version in which nodes forward `WatchUpdate`. */
+export const CLUSTER_VERSION_WATCH_UPDATES = 5
 
 /** The first cluster version with transactions across partitions. */
 export const CLUSTER_VERSION_TWO_PHASE = 5

@@ -1,4 +1,4 @@
-import type { Logger, Signatures } from '../base/index.js'
+import type { Logger, PeerId, Signatures } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'
 import type { LabRelay } from '../client/lab/index.js'
 import { TlsGate } from '../net/sockets/index.js'
@@ -34,6 +34,7 @@ export type Undo = Array<() => Promise<void> | void>
 /** The node that the client ports (HTTP and Redis) serve, and its limits. */
 interface ServedNode {
   readonly api: NodeApi
+  readonly peer: PeerId
   /** The cluster's time, as Unix time in ms. */
   readonly timeMs: () => number
   /** The metrics of the disk and the transport. Undefined while the node is starting. */
@@ -56,6 +57,7 @@ export interface ClientPorts {
   readonly redisUrl: string | undefined
   /** The Redis connections that have a name, oldest first. */
   readonly namedClients: () => Iterable<NamedClient>
+  readonly onWatchUpdate: (body: Uint8Array) => void
   readonly recentLimitErrorCount: () => number
   /** Makes clients reconnect to other nodes. */
   drain(): void
@@ -72,6 +74,7 @@ const NO_PORTS: ClientPorts = {
   url: '',
   redisUrl: undefined,
   namedClients: () => [],
+  onWatchUpdate: () => {},
   recentLimitErrorCount: () => 0,
   drain: () => {},
   beginStop: () => {},
@@ -84,7 +87,7 @@ const NO_PORTS: ClientPorts = {
  */
 export async function openClientPorts(
   settings: StartSettings & { readonly lab?: LabRelay | undefined; readonly hasNoHttpPort?: boolean },
-  { api, timeMs, figures, signatures, scripts, budgets, connectionsMax, requestsMax }: ServedNode,
+  { api, peer, timeMs, figures, signatures, scripts, budgets, connectionsMax, requestsMax }: ServedNode,
   log: Logger,
   undo: Undo
 ): Promise<ClientPorts> {
@@ -113,6 +116,7 @@ export async function openClientPorts(
     {
       ...buildHttpOptions(settings, connectionsMax, budgets),
       timeMs,
+      peer,
       lab: settings.lab,
       tls,
       adapterStats,
@@ -145,6 +149,7 @@ export async function openClientPorts(
     url: port === undefined ? '' : urlOf(settings, port),
     redisUrl: redisPort === undefined ? undefined : urlOf(settings, redisPort).replace('http', 'redis'),
     namedClients: () => redis.namedClients(),
+    onWatchUpdate: (body) => http.onWatchUpdate(body),
     recentLimitErrorCount: () => redis.counts.limitErrors.countRecent(performance.now()),
     drain: () => {
       isDraining = true

@@ -161,6 +161,7 @@ async function open(
     settings,
     {
       api,
+      peer: identity.peer,
       timeMs: () => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs()),
       figures: () =>
         driver && { disk: disk.measurement(), peers: transport.counters(), sendQueue: transport.fullestQueue() },
@@ -231,7 +232,7 @@ async function open(
     departure.abort()
     ends.onDeparted()
   }
-  const { namedClients, recentLimitErrorCount } = clients
+  const { namedClients, onWatchUpdate, recentLimitErrorCount } = clients
   const started: NodeDriver = new NodeDriver(
     options,
     boot,
@@ -243,6 +244,7 @@ async function open(
       programWorker,
       memory: settings.memory,
       namedClients,
+      onWatchUpdate,
       recentLimitErrorCount
     },
     nowMs()

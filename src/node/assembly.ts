@@ -14,6 +14,7 @@ import { Outbox } from './connections/outbox.js'
 import type { NodeContext, NodePorts } from './context/node-context.js'
 import type { NodeEvents } from './context/node-events.js'
 import { ActivitySurvey } from './status/activity-survey.js'
+import { WatchUpdateForwarder } from './watches/update-forwarder.js'
 import { ClientSurvey } from './status/client-survey.js'
 import { ReplicaTransferProgress } from './status/transfer-progress.js'
 import { IntegrityReporter } from './status/integrity-reporter.js'
@@ -130,6 +131,7 @@ export class NodeParts implements StoreContext {
   readonly untagged: UntaggedTransactionGate
   readonly surveys: MemberSurveyor
   readonly activity: ActivitySurvey
+  readonly watchUpdates: WatchUpdateForwarder
   readonly clientSurvey: ClientSurvey
   readonly changeParts: SeenChangeParts
   readonly scriptReplicator: ScriptReplicator
@@ -242,6 +244,7 @@ export class NodeParts implements StoreContext {
     this.untagged = this.rebalancer.untagged
     this.surveys = new MemberSurveyor(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
+    this.watchUpdates = new WatchUpdateForwarder(this, this.calls, ports.onWatchUpdate)
     this.clientSurvey = new ClientSurvey(this, this.calls, ports.namedClients)
     const locations = new ReplicaDirectory(options.peer, this.cluster, this.rebalancer.reports, this.peerManager)
     this.gateway = new Gateway(this, locations)

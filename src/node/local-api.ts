@@ -118,6 +118,9 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     },
     watchMap: ([{ after, timeoutMs }], callback, nowMs) =>
       this.parts.mapWatches.watch(after, timeoutMs, nowMs, callback),
+    forwardWatchUpdate: ([to, body], callback) => {
+      callback(this.parts.watchUpdates.forward(to, body))
+    },
     scrub: ([run], callback, nowMs) => {
       this.parts.scrubRuns.request(run, nowMs, callback)
     },

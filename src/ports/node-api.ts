@@ -1,4 +1,4 @@
-import type { KvErrorDetail, PartitionId, PartitionSetting, Revision } from '../base/index.js'
+import type { KvErrorDetail, PartitionId, PartitionSetting, PeerId, Revision } from '../base/index.js'
 import type {
   AdmissionCommand,
   ClusterMap,
@@ -697,6 +697,11 @@ export const CALLS = {
       costMs: 1
     })
   ),
+  /** Sends a body of `POST /v1/watches` to the node that serves its stream. It may be lost without an error. */
+  forwardWatchUpdate: call<[to: PeerId, body: Uint8Array], KvErrorDetail | undefined>({
+    permission: 'none',
+    rejection: (detail) => detail
+  }),
   /**
    * Has all members read and compare their data now, and reports their progress within a second. Without `run` it
    * begins a new run, or attaches to one that is in progress. To follow a run, the client passes its number to any

@@ -940,6 +940,11 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
   }),
   fc.record({ kind: fc.constant('epoch-request' as const), id: count, epoch }),
   fc.record({ kind: fc.constant('epoch-reply' as const), id: count, epoch }),
+  fc.record({
+    kind: fc.constant('watch-update' as const),
+    to: peer,
+    body: fc.uint8Array().map((each) => Buffer.from(each))
+  }),
   fc.record({ kind: fc.constant('clients-request' as const), id: count, bytesMax: fc.nat(256 * 1024) }),
   fc.record({
     kind: fc.constant('clients-reply' as const),

@@ -129,6 +129,9 @@ export const goldenBytes: Readonly<Record<string, string>> = {
   'cluster settings-reply with the bootstrap': '0a1dba011a080d10011a002212080112086e6f6465733a2038180120022801',
   'cluster epoch-request': '0a07d20404080f1007',
   'cluster epoch-reply': '0a07da0404080f1008',
+  'cluster watch-update':
+    '0a3d82053a0a34313244334b6f6f57477a787a4b5a597665485874704736417372554a4263577848424653324873456f4754' +
+    '78724d4c764b58746612027b7d',
   'cluster clients-request': '0a08c20405080e10e807',
   'cluster clients-reply': '0a1cca0419080e121508021203683a311a017720012a0175320464623d31',
   'cluster activity-request': '0a05d20102080d',

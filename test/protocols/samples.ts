@@ -611,6 +611,7 @@ export const clusterSamples: readonly ClusterMessage[] = [
   },
   { kind: 'epoch-request', id: 15, epoch: toEpoch(7) },
   { kind: 'epoch-reply', id: 15, epoch: toEpoch(8) },
+  { kind: 'watch-update', to: peerA, body: Buffer.from('{}') },
   { kind: 'clients-request', id: 14, bytesMax: 1000 },
   {
     kind: 'clients-reply',

@@ -91,6 +91,12 @@ export class MessageRelay {
     return own !== undefined && to.includes(own) ? { from: origin, message } : undefined
   }
 
+  /** Sends a message to a random connected member, whose handler passes it on. */
+  sendToHelper(message: ForwardableMessage): void {
+    const helper = this.#helper()
+    if (helper !== undefined) this.#node.outbox.cluster(helper, message)
+  }
+
   /** Picks a random connected member through which to relay a message. Undefined if there is none. */
   #helper(): PeerId | undefined {
     const helpers = (this.#node.cluster.map?.members ?? [])

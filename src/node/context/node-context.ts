@@ -51,6 +51,8 @@ export interface NodePorts {
   readonly recentLimitErrorCount?: () => number
   /** This node's Redis connections that have a name, oldest first. They are only reported to members on request. */
   readonly namedClients?: () => Iterable<NamedClient>
+  /** Receives what another node was given with `NodeApi.forwardWatchUpdate`. */
+  readonly onWatchUpdate?: (body: Uint8Array) => void
   /** The node cannot continue: the process must exit and be restarted. */
   fatal(reason: string): void
   /** The node has left its cluster and holds no replicas any more: the process should exit. Called once. */

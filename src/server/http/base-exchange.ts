@@ -4,7 +4,7 @@ import type { NodeApi, RequestTrace } from '../../ports/index.js'
 import type { Connection } from './connection/connections.js'
 import { errorText, statusByCode } from './response/error-status.js'
 import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse, awaitLargeResponse } from './response/large-response.js'
-import { SUBSCRIBE_PATH, WATCH_PATH } from './paths.js'
+import { SUBSCRIBE_PATH, WATCH_PATH, WATCHES_PATH } from './paths.js'
 import {
   type CommonHeaders,
   type FailOptions,
@@ -88,7 +88,9 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     this.method = method
     this.path = path
     this.isSafe =
-      method === 'POST' ? path === WATCH_PATH || path === SUBSCRIBE_PATH : method !== 'PUT' && method !== 'DELETE'
+      method === 'POST'
+        ? path === WATCH_PATH || path === WATCHES_PATH || path === SUBSCRIBE_PATH
+        : method !== 'PUT' && method !== 'DELETE'
     this.connection = connection
     this.shared = shared
     this.api = shared.publicApi

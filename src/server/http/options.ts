@@ -58,7 +58,7 @@ export interface HttpOptions {
   /**
    * Milliseconds between checks of the HTTP timeouts, which may fire this much late. Default 5000: node:http's 30 s is
    * too coarse, but each check wakes an idle process. Also the interval of the SSE keep-alive comments sent to
-   * subscriptions, and to watches that are loading their initial state.
+   * subscriptions, to streams of many watches, and to watches that are loading their initial state.
    */
   readonly checkIntervalMs: number
   /**
@@ -83,6 +83,8 @@ export interface HttpOptions {
    * learns that its key has expired only when its watch reports it.
    */
   readonly timeMs?: () => number
+  /** The node's peer id, by which other nodes find its streams of watches. */
+  readonly peer?: PeerId
   /** Set if clients on other machines have to use TLS (`network.tls`). */
   readonly tls?: TlsGate | undefined
   /** The statistics of the disk, the transport and the Redis port, for `/metrics`. */
@@ -126,6 +128,7 @@ export const httpOptionsDefault: HttpOptions = {
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
 export function assertHttpOptions({
   timeMs: _clock,
+  peer: _peer,
   tls: _tls,
   adapterStats: _surroundings,
   newInvite: _newInvite,

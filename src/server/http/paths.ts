@@ -4,8 +4,9 @@
  */
 export const KEY_PATH = '/v1/kv/{key}'
 export const DATABASE_PATH = '/v1/databases/{db}'
-/** The path of watch requests. This path and `SUBSCRIBE_PATH` are the only ones whose `POST` is read-only. */
+/** These three paths are the only ones whose `POST` is read-only. */
 export const WATCH_PATH = '/v1/watch'
+export const WATCHES_PATH = '/v1/watches'
 export const SUBSCRIBE_PATH = '/v1/subscribe'
 
 const withParameter = [KEY_PATH, DATABASE_PATH].map((path) => ({ path, start: path.slice(0, path.indexOf('{')) }))

@@ -29,6 +29,7 @@ import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
 import { RequestCounter } from './middleware/request-counter.js'
 import { CorsGuard } from './middleware/cors-guard.js'
 import { ScanPageWriter } from './store/key-list.js'
+import { applyForwardedUpdate } from './store/watches-route.js'
 
 /**
  * A stopping server first closes idle connections. After this many ms, it also closes connections whose last bytes were
@@ -87,6 +88,7 @@ export class HttpServer {
       pages: new ScanPageWriter(options.responsesBytesMax / 4),
       connections: new ConnectionRegistry(gate.limits),
       longLived: new LongLivedRequestTracker(options.connectionsMax, gate),
+      watchStreams: new Map(),
       overviews: new OverviewFeed(api, () => options.tls?.report(), log),
       middleware: new MiddlewareChain([...middleware, new AccessControl(gate, api, requiredPermissionOf), counts]),
       counts,
@@ -155,6 +157,11 @@ export class HttpServer {
   /** Resolves when the server accepts connections. @throws {ListenError} */
   listen(host: string, port: number): Promise<ListenAddress> {
     return listen(this.#listener, 'HTTP', { host, port }, this.#shared.log)
+  }
+
+  /** Takes a body of `POST /v1/watches` that another node has forwarded. */
+  onWatchUpdate(body: Uint8Array): void {
+    applyForwardedUpdate(this.#shared, body)
   }
 
   /**

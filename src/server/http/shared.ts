@@ -8,6 +8,7 @@ import type { OverviewFeed } from './routes/overview-feed.js'
 import type { MiddlewareChain } from './middleware/hooks.js'
 import type { RequestCounter } from './middleware/request-counter.js'
 import type { ScanPageWriter } from './store/key-list.js'
+import type { MultiplexedWatchStream } from './store/multiplexed-watch-stream.js'
 
 /** What all requests of one server share. */
 export interface HttpShared {
@@ -28,6 +29,8 @@ export interface HttpShared {
   readonly pages: ScanPageWriter
   readonly connections: ConnectionRegistry
   readonly longLived: LongLivedRequestTracker
+  /** The open responses of `GET /v1/watches`, by their id. */
+  readonly watchStreams: Map<string, MultiplexedWatchStream>
   readonly overviews: OverviewFeed
   readonly middleware: MiddlewareChain
   readonly counts: RequestCounter

@@ -15,6 +15,7 @@ const OPEN = [
   'plan',
   'settings',
   'watchMap',
+  'forwardWatchUpdate',
   'surveyMembers',
   'surveyPartitions',
   'surveyMasters',

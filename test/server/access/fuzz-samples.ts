@@ -186,6 +186,13 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
     [],
     '{"db":2,"rollback":true,"checks":[{"key":"no","absent":true}],"commands":[["HSET","h",{"base64":"/w=="},1],["hgetall","h"]]}'
   ),
+  http(200, 'GET /v1/watches'),
+  http(
+    200,
+    'POST /v1/watches',
+    [],
+    '{"stream":"a.b","sequence":1,"open":[{"watch":1,"query":"key=k","credit":1}],"grant":[{"watch":1,"credit":9}],"close":[2]}'
+  ),
   http(200, 'POST /v1/watch?since=start', [FORM], 'key=k&prefix=n&db=0&db=1'),
   http(200, 'GET /v1/kv?db=1&match=%5Ba-k%5D*&type=string'),
   http(200, 'GET /v1/databases?timeout=900'),

@@ -85,6 +85,8 @@ const HTTP_FLOODS: readonly Flood[] = [
   { request: 'GET /v1/overview', header: 'Accept: text/event-stream', isLongLived: true },
   { request: 'GET /v1/cluster/map?after=1000&timeout=60000', isLongLived: true },
   { request: 'GET /v1/watch?since=start', isLongLived: true },
+  { request: 'GET /v1/watches', isLongLived: true },
+  { request: 'POST /v1/watches', body: JSON.stringify({ stream: 's', sequence: 1, close: times(1000, (at) => at) }) },
   { request: 'GET /v1/subscribe?channel=a', isLongLived: true },
   {
     request: 'POST /v1/subscribe',

@@ -404,6 +404,8 @@ export class FakeNode implements NodeApi {
     callback(undefined)
   }
 
+  readonly forwardWatchUpdate: NodeApi['forwardWatchUpdate'] = (_to, _body, callback) => callback(undefined)
+
   namedClients(callback: Parameters<NodeApi['namedClients']>[0]): void {
     callback({ ownName: 'node1', members: [] })
   }

@@ -1,4 +1,4 @@
-export type { Input } from './input.js'
+export { FieldReader, type Input } from './input.js'
 export { openApiDocument } from './openapi.js'
 export * from './route.js'
 export * as s from './schemas.js'

@@ -53,6 +53,12 @@ export class FieldReader<Given extends Fields> {
     this.#check(exchange, given, use)
   }
 
+  /** Reads a form that is only a part of a request. */
+  parse(form: Buffer): Input<Given> | RequestError {
+    const given = this.#parseForm(form)
+    return given instanceof RequestError ? given : this.#validate(given)
+  }
+
   /** Reads a JSON body, also if it is labelled as a form or as text, which is what `curl -d` and `fetch` do. */
   fromJson(exchange: Exchange, use: (input: Input<Given>) => void): void {
     const contentType = exchange.header('content-type')
@@ -105,20 +111,24 @@ export class FieldReader<Given extends Fields> {
   }
 
   #check(exchange: Exchange, given: Readonly<Unchecked>, use: (input: Input<Given>) => void): void {
+    const input = this.#validate(given, exchange.shared.options.timeoutMsDefault)
+    if (input instanceof RequestError) exchange.fail(input.detail)
+    else use(input)
+  }
+
+  #validate(given: Readonly<Unchecked>, timeoutMsDefault?: number): Input<Given> | RequestError {
     const input: Unchecked = {}
     for (const [name, schema] of Object.entries(this.#fields)) {
-      const fallback = schema === timeout ? exchange.shared.options.timeoutMsDefault : undefined
+      const fallback = schema === timeout ? timeoutMsDefault : undefined
       const value = given[name] === undefined ? fallback : coerce(given[name], unwrap(schema))
       const result = v.safeParse(schema, value, { abortEarly: true })
       if (!result.success) {
         const [{ input: found, message }] = result.issues
-        return exchange.fail(
-          badRequest(name, Buffer.isBuffer(found) && !isUtf8(found) ? 'must be UTF-8' : message).detail
-        )
+        return badRequest(name, Buffer.isBuffer(found) && !isUtf8(found) ? 'must be UTF-8' : message)
       }
       input[name] = result.output
     }
-    use(input as Input<Given>)
+    return input as Input<Given>
   }
 }
 

@@ -15,6 +15,7 @@ import { scanRoutes } from '../store/scan-route.js'
 import { exportRoutes } from '../store/export-routes.js'
 import { transactionsRoutes } from '../store/transactions-route.js'
 import { watchRoutes } from '../store/watch-route.js'
+import { watchesRoutes } from '../store/watches-route.js'
 import { publishRoutes } from '../pubsub/publish-routes.js'
 import { subscribeRoutes } from '../pubsub/subscribe-routes.js'
 import { tokenRoutes } from './tokens.js'
@@ -39,6 +40,7 @@ export const routes: readonly Route[] = [
   ...commandsRoutes,
   ...blocksRoutes,
   ...watchRoutes,
+  ...watchesRoutes,
   ...publishRoutes,
   ...subscribeRoutes,
   ...exportRoutes,

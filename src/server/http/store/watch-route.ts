@@ -9,7 +9,7 @@ import {
   type WatchRequest,
   type WatchTarget
 } from '../../../ports/index.js'
-import { type Input, type Route, formRoute, route, s } from '../declaration/index.js'
+import { FieldReader, type Input, type Route, formRoute, route, s } from '../declaration/index.js'
 import { admitEventStream, endEventStream, eventHeaders } from '../response/event-stream.js'
 import type { Exchange } from '../exchange.js'
 import { badValue, checkKey } from '../request/fields.js'
@@ -28,7 +28,7 @@ import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision }
  */
 const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024
 /** The special `since` value that makes a watch begin with a `reset` event and the keys' current state. */
-const START = 'start'
+export const START = 'start'
 /**
  * A keep-alive SSE comment, which clients ignore. It is sent while a watch loads the initial state (between the `reset`
  * and `current` events), when no progress events are sent. Otherwise clients and proxies would time out the silent
@@ -89,7 +89,7 @@ const changeSchema = s.namedObject('Change', {
   db: s.optional(s.described(s.database, 'Absent for database 0.'))
 })
 
-const eventDataSchema = s.named(
+export const eventDataSchema = s.named(
   'EventData',
   s.union(
     s.object({ changes: s.array(changeSchema) }, 'Of an event without a name: one transaction.'),
@@ -139,6 +139,17 @@ function begin(exchange: Exchange, input: Input<typeof watchFields>): void {
     exchange.releaseBody() // the node copies the keys, and counts them against a limit of its own
     new WatchEventStream(exchange).start(request)
   })
+}
+
+const queryReader = new FieldReader(watchFields)
+
+/** Parses the parameters of a multiplexed watch. It has one database, so that its length limits its cost. */
+export function parseWatchQuery(query: string): WatchRequest | RequestError {
+  const input = queryReader.parse(Buffer.from(query))
+  if (input instanceof RequestError) return input
+  return (input.db?.length ?? 1) > 1
+    ? badRequest('db', 'comes twice; open a watch for each')
+    : parseWatchRequest(input, '')
 }
 
 /**

@@ -1,0 +1,166 @@
+import { randomUUID } from 'node:crypto'
+import { isPeerId, toPeerId, type KvErrorDetail, type PeerId } from '../../../base/index.js'
+import type { WatchEvent, WatchHandle } from '../../../ports/index.js'
+import type { Exchange } from '../exchange.js'
+import { RequestError } from '../request/request-error.js'
+import { errorObject } from '../response/error-status.js'
+import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../response/event-stream.js'
+import { responsesOverloaded } from '../response/reply.js'
+import { ResponseStream, type StreamOwner } from '../response/response-stream.js'
+import { encodeChanges } from './event-data.js'
+import { START, parseWatchQuery } from './watch-route.js'
+
+/** The credit that an event takes besides its text, for the objects in which a client keeps it. */
+const OVERHEAD_BYTES = 200
+/** How many watches are resumed in one turn when a full connection has capacity again. */
+const RESUME_COUNT_MAX = 128
+/** A stream takes no updates while this many bytes of `ended` and `updated` events wait behind a full connection. */
+const CONTROL_BYTES_MAX = 32 * 1024
+
+/** The body of `POST /v1/watches`. */
+export interface WatchUpdate {
+  readonly stream: string
+  readonly sequence: number
+  readonly open: ReadonlyArray<{ readonly watch: number; readonly query: string; readonly credit: number }>
+  readonly grant: ReadonlyArray<{ readonly watch: number; readonly credit: number }>
+  readonly close: readonly number[]
+}
+
+interface OpenWatch {
+  readonly id: number
+  handle: WatchHandle | undefined
+  creditBytes: number
+  /** The stream's count of events at this watch's last one, or 0. */
+  lastEvent: number
+}
+
+/** The node that serves a stream, whose id is `PEER.SECRET`. */
+export function peerOfStream(id: string): PeerId | undefined {
+  const [peer = ''] = id.split('.', 1)
+  return isPeerId(peer) ? toPeerId(peer) : undefined
+}
+
+/** The response to `GET /v1/watches`. Its watches have the permissions of that request. */
+export class MultiplexedWatchStream implements StreamOwner {
+  readonly #exchange: Exchange
+  readonly #stream: ResponseStream
+  readonly #watches = new Map<number, OpenWatch>()
+  /** The watches that have credit, but are paused because the connection was full. */
+  readonly #paused = new Set<OpenWatch>()
+  #resuming: NodeJS.Immediate | undefined
+  #sequence = 0
+  #eventCount = 0
+  #controlBytes = 0
+
+  static open(exchange: Exchange): void {
+    if (!admitEventStream(exchange) || exchange.settled) return
+    const { watchStreams, options } = exchange.shared
+    const id = `${options.peer ?? ''}.${randomUUID()}`
+    const opened = new MultiplexedWatchStream(exchange)
+    const keepAlive = setInterval(() => opened.#stream.writeIfIdle(KEEP_ALIVE), options.checkIntervalMs)
+    watchStreams.set(id, opened)
+    exchange.whenSettled(() => {
+      clearInterval(keepAlive)
+      watchStreams.delete(id)
+      for (const watch of opened.#watches.keys()) opened.#close(watch)
+    })
+    opened.#writeControl('event: opened', { stream: id })
+  }
+
+  private constructor(exchange: Exchange) {
+    this.#exchange = exchange
+    this.#stream = new ResponseStream(exchange, eventHeaders, this)
+  }
+
+  /** Applies an update if it is the next one. @returns whether it has been applied, now or earlier */
+  apply({ sequence, open, grant, close }: WatchUpdate): boolean {
+    if (sequence !== this.#sequence + 1 || this.#controlBytes > CONTROL_BYTES_MAX) return sequence <= this.#sequence
+    this.#sequence = sequence
+    this.#exchange.run(() => {
+      this.#writeControl('event: updated', { sequence })
+      for (const watch of close) this.#close(watch)
+      for (const { watch, query, credit } of open) if (!this.#exchange.settled) this.#open(watch, query, credit)
+      for (const { watch: id, credit } of grant) {
+        const watch = this.#watches.get(id)
+        if (watch === undefined) continue
+        watch.creditBytes += credit
+        if (watch.creditBytes > 0 && watch.creditBytes <= credit) watch.handle?.resume()
+      }
+    })
+    return true
+  }
+
+  #open(id: number, query: string, creditBytes: number): void {
+    this.#close(id)
+    const request = parseWatchQuery(query)
+    if (request instanceof RequestError) return this.#end(id, request.detail)
+    const watch: OpenWatch = { id, handle: undefined, creditBytes, lastEvent: 0 }
+    this.#watches.set(id, watch)
+    watch.handle = this.#exchange.api.store.watch(request, {
+      event: (event) => this.#write(watch, event),
+      hasCapacity: () => this.#hasCapacity(watch)
+    })
+  }
+
+  #close(id: number): void {
+    const watch = this.#watches.get(id)
+    if (watch === undefined) return
+    this.#watches.delete(id)
+    this.#paused.delete(watch)
+    watch.handle?.cancel()
+  }
+
+  #end(id: number, detail: KvErrorDetail, position?: string): void {
+    const invalidation = this.#exchange.principal.invalidation?.()
+    if (invalidation !== undefined) return this.#exchange.fail(invalidation)
+    this.#close(id)
+    this.#writeControl(`event: ended\nid: ${id} 0`, { error: errorObject(detail), position })
+  }
+
+  #hasCapacity(watch: OpenWatch): boolean {
+    if (watch.creditBytes <= 0 || this.#watches.get(watch.id) !== watch) return false
+    if (this.#stream.hasCapacity()) return true
+    this.#paused.add(watch)
+    return false
+  }
+
+  #write(watch: OpenWatch, event: WatchEvent): boolean {
+    if (this.#watches.get(watch.id) !== watch) return false
+    const position = event.kind === 'reset' ? START : event.position
+    if (event.kind === 'ended') {
+      this.#end(watch.id, event.detail, watch.lastEvent === 0 || position === START ? undefined : position)
+      return false
+    }
+    const chunk = event.kind === 'changes' ? encodeChanges(event.changes) : undefined
+    const sizeBytes = OVERHEAD_BYTES + (position?.length ?? 0) + (chunk?.content.length ?? 0)
+    const id = `id: ${watch.id} ${sizeBytes}${position === undefined ? '' : ` ${position}`}\n`
+    watch.creditBytes -= sizeBytes
+    watch.lastEvent = ++this.#eventCount
+    if (chunk === undefined) this.#stream.writeText(`event: ${event.kind}\n${id}data: {"position":"${position}"}\n\n`)
+    else if (!this.#stream.write(chunk, id)) this.#end(watch.id, responsesOverloaded)
+    return watch.creditBytes > 0
+  }
+
+  #writeControl(head: string, data: object): void {
+    const text = Buffer.from(`${head}\ndata: ${JSON.stringify(data)}\n\n`).toString('latin1')
+    this.#stream.writeText(text)
+    if (!this.#stream.hasCapacity()) this.#controlBytes += text.length
+  }
+
+  /** Resumes first the watches that were served longest ago, so that a busy one cannot starve the others. */
+  onDrain(): void {
+    clearImmediate(this.#resuming)
+    if (!this.#stream.hasCapacity()) return
+    this.#controlBytes = 0
+    const paused = [...this.#paused].sort((one, other) => one.lastEvent - other.lastEvent)
+    for (const watch of paused.slice(0, RESUME_COUNT_MAX)) {
+      this.#paused.delete(watch)
+      watch.handle?.resume()
+    }
+    if (this.#paused.size > 0) this.#resuming = setImmediate(() => this.onDrain())
+  }
+
+  onFail(detail: KvErrorDetail): void {
+    endEventStream(this.#stream, detail)
+  }
+}
