@@ -97,6 +97,7 @@ const SLOW: readonly string[] = [
 const LONG: readonly string[] = [
   'node/transactions/job-queues.',
   'client/backup/collections.',
+  'client/http/process/many-watches.',
   'client/backup/transactions.',
   'client/database/programs.',
   'node/transactions/damage.',

@@ -239,7 +239,7 @@ export interface Backend {
   /** The number of keys of a database. */
   count(database: number, options: RequestOptions): Promise<number>
   /**
-   * Streams events over one connection to one node. If that node cannot continue, the stream ends or throws a temporary
+   * Streams a watch's events from a single node. If that node cannot continue, the stream ends or throws a temporary
    * error, and `followChanges` reconnects. Until the first event, the request is retried like a read. Buffers a bounded
    * number of unread events, and releases everything when the signal aborts.
    */

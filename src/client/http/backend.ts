@@ -23,19 +23,12 @@ import type { NodePoolOptions, Request } from './node-pool.js'
 import { parseError, isObject, unexpectedResponse } from './failures.js'
 import type { JsonObject } from './failures.js'
 import { RequestBatcher } from './request-batcher.js'
-import {
-  readBytes,
-  bytesJson,
-  parseChange,
-  parseEntry,
-  readNumber,
-  readObjects,
-  parseObject,
-  encodeQuery
-} from './json.js'
+import { readBytes, bytesJson, parseEntry, readNumber, readObjects, parseObject, encodeQuery } from './json.js'
 import type { QueryField } from './json.js'
 import { ServerEventParser } from './server-events.js'
 import type { ServerEvent } from './server-events.js'
+import { WatchMultiplexer } from './watch-multiplexer.js'
+import { parseStoreEvent } from './watch-stream.js'
 
 /**
  * The deadline of `clear`, in ms: the longest that a node allows. A clear is not retried, and deleting all keys with a
@@ -51,7 +44,7 @@ const SILENCE_FACTOR = 2.5
  * A node sends a `mark` event (a resume position that serves as a keep-alive) on each watch at least this often, in ms.
  */
 const MARK_MS_MAX = 10_000
-/** A node sends a keep-alive on a subscription's stream at least this often, in ms. */
+/** A node sends a keep-alive on a subscription, or a stream of many watches, at least this often, in ms. */
 const KEEP_ALIVE_MS_MAX = 5000
 /** How long the receiving node may wait for the other nodes to confirm a new subscription, in ms. */
 const CONFIRM_MS_MAX = 2000
@@ -62,13 +55,13 @@ const CONFIRM_MS_MAX = 2000
 const QUERY_BYTES_MAX = 4096
 
 /**
- * The maximum number of open watches and subscriptions in a browser. Without HTTP/2, which needs https, a browser opens
+ * The maximum number of open event streams in a browser. Without HTTP/2, which needs https, a browser opens
  * at most six connections to a host. Streams must leave one free, or no call gets through, not even the release of the
  * lock for which they wait.
  */
 const BROWSER_STREAM_COUNT_MAX = 5
 const IS_BROWSER = 'document' in globalThis || 'importScripts' in globalThis
-/** The open watches and subscriptions of all `Database` instances in this browser page. */
+/** The open event streams of all `Database` instances in this browser page. */
 const browserStreams = new Set<Request>()
 
 /**
@@ -80,12 +73,16 @@ export class HttpBackend implements Backend {
   readonly nodes: NodePool
   readonly timeoutMs: number
   readonly #batcher: RequestBatcher
+  readonly #watches: WatchMultiplexer
 
   /** @throws {GoKeyDbError} if an option is wrong */
   constructor(options: NodePoolOptions) {
     this.nodes = new NodePool(options)
     this.timeoutMs = this.nodes.timeoutMs
     this.#batcher = new RequestBatcher(this.nodes)
+    this.#watches = new WatchMultiplexer(this.nodes, (request, signal) =>
+      this.#events(request, KEEP_ALIVE_MS_MAX, signal)
+    )
   }
 
   transact(transaction: Transaction, options: RequestOptions = {}): Promise<TransactionResponse> {
@@ -139,20 +136,23 @@ export class HttpBackend implements Backend {
     )
   }
 
-  async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
-    let position = request.since
+  watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
+    return this.#watches.watch(encodeQuery(buildWatchFields(request)), signal, () => this.#watchAlone(request, signal))
+  }
+
+  async *#watchAlone(watch: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
+    let position = watch.since
+    // The response starts with the first event, which a resumed watch may have to wait for.
+    const request = buildStreamRequest('/v1/watch', position === undefined ? 0 : MARK_MS_MAX, buildWatchFields(watch))
     /** The error with which the node ended the watch. The response ends after it. */
     let ending: Error | undefined
-    for await (const events of this.#events(buildWatchRequest(request), MARK_MS_MAX, signal)) {
-      for (const { name, id, data } of events) {
-        const body = parseObject(data)
-        if (name === 'reset') yield { kind: 'reset' }
-        else if (name === 'message')
-          yield { kind: 'changes', changes: readObjects(body, 'changes').map(parseChange), position: id }
-        else if (id !== undefined && (name !== 'ended' || id !== position))
-          yield { kind: name === 'current' ? 'current' : 'mark', position: id }
+    for await (const events of this.#events(request, MARK_MS_MAX, signal)) {
+      for (const received of events) {
+        const { name, id, data } = received
+        const event = name === 'ended' && id === position ? undefined : parseStoreEvent(received)
+        if (event !== undefined) yield event
         position = id ?? position
-        ending ??= parseError(body)
+        if (name === 'ended') ending = parseError(parseObject(data))
       }
     }
     if (ending !== undefined) throw ending
@@ -214,7 +214,7 @@ export class HttpBackend implements Backend {
     if (isCounted && browserStreams.size >= BROWSER_STREAM_COUNT_MAX)
       throw unchangedError(
         'client_limited',
-        `a browser has connections for only ${BROWSER_STREAM_COUNT_MAX} watches and subscriptions; give one of them several keys, prefixes or channels`
+        `a browser has connections for only ${BROWSER_STREAM_COUNT_MAX} streams: one for each subscription, and one for all watches of a client; give a subscription several channels`
       )
     if (isCounted) browserStreams.add(request)
     // Also unregisters the stream on abort, because `finally` does not run if the caller never resumes this generator.
@@ -256,17 +256,15 @@ export class HttpBackend implements Backend {
   }
 }
 
-function buildWatchRequest({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): Request {
-  // A resumed watch gets extra time to respond: the response starts with the first event, which a resumed watch may
-  // have to wait for.
-  return buildStreamRequest('/v1/watch', since === undefined ? 0 : MARK_MS_MAX, [
+function buildWatchFields({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): QueryField[] {
+  return [
     ['db', database],
     ...keys.map((key): QueryField => ['key', key]),
     ...prefixes.map((prefix): QueryField => ['prefix', prefix]),
     ['since', since],
     ['previous', withPrevious ? 1 : undefined],
     ['latest', latestOnly ? 1 : undefined]
-  ])
+  ]
 }
 
 function buildStreamRequest(path: string, waitMs: number, fields: readonly QueryField[]): Request {

@@ -67,7 +67,7 @@ browserSuite('gokeydb/client on a page of another origin', ({ before, after, tes
     { limitMs: 300_000 }
   )
 
-  test('keeps a connection free of watches, so that calls and locks still work', async () => {
+  test('shares one connection among watches, and keeps one free of subscriptions, so that calls and locks still work', async () => {
     const { page } = await openSite()
     const seen = await page.evaluate(
       async ([path, url]) => {
@@ -75,14 +75,15 @@ browserSuite('gokeydb/client on a page of another origin', ({ before, after, tes
         const earlier = await connect(url)
         await earlier.watch().ready.then(() => earlier.close())
         const db = await connect(url)
-        const watches = await Promise.allSettled(Array.from({ length: 7 }, () => db.watch({ key: 'a' }).ready))
+        await Promise.all(Array.from({ length: 100 }, () => db.watch({ key: 'a' }).ready))
+        const streams = await Promise.allSettled(Array.from({ length: 6 }, () => db.subscribe({ channel: 'a' }).ready))
         const first = await db.acquire('crowded')
         const next = db.lock('crowded', () => 'served', { ttl: 3000, onWaiting: () => void first.release() })
-        const outcomes = watches.map((each) => (each.status === 'rejected' ? (each.reason as GoKeyDbError).code : 'ok'))
+        const outcomes = streams.map((each) => (each.status === 'rejected' ? (each.reason as GoKeyDbError).code : 'ok'))
         return [...outcomes, await next]
       },
       ['/cases.js', url] as const
     )
-    expect.equal(seen, ['ok', 'ok', 'ok', 'ok', 'ok', 'client_limited', 'client_limited', 'served'])
+    expect.equal(seen, ['ok', 'ok', 'ok', 'ok', 'client_limited', 'client_limited', 'served'])
   })
 })

@@ -1,0 +1,93 @@
+import { afterInput, GoKeyDbError, isTemporary, nowMs, onAbort, sleep, unchangedError } from '../database/index.js'
+import type { StoreEvent } from '../database/index.js'
+import { RetryTracker } from './failures.js'
+import type { NodePool } from './node-pool.js'
+import { WATCH_QUERY_BYTES_MAX, WatchStream } from './watch-stream.js'
+import type { EventSource } from './watch-stream.js'
+
+/** The most streams of one client: half of a browser's connections to a host. */
+const STREAM_COUNT_MAX = 3
+/** The errors of a node or a cluster that is too old for shared streams, and for how many ms that is remembered. */
+const UNSUPPORTED_CODES: readonly string[] = ['route_unknown', 'not_implemented']
+const UNSUPPORTED_MS = 60_000
+
+/** Puts the watches of one client on shared connections (`DESIGN.md`, "Watches"). */
+export class WatchMultiplexer {
+  readonly #nodes: NodePool
+  readonly #source: EventSource
+  #streams: WatchStream[] = []
+  /** The stream that takes new watches. */
+  #current: WatchStream | undefined
+  #unsupportedUntilMs = -Infinity
+
+  constructor(nodes: NodePool, source: EventSource) {
+    this.#nodes = nodes
+    this.#source = source
+  }
+
+  /**
+   * Implements `Backend.watch`.
+   * @param query the parameters of `GET /v1/watch`
+   * @param watchAlone opens the watch on a connection of its own
+   */
+  async *watch(
+    query: string,
+    signal: AbortSignal,
+    watchAlone: () => AsyncIterable<StoreEvent>
+  ): AsyncGenerator<StoreEvent, void> {
+    const attempts = new RetryTracker('read', this.#nodes.timeoutMs)
+    let failure: GoKeyDbError | undefined
+    while (query.length <= WATCH_QUERY_BYTES_MAX && nowMs() >= this.#unsupportedUntilMs) {
+      signal.throwIfAborted()
+      const stream = this.#current !== undefined && this.#current.size > 0 ? this.#current : this.#connect()
+      const isFirst = stream.size === 0
+      const inbox = stream.open(query)
+      // Also closes the watch on abort, because `finally` does not run if the caller never resumes this generator.
+      const stopListening = onAbort(signal, () => stream.close(inbox, signal.reason))
+      // A new stream tries to connect for a whole timeout, of which a retry has only the rest.
+      const stopTimer = afterInput(failure === undefined ? Infinity : attempts.endMs - nowMs(), () => {
+        if (stream.node === undefined) stream.close(inbox, failure)
+      })
+      let hasBegun = false
+      try {
+        for await (const event of stream.read(inbox)) {
+          signal.throwIfAborted()
+          hasBegun = true
+          yield event
+        }
+      } catch (error) {
+        if (signal.aborted || !(error instanceof GoKeyDbError)) throw error
+        if (UNSUPPORTED_CODES.includes(error.code)) {
+          this.#unsupportedUntilMs = nowMs() + UNSUPPORTED_MS
+          if (hasBegun) return
+          break
+        }
+        if (hasBegun || (isFirst && stream.node === undefined)) throw error
+        // The stream's credential may be older than this watch, and the next stream gets a new one.
+        if (error.code === 'unauthorized' && stream.node !== undefined && nowMs() < attempts.endMs) continue
+        const pauseMs = attempts.recordFailure((failure = error), this.#nodes)
+        if (pauseMs === undefined) throw attempts.error(1)
+        await sleep(pauseMs, signal)
+      } finally {
+        stopTimer()
+        stopListening()
+        stream.close(inbox, undefined)
+      }
+    }
+    yield* watchAlone()
+  }
+
+  #connect(): WatchStream {
+    this.#streams = this.#streams.filter(({ size }) => size > 0).sort((one, other) => other.size - one.size)
+    for (const smallest of this.#streams.splice(STREAM_COUNT_MAX - 1))
+      smallest.fail(unchangedError('unreachable', 'the watch moves to another connection'))
+    const stream: WatchStream = new WatchStream(this.#nodes, this.#source, (error) => {
+      if (stream !== this.#current || !isTemporary(error) || error.code === 'reader_too_slow') return
+      // The node may be isolated or full. New watches go to another, and those that still work stay.
+      this.#current = undefined
+      if (stream.node !== undefined) this.#nodes.recordFailure(stream.node, error)
+    })
+    this.#streams.push(stream)
+    return (this.#current = stream)
+  }
+}

@@ -1,0 +1,126 @@
+import { connect, open } from '../../../../src/index.js'
+import type { Database } from '../../../../src/index.js'
+import { expect, suite } from '../../../harness.js'
+import { anonymousMib } from '../../../process/memory-groups.js'
+import { temporaryDirectory } from '../../../process/processes.js'
+import { Cluster } from '../../../support/cluster.js'
+import { pause, until } from '../../../waiting.js'
+import { range } from '../../database/check.js'
+
+const COUNT = 5000
+const LIMIT_MIB = 256
+const LIMIT = { limitMs: 300_000 }
+
+/**
+ * Opens watches of keys and of prefixes, with and without the present state, and checks that each gets its two changes
+ * once. Other keys are written meanwhile.
+ */
+async function checkWatches(
+  db: Database,
+  count: number,
+  how: 'at once' | 'one by one',
+  between?: () => Promise<void>
+): Promise<void> {
+  const keys = range(count).map((at) => `${how}:${at}:`)
+  const seen = keys.map(() => '')
+  const ended = new AbortController()
+  const { signal } = ended
+  const writeOthers = async (): Promise<void> => {
+    for (; !signal.aborted; await pause(100)) await Promise.all(range(20).map((at) => db.set(`other:${at}`, 'v')))
+  }
+  const loops = [writeOthers()]
+  const begun = []
+  let currentCount = 0
+  for (const [at, key] of keys.entries()) {
+    const watch = db.watch({
+      ...(at % 2 === 0 ? { key } : { prefix: key }),
+      ...(at % 5 === 0 && { since: 'start' }),
+      signal
+    })
+    const read = async (): Promise<void> => {
+      for await (const event of watch) {
+        if (event.type === 'set') seen[at] += event.value
+        if (event.type === 'current') currentCount++
+      }
+    }
+    loops.push(read())
+    begun.push(watch.ready)
+    if (how === 'one by one') await watch.ready
+  }
+  await Promise.all(begun)
+  await until('the watches have their state', () => currentCount === count / 5, 120_000)
+  await Promise.all(keys.map((key) => db.set(key, 'a')))
+  await between?.()
+  await Promise.all(keys.map((key) => db.set(key, 'b')))
+  await until('all changes have come', () => seen.every((values) => values.endsWith('b')), 120_000)
+  ended.abort()
+  await Promise.all(loops)
+  expect.equal([[...new Set(seen)], currentCount], [['ab'], count / 5])
+}
+
+/** A `fetch` that acts as a load balancer: streams go to the first node, and updates never do. */
+function balancing([first, ...others]: readonly string[]): (url: string, init: RequestInit) => Promise<Response> {
+  let count = 0
+  return (url, init) => {
+    const { pathname, search } = new URL(url)
+    expect.ok(pathname !== '/v1/watch')
+    return fetch(`${init.method === 'GET' ? first : others[count++ % others.length]}${pathname}${search}`, init)
+  }
+}
+
+suite(`${COUNT} watches of one client, with ${LIMIT_MIB} MiB`, ({ test }) => {
+  for (const partitions of [1, 16]) {
+    test(
+      `work behind a load balancer and through a failover, on ${partitions} partitions`,
+      async () => {
+        const cluster = await Cluster.start(3, partitions, 0, [`--memory=${LIMIT_MIB}MiB`])
+        let peakMib = 0
+        const sampling = setInterval(() => (peakMib = Math.max(peakMib, ...cluster.pids.map(anonymousMib))), 100)
+        try {
+          const balanced = await connect(cluster.at(0), { discover: false, fetch: balancing(cluster.urls) })
+          await checkWatches(balanced, COUNT, 'one by one').finally(() => balanced.close())
+          const db = await connect(cluster.urls)
+          await checkWatches(db, COUNT, 'at once', () => cluster.kill(0)).finally(() => db.close())
+          console.log('PEAK', peakMib)
+          expect.ok(peakMib < LIMIT_MIB, `a node took ${peakMib} MiB`)
+        } finally {
+          clearInterval(sampling)
+          await cluster.stop()
+        }
+      },
+      LIMIT
+    )
+
+    test(
+      `work in an embedded node, on ${partitions} partitions`,
+      async () => {
+        const db = await open({ path: temporaryDirectory(), partitions, memory: `${LIMIT_MIB}MiB` })
+        try {
+          for (const how of ['at once', 'one by one'] as const) await checkWatches(db, COUNT, how)
+        } finally {
+          await db.close()
+        }
+      },
+      LIMIT
+    )
+  }
+})
+
+suite('watches behind a load balancer', ({ test }) => {
+  test(
+    'work with members without replicas, which cannot connect to each other',
+    async () => {
+      const member = await open({ path: temporaryDirectory(), listen: '/ip4/127.0.0.1/tcp/0' })
+      const join = (await member.members())[0]?.multiaddrs
+      const gateways = await Promise.all(range(2).map(() => open({ join, holdReplicas: false, port: 0 })))
+      const urls = gateways.map(({ url }) => url ?? '')
+      const db = await connect(urls, { discover: false, fetch: balancing(urls) })
+      try {
+        await checkWatches(db, 10, 'one by one')
+      } finally {
+        for (const each of [db, ...gateways, member]) await each.close()
+      }
+    },
+    LIMIT
+  )
+})
