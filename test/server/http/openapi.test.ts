@@ -116,13 +116,15 @@ async function itemsOf(response: Response, type: string, what: string): Promise<
   if (type !== 'text/event-stream') return [await response.text()]
   const reader = new EventReader(response)
   const events = await reader.until(
-    what.includes('/v1/subscribe')
-      ? 'subscribed'
-      : what.includes('/v1/overview')
-        ? 'message'
-        : what.includes('start')
-          ? 'current'
-          : 'mark'
+    what.includes('/v1/watches')
+      ? 'opened'
+      : what.includes('/v1/subscribe')
+        ? 'subscribed'
+        : what.includes('/v1/overview')
+          ? 'message'
+          : what.includes('start')
+            ? 'current'
+            : 'mark'
   )
   await reader.close()
   return events.map(({ data }) => data)
