@@ -264,6 +264,8 @@ export class CatchUpScheduler {
     if (
       watch.stage !== 'catching-up' ||
       !hasCapacity(watch) ||
+      // A live watch may be ended for being slow, and a reader that has not taken `current` would then start over.
+      watch.queue.position === 'start' ||
       position.isBehind(feed.position, watch.scope) ||
       feed.position.isBehind(position, watch.scope)
     )

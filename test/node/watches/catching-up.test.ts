@@ -43,6 +43,16 @@ suite('watches that catch up', ({ test }) => {
     expect.equal([client.copy.size, client.errors], [700, []])
   })
 
+  test('a burst of changes does not end a watch whose reader pauses after the last page', async () => {
+    const world = await startGrownCluster('late-burst', 'a', 1)
+    const client = await pauseInState(world)
+    client.resume(2)
+    await world.run(100)
+    for (let i = 0; i < 6; i++) await transact(world, 'a', 1, [setOf('item 1000', 'x'.repeat(1024 * KIB))])
+    client.resume()
+    await client.waitForChanges(706)
+  })
+
   test('watches that resume together share their pulls', async () => {
     const world = await startGrownCluster('shared-pulls', 'a', 1, { tuning: { watchQueuesBytesMax: 4096 * KIB } })
     const { position: since } = await new WatchClient(world, [prefix('', 1)]).open('a')
