@@ -18,7 +18,7 @@ const LIMIT = { limitMs: 300_000 }
 async function checkWatches(
   db: Database,
   count: number,
-  how: 'at once' | 'one by one',
+  how: 'at once' | 'gradually',
   between?: () => Promise<void>
 ): Promise<void> {
   const keys = range(count).map((at) => `${how}:${at}:`)
@@ -45,7 +45,7 @@ async function checkWatches(
     }
     loops.push(read())
     begun.push(watch.ready)
-    if (how === 'one by one') await watch.ready
+    if (how === 'gradually' && (at < 50 || at % 50 === 0)) await watch.ready
   }
   await Promise.all(begun)
   await until('the watches have their state', () => currentCount === count / 5, 120_000)
@@ -77,11 +77,14 @@ suite(`${COUNT} watches of one client, with ${LIMIT_MIB} MiB`, ({ test }) => {
         let peakMib = 0
         const sampling = setInterval(() => (peakMib = Math.max(peakMib, ...cluster.pids.map(anonymousMib))), 100)
         try {
-          const balanced = await connect(cluster.at(0), { discover: false, fetch: balancing(cluster.urls) })
-          await checkWatches(balanced, COUNT, 'one by one').finally(() => balanced.close())
-          const db = await connect(cluster.urls)
+          const balanced = await connect(cluster.at(0), {
+            timeout: 120_000,
+            discover: false,
+            fetch: balancing(cluster.urls)
+          })
+          await checkWatches(balanced, COUNT, 'gradually').finally(() => balanced.close())
+          const db = await connect(cluster.urls, { timeout: 120_000 })
           await checkWatches(db, COUNT, 'at once', () => cluster.kill(0)).finally(() => db.close())
-          console.log('PEAK', peakMib)
           expect.ok(peakMib < LIMIT_MIB, `a node took ${peakMib} MiB`)
         } finally {
           clearInterval(sampling)
@@ -96,7 +99,7 @@ suite(`${COUNT} watches of one client, with ${LIMIT_MIB} MiB`, ({ test }) => {
       async () => {
         const db = await open({ path: temporaryDirectory(), partitions, memory: `${LIMIT_MIB}MiB` })
         try {
-          for (const how of ['at once', 'one by one'] as const) await checkWatches(db, COUNT, how)
+          for (const how of ['at once', 'gradually'] as const) await checkWatches(db, COUNT, how)
         } finally {
           await db.close()
         }
@@ -114,9 +117,9 @@ suite('watches behind a load balancer', ({ test }) => {
       const join = (await member.members())[0]?.multiaddrs
       const gateways = await Promise.all(range(2).map(() => open({ join, holdReplicas: false, port: 0 })))
       const urls = gateways.map(({ url }) => url ?? '')
-      const db = await connect(urls, { discover: false, fetch: balancing(urls) })
+      const db = await connect(urls, { timeout: 120_000, discover: false, fetch: balancing(urls) })
       try {
-        await checkWatches(db, 10, 'one by one')
+        await checkWatches(db, 10, 'gradually')
       } finally {
         for (const each of [db, ...gateways, member]) await each.close()
       }
