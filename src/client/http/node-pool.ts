@@ -149,6 +149,10 @@ export class NodePool {
     return this.#hasResponded
   }
 
+  get hasTokenFunction(): boolean {
+    return typeof this.#token === 'function'
+  }
+
   /** The node for the next request. */
   get current(): Node {
     return this.#current

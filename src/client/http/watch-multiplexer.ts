@@ -36,6 +36,8 @@ export class WatchMultiplexer {
     watchAlone: () => AsyncIterable<StoreEvent>
   ): AsyncGenerator<StoreEvent, void> {
     const attempts = new RetryTracker('read', this.#nodes.timeoutMs)
+    const older = this.#current?.node === undefined ? undefined : this.#current
+    let mayRenewToken = this.#nodes.hasTokenFunction
     let failure: GoKeyDbError | undefined
     while (query.length <= WATCH_QUERY_BYTES_MAX && nowMs() >= this.#unsupportedUntilMs) {
       signal.throwIfAborted()
@@ -63,8 +65,13 @@ export class WatchMultiplexer {
           break
         }
         if (hasBegun || (isFirst && stream.node === undefined)) throw error
-        // The stream's credential may be older than this watch, and the next stream gets a new one.
-        if (error.code === 'unauthorized' && stream.node !== undefined && nowMs() < attempts.endMs) continue
+        // The stream's token may have expired, or been replaced by one with more permissions. A new stream decides.
+        const isExpired = error.code === 'unauthorized' && stream.node !== undefined
+        if (mayRenewToken && (isExpired || (error.code === 'forbidden' && stream === older))) {
+          mayRenewToken = false
+          if (stream === this.#current) this.#current = undefined
+          continue
+        }
         const pauseMs = attempts.recordFailure((failure = error), this.#nodes)
         if (pauseMs === undefined) throw attempts.error(1)
         await sleep(pauseMs, signal)

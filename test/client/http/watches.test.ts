@@ -97,6 +97,15 @@ suite('multiplexed watches', ({ test }) => {
       await ends
     }))
 
+  test('a new watch may use the permissions of a new token', () =>
+    withClient(async ({ db, seen, grant }) => {
+      await db.watch({ key: 'a' }).ready
+      seen.token = grant('wider', { write: ['a*', 'b*'] })
+      await Promise.all(range(3).map(() => db.watch({ key: 'b' }).ready))
+      expect.is(seen.streams, 2)
+      await rejects(db.watch({ key: 'c' }).ready, 'forbidden')
+    }))
+
   test('a watch that is too large for an update takes its own connection', () =>
     withClient(async ({ db }) => {
       const key = range(100).map((at) => `a${at}`.padEnd(1000, '-'))
