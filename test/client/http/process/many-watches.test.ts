@@ -22,6 +22,9 @@ async function checkWatches(
   between?: () => Promise<void>
 ): Promise<void> {
   const keys = range(count).map((at) => `${how}:${at}:`)
+  // Few prefixes begin with their state, because each of those scans all buckets.
+  const hasState = (at: number): boolean => at % 10 === 0 || at % 500 === 1
+  const stateCount = range(count).filter(hasState).length
   const seen = keys.map(() => '')
   const ended = new AbortController()
   const { signal } = ended
@@ -34,7 +37,7 @@ async function checkWatches(
   for (const [at, key] of keys.entries()) {
     const watch = db.watch({
       ...(at % 2 === 0 ? { key } : { prefix: key }),
-      ...(at % 5 === 0 && { since: 'start' }),
+      ...(hasState(at) && { since: 'start' }),
       signal
     })
     const read = async (): Promise<void> => {
@@ -48,14 +51,14 @@ async function checkWatches(
     if (how === 'gradually' && (at < 50 || at % 50 === 0)) await watch.ready
   }
   await Promise.all(begun)
-  await until('the watches have their state', () => currentCount === count / 5, 120_000)
+  await until('the watches have their state', () => currentCount === stateCount, 120_000)
   await Promise.all(keys.map((key) => db.set(key, 'a')))
   await between?.()
   await Promise.all(keys.map((key) => db.set(key, 'b')))
   await until('all changes have come', () => seen.every((values) => values.endsWith('b')), 120_000)
   ended.abort()
   await Promise.all(loops)
-  expect.equal([[...new Set(seen)], currentCount], [['ab'], count / 5])
+  expect.equal([[...new Set(seen)], currentCount], [['ab'], stateCount])
 }
 
 /** A `fetch` that acts as a load balancer: streams go to the first node, and updates never do. */
@@ -83,7 +86,7 @@ suite(`${COUNT} watches of one client, with ${LIMIT_MIB} MiB`, ({ test }) => {
             fetch: balancing(cluster.urls)
           })
           await checkWatches(balanced, COUNT, 'gradually').finally(() => balanced.close())
-          const db = await connect(cluster.urls, { timeout: 120_000 })
+          const db = await connect(cluster.urls)
           await checkWatches(db, COUNT, 'at once', () => cluster.kill(0)).finally(() => db.close())
           expect.ok(peakMib < LIMIT_MIB, `a node took ${peakMib} MiB`)
         } finally {
@@ -117,7 +120,7 @@ suite('watches behind a load balancer', ({ test }) => {
       const join = (await member.members())[0]?.multiaddrs
       const gateways = await Promise.all(range(2).map(() => open({ join, holdReplicas: false, port: 0 })))
       const urls = gateways.map(({ url }) => url ?? '')
-      const db = await connect(urls, { timeout: 120_000, discover: false, fetch: balancing(urls) })
+      const db = await connect(urls, { discover: false, fetch: balancing(urls) })
       try {
         await checkWatches(db, 10, 'gradually')
       } finally {
