@@ -6,7 +6,7 @@ import { pause } from '../../waiting.js'
 import { withCluster } from '../../support/cluster.js'
 
 export interface IdleSizes {
-  /** The total number of watched keys. They are distributed over the connections, with one request per connection. */
+  /** The total number of watched keys. They are distributed over `connections` multiplexed watches. */
   readonly watches: number
   readonly connections: number
   readonly partitions: number
@@ -16,7 +16,7 @@ export interface IdleSizes {
 
 const MEMORY_MIB_MAX = 100
 /**
- * The CPU use that counts as idle, in percent of one core. It cannot be 0, since each connection gets a progress event
+ * The CPU use that counts as idle, in percent of one core. It cannot be 0, since each watch gets a progress event
  * (`mark`) every eight seconds.
  */
 const CPU_PERCENT_MAX = 2
@@ -120,7 +120,7 @@ export function measureIdleWatches({ watches, connections, partitions, seconds }
       const added = (what: keyof Cost): number =>
         pairs.reduce((sum, [without, withThem]) => sum + Math.max(0, withThem[what] - without[what]), 0)
       expect.ok(added('mib') < MEMORY_MIB_MAX && added('cpuPercent') < CPU_PERCENT_MAX, figures)
-      return `${connections * keysOf(0).length} keys on ${connections} connections to node1, ${partitions} partitions: ${figures}`
+      return `${connections * keysOf(0).length} keys in ${connections} watches at node1, ${partitions} partitions: ${figures}`
     } finally {
       for (const stop of stops) stop.abort()
       client.close()

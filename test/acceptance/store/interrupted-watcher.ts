@@ -24,7 +24,10 @@ async function startRelays(
   const servers = urls.map((url, index) =>
     createServer((outer) => {
       const inner = connect(Number(new URL(url).port), '127.0.0.1')
-      open.set(outer, index)
+      // The watcher's other connections only carry updates of its stream.
+      outer.on('data', (chunk) => {
+        if (chunk.includes('GET /v1/watches')) open.set(outer, index)
+      })
       for (const [from, to] of [
         [outer, inner],
         [inner, outer]
