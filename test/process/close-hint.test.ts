@@ -132,11 +132,11 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
       pair.link('b').refuse()
       pair.node('b').signal('SIGKILL')
       const suspectMs = await pair.waitForHealth('a', 'b', 'suspect', 10_000)
+      const deadMs = await pair.waitForHealth('a', 'b', 'dead', SUSPICION_MS + 10_000)
       expect.ok(
         suspectMs < 1000 * slowness(),
         `suspected after ${Math.round(suspectMs)} ms; a failed probe takes ${PROBE_INTERVAL_MS}`
       )
-      const deadMs = await pair.waitForHealth('a', 'b', 'dead', SUSPICION_MS + 10_000)
       expect.ok(
         deadMs >= SUSPICION_MS - SLACK_MS,
         `dead ${Math.round(deadMs)} ms after the suspicion, which lasts ${SUSPICION_MS}`
