@@ -5,7 +5,7 @@ import type { Checkout, MutantBuild } from './build-mutant.js'
 import { simulate } from './simulator.js'
 import type { RunRange, Verdict } from './simulator.js'
 import { scenarioFile } from './scenario-file.js'
-import { runTestFile } from './test-file.js'
+import { runTestFile, type TestResult } from './test-file.js'
 
 /** The result for one mutant (a planted bug). */
 export interface Outcome {
@@ -109,6 +109,9 @@ export async function testMutant(mutant: Mutant, options: MutantTestOptions): Pr
   }
 }
 
+/** The result of each test file without a mutant. Many mutants share a file. */
+const baselineResults = new Map<string, Promise<TestResult>>()
+
 /**
  * Runs a test file with the mutant (a planted bug) and, if it fails, without it. The mutant counts as detected only if
  * the file passes without it.
@@ -117,7 +120,8 @@ async function compareTestRuns(checkout: Checkout, file: string, planted: Mutant
   const result = await runTestFile(checkout, file, planted)
   if (result.kind === 'passed') return { kind: 'survived', seeds: 0 }
   if (result.kind === 'unfinished') return { kind: 'unclear', reason: result.reason }
-  const control = await runTestFile(checkout, file)
+  if (!baselineResults.has(file)) baselineResults.set(file, runTestFile(checkout, file))
+  const control = await baselineResults.get(file)!
   if (control.kind !== 'passed') return { kind: 'unclear', reason: `${file} also fails without the mutant` }
   return { kind: 'killed', by: file, invariant: 'test', text: result.testName }
 }
