@@ -33,6 +33,7 @@ const checks: Record<string, Check> = {
   rq: ['RQ', python('rq_app.py')],
   multi: redisTests('multi'),
   scripting: redisTests('scripting'),
+  sort: redisTests('sort'),
   nodes: ['no node has ended by itself', stopNodes]
 }
 await runChecks(`npm run suite -- npm-start [${Object.keys(checks).join('] [')}]`, () => ({

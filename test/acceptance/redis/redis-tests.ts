@@ -103,7 +103,7 @@ export const REDIS_TESTS: readonly Check[] = FILES.map((file) =>
 /** One of Redis' test files, with all tests that pass on one partition, for a cluster that the caller starts. */
 export const untaggedRedisTests = (name: string): Check =>
   check(
-    FILES.find((file) => file[0] === name)!,
+    [...FILES, SORT_FILE].find((file) => file[0] === name)!,
     { via: 'a slave', usesDefaults: true, withSlow: true }
   )
 export const PUBSUB_TESTS: readonly Check[] = PUBSUB_FILES.map((file) =>
