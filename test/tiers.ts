@@ -105,6 +105,7 @@ const LONG: readonly string[] = [
   'core/cluster-map/bootstrap-expected-exploration.',
   'core/transactions/limits.',
   'node/transactions/clusters.',
+  'node/transactions/invariants.',
   'node/transactions/liveness.',
   'node/transactions/long-programs.',
   'embedded/host.',

@@ -23,6 +23,7 @@ import { otherClusterMutants } from './other-clusters.js'
 import { nameMutants } from './names.js'
 import { patchMutants } from './patches.js'
 import { longProgramMutants } from './long-programs.js'
+import { twoPhaseDirectedMutants } from './two-phase-directed.js'
 import { twoPhaseLivenessMutants } from './two-phase-liveness.js'
 import { programMutants } from './programs.js'
 import { pubSubMutants } from './pubsub.js'
@@ -90,6 +91,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...twoPhaseStoreMutants,
   ...untaggedMutants,
   ...twoPhaseReadMutants,
+  ...twoPhaseDirectedMutants,
   ...pubSubMutants,
   ...determinismMutants
 ]

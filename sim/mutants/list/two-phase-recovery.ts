@@ -6,9 +6,12 @@ import type { Mutant } from '../mutant.js'
 
 const detectedBy = (testFile: string, breaks: string) => ({ area: 'damage', breaks, seedsMax: 0, testFile }) as const
 
+const SNAPSHOT_SENDER = 'src/node/snapshots/snapshot-sender.ts'
+
 const BACKUP = detectedBy('test/node/transactions/backup.test.ts', 'a backup never has half a transaction')
 const CLIENT = detectedBy('test/client/backup/transactions.test.ts', BACKUP.breaks)
 const DAMAGE = detectedBy('test/node/transactions/damage.test.ts', 'damage never decides the outcome of a transaction')
+const KEPT = detectedBy(DAMAGE.testFile, 'every participant applies a committed transaction')
 const RECOVERY = detectedBy(
   'test/node/transactions/recovery.test.ts',
   'after a recovery, every lock is released, and exactly the effects that fit are applied'
@@ -70,6 +73,41 @@ export const twoPhaseRecoveryMutants: readonly Mutant[] = [
     file: 'src/node/scrub/bucket-scan.ts',
     find: "writer.finish().toString('hex')",
     replace: "''"
+  },
+  {
+    ...DAMAGE,
+    id: 'repair-waits-for-lock',
+    about: 'A record in a locked bucket is not repaired, although the commit needs it.',
+    liveness: true,
+    file: 'src/node/repair/record-repairer.ts',
+    find: 'if (nowMs >= job.dueMs) due.push(job)',
+    replace:
+      'if (nowMs >= job.dueMs && !this.#node.replicas.queueAt(job.bucket)?.machine.isLocked(job.bucket)) due.push(job)'
+  },
+  {
+    ...KEPT,
+    id: 'clear-drops-pending-commits',
+    about: "Clearing the coordinator's partition deletes its pending commits.",
+    file: 'src/core/kv/entry-applier.ts',
+    find: 'const cleared = this.#counts.clear(',
+    replace: 'this.#counts.pendingCommits = []\nconst cleared = this.#counts.clear('
+  },
+  {
+    ...KEPT,
+    id: 'snapshot-waits-for-lock',
+    about: 'A locked partition sends no snapshot.',
+    liveness: true,
+    file: SNAPSHOT_SENDER,
+    find: 'const { slice } = state',
+    replace: 'const { slice } = state\nif (slice?.catalog?.lock !== undefined) return'
+  },
+  {
+    ...KEPT,
+    id: 'snapshot-omits-lock',
+    about: 'A snapshot lacks the lock, so its receiver ignores the commit.',
+    file: SNAPSHOT_SENDER,
+    find: '{ catalog: slice.catalog }',
+    replace: '{ catalog: (({ lock: _, ...rest }) => rest)(slice.catalog) }'
   },
   {
     ...RECOVERY,

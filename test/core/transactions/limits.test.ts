@@ -1,11 +1,10 @@
 import { LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX } from '../../../protocols/index.js'
-import { decodeProgramOutput, FETCH_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { FETCH_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CoordinatedRequest, Operation, Words } from '../../../protocols/kv/index.js'
 import { KIB, MIB } from '../../../src/base/index.js'
-import { bytesOf, decodeReply, OK } from '../../../src/core/redis/index.js'
-import type { Outcome } from '../../../src/core/transactions/index.js'
+import { bytesOf, OK } from '../../../src/core/redis/index.js'
 import { expect, suite } from '../../harness.js'
-import { MemoryCluster, programOf, scripts } from './memory-partitions.js'
+import { MemoryCluster, programOf, run, scripts, summarize } from './memory-partitions.js'
 
 const names = (count: number, prefix = 'k'): string[] => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 const mset = (keys: Words, bytes: number): Words => ['mset', ...keys.flatMap((key) => [key, 'x'.repeat(bytes)])]
@@ -14,15 +13,6 @@ const transactionOf = (operations: readonly Operation[]): CoordinatedRequest => 
   kind: 'transaction',
   transaction: { database: 0, checks: [], operations, onFailure: 'abort' }
 })
-
-/** The last reply of a program, or else the kind of its result or outcome. */
-function summarize(outcome: Outcome): unknown {
-  if (outcome.kind !== 'result') return outcome.kind
-  const { result } = outcome
-  return result.kind === 'program' ? decodeReply(decodeProgramOutput(result.output!).replies.at(-1)!) : result.kind
-}
-
-const run = (cluster: MemoryCluster, words: Words): unknown => summarize(cluster.run([programOf([words])])[0]!)
 
 function script(text: string, ...keys: string[]): Words {
   const sum = String(text.length).padStart(40, '0')

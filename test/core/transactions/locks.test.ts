@@ -1,5 +1,5 @@
 import type { LoggedWrite, TwoPhaseEntry } from '../../../protocols/kv/index.js'
-import { DecodeError, toBucket, toBucketSet, toRevision, type LockId } from '../../../src/base/index.js'
+import { DecodeError, toBucket, toBucketSet, toEpoch, toRevision, type LockId } from '../../../src/base/index.js'
 import { ALL_BUCKETS } from '../../../src/core/disk-format/index.js'
 import { loadCommit } from '../../../src/core/kv/index.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
@@ -44,6 +44,17 @@ suite('a lock', ({ test }) => {
     expect.ok(partition.read(bucketOf(LOCKED), LOCKED))
     partition.apply({ twoPhase: { kind: 'abort', lockId }, removals })
     expect.is(partition.records.size, 0)
+  })
+
+  test('is not taken by a sealed partition', () => {
+    const partition = new MemoryPartition(ALL_BUCKETS)
+    const [lockId, batch] = [
+      { partition: 1, term: 1, index: 1 },
+      { term: 1, counter: 1 }
+    ]
+    partition.state.seal(toEpoch(1))
+    partition.apply({ twoPhase: { kind: 'prepare', lockId, batch, buckets: BUCKETS, revisionCount: 2 } })
+    expect.is(partition.state.counts.lock, undefined)
   })
 
   test('ignores the prepare, commit and abort of another lock', () => {

@@ -1,6 +1,7 @@
 /** Partitions in memory, and two-phase commit between them without a network. */
 import {
   decodeCommandEntry,
+  decodeProgramOutput,
   encodeCommandEntry,
   encodeCommit,
   encodeProgramOutput,
@@ -22,6 +23,7 @@ import { KvState, loadCommit, recordText, type AppliedCommands, type StoredValue
 import { bucketOf, tagOf } from '../../../src/core/placement/index.js'
 import {
   bytesOf,
+  decodeReply,
   keysOfCommand,
   Keyspace,
   runJob,
@@ -68,6 +70,8 @@ export class MemoryPartition {
   readonly queue: RequestQueue
   readonly records = new Map<string, StoredValue>()
   entryBytesMax = 0
+  /** What the responses to prepares report. */
+  reported: Pick<Prepared, 'aheadMs' | 'freeSpace'> = { aheadMs: 0, freeSpace: 'ample' }
   #index = 0
 
   constructor(range: BucketRange) {
@@ -135,8 +139,7 @@ export class MemoryPartition {
       range: { first, last },
       revisionLimit: lock!.revisionLimit,
       timeMs,
-      aheadMs: 0,
-      freeSpace: 'ample',
+      ...this.reported,
       idempotencyBytesLeft: 1e6,
       keyCount: 0,
       trees,
@@ -148,6 +151,8 @@ export class MemoryPartition {
 export class MemoryCluster {
   readonly partitions: readonly MemoryPartition[]
   timeMs = START_MS
+  /** Whether requests may use undeclared keys. */
+  locksAll = false
   /** The bytes of values that each fetch of the last batch has returned. */
   fetchedBytes: number[] = []
 
@@ -159,7 +164,7 @@ export class MemoryCluster {
     )
   }
 
-  #partitionAt(bucket: Bucket): MemoryPartition {
+  partitionAt(bucket: Bucket): MemoryPartition {
     return this.partitions[Math.floor((bucket * this.partitions.length) / BUCKET_COUNT)]!
   }
 
@@ -180,7 +185,11 @@ export class MemoryCluster {
   ): Outcome[] {
     const [participants, cache] = [new ParticipantSet(), new RecordCache()]
     for (const partition of this.partitions) participants.add(partition.prepare(this.timeMs))
-    const batch = requests.map((request) => ({ request, footprint: footprintOf(request)!, seed: SEED }))
+    const batch = requests.map((request) => ({
+      request,
+      footprint: { ...footprintOf(request)!, ...(this.locksAll && { buckets: 'all' as const }) },
+      seed: SEED
+    }))
     const host = { random: new Prng(SEED), scripts }
     const executor = new BatchExecutor(batch, participants, cache, { host, freeSpace: 'ample', hasWorker: true })
     this.fetchedBytes = []
@@ -204,7 +213,7 @@ export class MemoryCluster {
   #fetch(cache: RecordCache): void {
     const misses = cache.takeMisses()
     let bytes = 0
-    for (const partition of new Set(misses.map(({ bucket }) => this.#partitionAt(bucket)))) {
+    for (const partition of new Set(misses.map(({ bucket }) => this.partitionAt(bucket)))) {
       const names: RecordName[] = misses.filter(({ bucket }) => partition.state.owns(bucket))
       const bytesMax = (FETCH_BYTES_MAX * names.length) / misses.length
       const records = readRecords(partition.queue, { names, bytesMax }, new Map(), () => {})!
@@ -227,7 +236,16 @@ export class MemoryCluster {
     )
     for (const pending of coordinator.state.counts.pendingCommits) {
       const commit = loadCommit(pending, (record) => coordinator.read(toBucket(0), record))
-      this.#partitionAt(pending.bucket).apply({ twoPhase: { kind: 'commit', commit } })
+      this.partitionAt(pending.bucket).apply({ twoPhase: { kind: 'commit', commit } })
     }
   }
 }
+
+/** The last reply of a program, or else the kind of its result or outcome. */
+export function summarize(outcome: Outcome): unknown {
+  if (outcome.kind !== 'result') return outcome.kind
+  const { result } = outcome
+  return result.kind === 'program' ? decodeReply(decodeProgramOutput(result.output!).replies.at(-1)!) : result.kind
+}
+
+export const run = (cluster: MemoryCluster, words: Words): unknown => summarize(cluster.run([programOf([words])])[0]!)

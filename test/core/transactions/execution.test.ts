@@ -1,0 +1,44 @@
+import { KIB } from '../../../src/base/index.js'
+import { bucketOf } from '../../../src/core/placement/index.js'
+import { bytesOf, OK } from '../../../src/core/redis/index.js'
+import { expect, suite } from '../../harness.js'
+import { MemoryCluster, programOf, run, START_MS, summarize, type MemoryPartition } from './memory-partitions.js'
+
+/** A cluster in which only the partition of the key `b` reports `reported`, and not that of `a`. */
+function clusterWith(reported: MemoryPartition['reported']): MemoryCluster {
+  const cluster = new MemoryCluster(16)
+  const [a, b] = ['a', 'b'].map((key) => cluster.partitionAt(bucketOf(bytesOf(key))))
+  expect.ok(a !== b)
+  b!.reported = reported
+  return cluster
+}
+
+suite('the execution of a batch', ({ test }) => {
+  test("fetches the keys of SORT's patterns together, also in the worker", () => {
+    const cluster = new MemoryCluster(4)
+    cluster.locksAll = true
+    // The ids are no numbers, and no words of their keys, so the worker cannot guess the keys.
+    const ids = Array.from({ length: 200 }, (_, at) => `${at}x`)
+    run(cluster, ['rpush', 'ids', ...ids])
+    run(cluster, ['mset', ...ids.flatMap((id, at) => [`weight${id}`, `${-at}`, `name${id}`, id])])
+    const outcome = cluster.runLong(programOf([['sort', 'ids', 'by', 'weight*', 'get', 'name*']]))
+    expect.equal(summarize(outcome), ids.toReversed())
+    expect.ok(cluster.fetchedBytes.length <= 12, `${cluster.fetchedBytes.length} fetches for 400 keys`)
+  })
+
+  test("converts a renamed key's expiry to the clock of its new partition", () => {
+    const cluster = clusterWith({ aheadMs: 500, freeSpace: 'ample' })
+    run(cluster, ['set', 'a', 'x', 'pxat', `${START_MS + 9000}`])
+    expect.equal([run(cluster, ['rename', 'a', 'b']), run(cluster, ['pexpiretime', 'b'])], [OK, START_MS + 9500])
+  })
+
+  test("rejects a write if a participant's disk is full", () => {
+    const cluster = clusterWith({ aheadMs: 0, freeSpace: 'none' })
+    expect.equal([run(cluster, ['mset', 'a', '1', 'b', '1']), run(cluster, ['mset', 'a', '1'])], ['failed', OK])
+  })
+
+  test('takes no further request once its effects are large, so that the commit record fits into an entry', () => {
+    const requests = ['a', 'b'].map((key) => programOf([['set', key, 'x'.repeat(256 * KIB)]]))
+    expect.equal(new MemoryCluster(4).runBatch(requests).map(summarize), [OK])
+  })
+})
