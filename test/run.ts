@@ -11,7 +11,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { needsOwnProcess, startsFirst, tierOf } from './tiers.js'
+import { needsOwnProcess, runsIn, startsFirst, tierOf } from './tiers.js'
 
 const COMPILED_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 const SOURCE_DIRECTORY = 'test'
@@ -41,9 +41,10 @@ const totals = { passed: 0, failed: 0 }
 const running = new Set<number>()
 
 async function main(filters: readonly string[]): Promise<number> {
+  if (filters.includes('--long')) process.env['TEST_SIZE'] = 'full'
   const all = findTests()
   const matches = (file: string, filter: string): boolean =>
-    filter.startsWith('--') ? `--${tierOf(file)}` === filter : file.includes(filter)
+    filter.startsWith('--') ? runsIn(filter.slice(2), file) : file.includes(filter)
   const files = all.filter((file) =>
     (filters.length === 0 ? ['--quick'] : filters).some((filter) => matches(file, filter))
   )

@@ -141,6 +141,14 @@ const LONG: readonly string[] = [
   'testing/process/examples.'
 ]
 
+/** Files that use `chooseSize`. They run in their own tier, and with their full size in `long`. */
+const SIZED: readonly string[] = [
+  'process/sample-cluster.',
+  'protocols/fuzz.',
+  'server/access/fuzz.',
+  'sim/scenario-files.'
+]
+
 /**
  * Files that measure or change process-wide state, and so need a process of their own. So do all files in a folder
  * named `process`.
@@ -153,5 +161,7 @@ const FIRST: readonly string[] = ['process/sample-cluster.', 'process/moving-clu
 const has = (list: readonly string[], file: string): boolean => list.some((start) => file.startsWith(`test/${start}`))
 
 export const tierOf = (file: string): Tier => (has(LONG, file) ? 'long' : has(SLOW, file) ? 'slow' : 'quick')
+export const runsIn = (tier: string, file: string): boolean =>
+  tierOf(file) === tier || (tier === 'long' && has(SIZED, file))
 export const startsFirst = (file: string): boolean => has(FIRST, file)
 export const needsOwnProcess = (file: string): boolean => file.includes('/process/') || has(APART, file)

@@ -3,12 +3,13 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { SAMPLE } from '../config/sample.js'
 import { expect, suite } from '../harness.js'
+import { chooseSize } from '../sizes.js'
 import { slowness } from '../slowness.js'
 import { createClusterFromText, getPartitions, type Cluster, waitUntilReady } from '../support/cluster.js'
 import { each, eventually, getKey, json, MAIN, NodeProcess, sendHttp, setKey, standaloneFlags } from './processes.js'
 
 const NAMES = ['node1', 'node2', 'node3', 'node4', 'node5', 'node6']
-const KEYS = Array.from({ length: 200 }, (_, i) => `key-${i}`)
+const KEYS = Array.from({ length: chooseSize(50, 200) }, (_, i) => `key-${i}`)
 
 suite('the sample configuration, six processes', ({ before, test, after }) => {
   let cluster: Cluster
@@ -48,7 +49,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     await waitForPreferredMasters()
   })
 
-  test('200 keys are set through every node and read through every other', async () => {
+  test('keys are set through every node and read through every other', async () => {
     await each(
       KEYS.map((key, i) => [key, i] as const),
       16,

@@ -1,11 +1,12 @@
 import { DecodeError, Prng } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
+import { chooseSize } from '../sizes.js'
 import type { CodecCase } from './codecs.js'
 import { codecCases } from './codecs.js'
 import { mutate } from './mutate.js'
 
-const FRAME_MUTANTS = 20_000
-const RECORD_MUTANTS = 5000
+const FRAME_MUTANTS = chooseSize(5000, 20_000)
+const RECORD_MUTANTS = chooseSize(1500, 5000)
 const BASES = 120
 /**
  * Only frames up to this size are damaged. In larger ones, nearly all damage would be in payloads and not in fields.

@@ -4,6 +4,7 @@ import { Prng } from '../../src/base/index.js'
 import { formatError, readScenario, writeScenario } from '../../sim/scenario/index.js'
 import type { Scenario } from '../../sim/scenario/index.js'
 import { expect, suite } from '../harness.js'
+import { chooseSize } from '../sizes.js'
 import { scenarios } from './scenario-arbitrary.js'
 
 const DIRECTORY = 'sim/scenarios'
@@ -512,7 +513,7 @@ suite('writing a scenario', ({ test }) => {
       fc.property(scenarios, (scenario) => {
         expect.equal(read(writeScenario(scenario)), scenario)
       }),
-      { numRuns: 200 }
+      { numRuns: chooseSize(40, 200) }
     )
   })
 

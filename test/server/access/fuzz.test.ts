@@ -16,6 +16,7 @@ import { paths } from '../../../src/server/http/routes/index.js'
 import { newInvite } from '../../../src/app/invites.js'
 import { COMMANDS } from '../../../src/server/redis/commands/table.js'
 import { expect, suite } from '../../harness.js'
+import { chooseSize } from '../../sizes.js'
 import { startGrownCluster } from '../../node/scaling-world.js'
 import { InterceptingNode } from '../redis/intercepting-node.js'
 import { RandomCommandGenerator } from '../redis/random-commands.js'
@@ -30,7 +31,7 @@ const ROUND_COUNT = Number(process.env['FUZZ_ROUNDS'] ?? 1)
  * The number of mutated requests per sample and round. For an HTTP sample, a query string adds this many more, and a
  * body twice as many.
  */
-const MUTANT_COUNT = 20
+const MUTANT_COUNT = chooseSize(5, 20)
 /**
  * When a request is cut in two, the rest is sent after this many turns of the event loop. By then the node has read the
  * first chunk.
