@@ -9,9 +9,9 @@
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { needsOwnProcess, runsIn, startsFirst, tierOf } from './tiers.js'
+import { groupOf, runsIn, startsFirst, tierOf } from './tiers.js'
 
 const COMPILED_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 const SOURCE_DIRECTORY = 'test'
@@ -24,7 +24,7 @@ const FILES_MIN = 10
 const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
 /** The most test files per process. Larger batches would spread the work unevenly over the cores. */
-const BATCH_FILES_MAX = 50
+const BATCH_FILES_MAX = 150
 /** The marker that `batch.ts` prints after each file. */
 const END_OF_FILE = '\n-- end of file --\n'
 /** Only this many characters of a file's output are kept, the newest ones. */
@@ -91,7 +91,7 @@ function batchesOf(files: readonly string[]): string[][] {
   const batches: string[][] = []
   const open = new Map<string, string[]>()
   for (const file of files) {
-    const group = needsOwnProcess(file) || tierOf(file) === 'long' ? file : dirname(file)
+    const group = groupOf(file)
     const batch = open.get(group) ?? []
     if (batch.push(file) === 1) batches.push(batch)
     open.set(group, batch.length < BATCH_FILES_MAX ? batch : [])

@@ -1,3 +1,5 @@
+import { dirname } from 'node:path'
+
 /**
  * The tier of a test file. `npm test` runs the `quick` files, and has five minutes for them on two cores. It leaves out
  * `slow` and `long`.
@@ -155,6 +157,12 @@ const SIZED: readonly string[] = [
  */
 const APART: readonly string[] = ['runtime/']
 
+/**
+ * Folders whose files share a process with those of all subfolders. A new process spends many seconds on loading and
+ * optimizing the simulated node: the compiler's and collector's threads take 40 % of the CPU time of a single file.
+ */
+const SHARED: readonly string[] = ['test/node/', 'test/core/']
+
 /** The slowest files of each tier. They start first, so that none runs alone at the end while the other core idles. */
 const FIRST: readonly string[] = ['process/sample-cluster.', 'process/moving-cluster.', 'process/two-halves.']
 
@@ -164,4 +172,9 @@ export const tierOf = (file: string): Tier => (has(LONG, file) ? 'long' : has(SL
 export const runsIn = (tier: string, file: string): boolean =>
   tierOf(file) === tier || (tier === 'long' && has(SIZED, file))
 export const startsFirst = (file: string): boolean => has(FIRST, file)
-export const needsOwnProcess = (file: string): boolean => file.includes('/process/') || has(APART, file)
+
+/** Files with the same group may share a process. */
+export function groupOf(file: string): string {
+  if (file.includes('/process/') || has(APART, file) || tierOf(file) === 'long') return file
+  return SHARED.find((folder) => file.startsWith(folder)) ?? dirname(file)
+}
