@@ -23,6 +23,8 @@ const FILES_MIN = 10
  */
 const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
+/** How many of the slowest files a large run lists at its end. */
+const SLOWEST_COUNT = 15
 /** The most test files per process. Larger batches would spread the work unevenly over the cores. */
 const BATCH_FILES_MAX = 150
 /** The marker that `batch.ts` prints after each file. */
@@ -36,6 +38,8 @@ interface Ended {
   readonly timedOut: boolean
 }
 
+/** The duration in ms of each file that has run. */
+const durations = new Map<string, number>()
 const totals = { passed: 0, failed: 0 }
 /** The pids of the test processes that are running. Each leads a process group. */
 const running = new Set<number>()
@@ -70,6 +74,7 @@ async function main(filters: readonly string[]): Promise<number> {
         while (batch.length > 0) await runBatch(batch)
     })
   )
+  if (files.length >= 2 * SLOWEST_COUNT) printSlowest()
   console.log(`${totals.passed} passed, ${totals.failed} failed`)
   return totals.failed === 0 && totals.passed > 0 ? 0 : 1
 }
@@ -168,6 +173,7 @@ function reportResult(file: string, ms: number, output: string, errors: string[]
   if (total === 0) errors.push('ran no case to its end')
   if (skipped > 0) errors.push(`skipped ${skipped} cases`)
   const failed = Math.max(total - passed, errors.length > 0 ? 1 : 0)
+  durations.set(file, ms)
   totals.passed += passed
   totals.failed += failed
   console.log(`${failed === 0 ? 'ok  ' : 'FAIL'} ${file}  ${passed}/${passed + failed}  ${(ms / 1000).toFixed(1)} s`)
@@ -175,6 +181,12 @@ function reportResult(file: string, ms: number, output: string, errors: string[]
   if (failed === 0) return
   for (const error of errors) console.log(`     ${error}`)
   console.log(output.trimEnd().replace(/^/gm, '     | '))
+}
+
+function printSlowest(): void {
+  console.log(`${durations.size} files in ${Math.round(process.uptime())} s; the slowest:`)
+  for (const [file, ms] of [...durations].sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_COUNT))
+    console.log(`${(ms / 1000).toFixed(1).padStart(8)} s  ${file}`)
 }
 
 function kill(pid: number): void {

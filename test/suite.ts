@@ -93,6 +93,7 @@ async function main(words: readonly string[]): Promise<number> {
     if (!isBeside) await started.at(-1)
   }
   const outcomes = await Promise.all(started)
+  if (chosen.length > 1) console.log(`== ${chosen.length} suites in ${Math.round(process.uptime())} s`)
   // The summary comes last, because only the end of a long log may be kept.
   for (const { summary } of outcomes) console.log(summary)
   const [passed, failed] = (['passed', 'failed'] as const).map((kind) =>
