@@ -27,13 +27,14 @@ const stops = new Set<(signal: NodeJS.Signals) => void>()
 
 /** @param isBeside whether other suites run meanwhile. If so, the suite's output is buffered until it ends */
 async function run(name: string, args: readonly string[], isBeside: boolean): Promise<Outcome> {
-  const { command, minutesMax } = SUITES[name]!
+  const { command, minutesMax, isBackground = false } = SUITES[name]!
   if (!isBeside) console.log(`== ${name}`)
   const startMs = performance.now()
-  const child = spawn('sh', ['-c', `${isBeside ? LOWEST_PRIORITY : ''}${command} "$@"`, name, ...args], {
-    detached: true,
-    stdio: ['ignore', 'pipe', 'pipe']
-  })
+  const child = spawn(
+    'sh',
+    ['-c', `${isBeside && isBackground ? LOWEST_PRIORITY : ''}${command} "$@"`, name, ...args],
+    { detached: true, stdio: ['ignore', 'pipe', 'pipe'] }
+  )
   const stop = (signal: NodeJS.Signals): void => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, signal)
@@ -88,7 +89,8 @@ async function main(words: readonly string[]): Promise<number> {
   const chosen = hasArguments ? [first] : names
   const started: Array<Promise<Outcome>> = []
   for (const [index, name] of chosen.entries()) {
-    const isBeside = SUITES[name]?.isBackground === true && index < chosen.length - 1
+    const { isBackground = false, isMostlyIdle = false } = SUITES[name]!
+    const isBeside = (isBackground || isMostlyIdle) && index < chosen.length - 1
     started.push(run(name, args, isBeside))
     if (!isBeside) await started.at(-1)
   }

@@ -19,6 +19,8 @@ export interface SuiteRow {
    * concurrently with the suites listed after it, and uses the CPU time that they leave idle.
    */
   readonly isBackground?: true
+  /** Set for a suite that mostly waits. It runs in the background too, but at normal priority, because it has timeouts. */
+  readonly isMostlyIdle?: true
 }
 
 const row = (tier: SuiteRow['tier'], minutesMax: number, command: string, about: string): SuiteRow => ({
@@ -67,7 +69,10 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'BullMQ, Bull and other libraries that need collections and scripts'
   ),
   ui: row('ci', 15, acceptance('ui/main'), 'the web UI, and gokeydb/client in a browser (needs chromium)'),
-  monitoring: row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
+  monitoring: {
+    ...row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
+    isMostlyIdle: true
+  },
   package: row(
     'ci',
     10,

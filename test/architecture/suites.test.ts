@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
@@ -13,6 +14,7 @@ const COMMANDS = {
   dies: 'echo 5 passed, 0 failed; exit 3',
   hangs: 'sleep 600 & sleep 600',
   behind: 'until [ -e begun ]; do sleep 0.01; done; echo priority $(nice); false',
+  idle: 'until [ -e begun ]; do sleep 0.01; done; echo idle $(nice)',
   begins: 'touch begun'
 }
 
@@ -28,7 +30,8 @@ function run(...words: string[]): { readonly code: number | null; readonly lines
       command,
       tier: name === 'counts' || name === 'quiet' ? 'rest' : 'ci',
       minutesMax: name === 'hangs' ? 0.001 : 1,
-      isBackground: name === 'behind'
+      isBackground: name === 'behind',
+      isMostlyIdle: name === 'idle'
     }
   ])
   writeFileSync(join(root, 'package.json'), '{"type":"module"}')
@@ -57,6 +60,10 @@ suite('the runner of suites', ({ test }) => {
     const { code, lines } = run('behind', 'begins')
     expect.equal([code, lines.at(-1)], [1, '1 passed, 1 failed'])
     expect.ok(lines.includes('priority 19'))
+  })
+
+  test('runs a suite that mostly waits beside the next ones, at its own priority', () => {
+    expect.ok(run('idle', 'begins').lines.includes(`idle ${getPriority()}`))
   })
 
   test('passes arguments on to one suite, and rejects a name that it does not know', () => {
