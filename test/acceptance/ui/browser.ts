@@ -98,8 +98,9 @@ export class BrowserTab {
     )
   }
 
-  /** Saves the whole page as `dist/screenshots/NAME.png`. */
+  /** Saves the whole page as `dist/screenshots/NAME.png`, except in CI, which keeps no files. */
   async screenshot(name: string): Promise<void> {
+    if (process.env['CI'] !== undefined) return
     await this.page.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true, caret: 'initial' })
   }
 
