@@ -1,5 +1,3 @@
-import { CI_SEED_COUNT } from '../sim/nemesis/index.js'
-
 /** Everything that can be run by name: `npm run suite -- NAME` (`suite.ts`). A new suite is a row here. */
 export interface SuiteRow {
   /**
@@ -53,9 +51,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'test files that take many seconds: real processes, floods, fuzzing'
   ),
   lint: background(row('ci', 45, 'npm run lint --silent', 'the formatter, the types and the linter')),
-  seeds: background(
-    row('ci', 45, simulate(`--seeds ${CI_SEED_COUNT}`, 150), "combinations of the simulator's profiles")
-  ),
+  seeds: background(row('ci', 45, simulate('--seeds 120', 150), "combinations of the simulator's profiles")),
   redis: row(
     'ci',
     15,
@@ -73,20 +69,22 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     ...row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
     isMostlyIdle: true
   },
-  package: row(
-    'ci',
-    10,
-    acceptance('package/main'),
-    'the packed archive on Node.js 20, 22 and 24, and the API reference'
-  ),
+  package: row('ci', 10, acceptance('package/main'), 'the packed archive on Node.js 24, and the API reference'),
   node24: row('ci', 6, `npx -y -p node@24 node dist/test/run.js ${NODE24_TESTS}`, 'some test files on Node.js 24'),
   long: row(
     'rest',
-    60,
+    120,
     'node dist/test/run.js --long',
     'test files that take minutes: all scenarios, kept seeds, lost machines'
   ),
-  'many-seeds': row('rest', 90, simulate(`--fresh ${5 * CI_SEED_COUNT}`, 1500), 'ten times as many seeds, all fresh'),
+  'package-older': row(
+    'rest',
+    15,
+    `${acceptance('package/main')} --older`,
+    'the packed archive on Node.js 20.19 and 22'
+  ),
+  'ui-long': row('rest', 10, `${acceptance('ui/main')} --long`, 'the fault lab in a browser (needs chromium)'),
+  'many-seeds': row('rest', 90, simulate('--fresh 1820', 1500), 'thousands of fresh seeds'),
   mutants: row('rest', 240, 'node dist/sim/mutants/main.js', 'planted bugs, which the simulator must find'),
   soak: row('rest', 20, acceptance('soak/main'), 'ten minutes in which nodes are lost and replaced under load'),
   network: row(

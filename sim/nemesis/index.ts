@@ -5,7 +5,7 @@
 export { drawScenario, lyingScenario } from './draw-scenario.js'
 export { editingScenario } from './edits.js'
 export { losingScenario } from './losses.js'
-export { CI_SEED_COUNT, PROFILES } from './profiles.js'
+export { PROFILES } from './profiles.js'
 export type { ProfileName } from './profiles.js'
 export { onSegments } from './segments.js'
 export { storeScenario } from './store.js'

@@ -60,10 +60,7 @@ export interface Profile<Name extends string = string> {
   readonly kinds?: readonly Workload[]
   /** Draws a scenario that is tailored to this feature. */
   readonly generate?: (seed: string, options: ProfileOptions) => Scenario
-  /**
-   * The relative weight with which this profile is chosen to generate a scenario. It equals the average number of such
-   * scenarios in one CI run.
-   */
+  /** The relative weight with which this profile is chosen to generate a scenario. */
   readonly seeds?: number
   /**
    * The command-line options that this profile's `generate` does not support. Combining them with the profile is an
@@ -340,6 +337,3 @@ const ROWS = [
 export type ProfileName = (typeof ROWS)[number]['name']
 
 export const PROFILES: ReadonlyArray<Profile<ProfileName>> = ROWS
-
-/** The total number of seeds that CI runs, over all profiles (scenario features). */
-export const CI_SEED_COUNT = PROFILES.reduce((sum, { seeds = 0 }) => sum + seeds, 0)

@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- package`: packs the checkout, then installs and uses the archive as a new user would, on several
- * versions of Node.js and npm.
+ * `npm run suite -- package`: packs the checkout, then installs and uses the archive as a new user would, on the
+ * newest Node.js and npm, or with `--older` on the other versions.
  *
  * `npm run suite -- package ARCHIVE` tests an archive that was packed before. The last line is `N passed, N failed`.
  */
@@ -47,18 +47,19 @@ async function install(setup: Setup, archive: string): Promise<InstallSandbox> {
   return sandbox
 }
 
-const [given] = process.argv.slice(2)
+const setups = process.argv.includes('--older') ? SETUPS.slice(0, -1) : SETUPS.slice(-1)
+const given = process.argv.slice(2).find((word) => word !== '--older')
 const archive = given === undefined ? await step('npm pack', pack) : resolve(given)
 if (archive !== undefined) {
   const titleOf = ({ node, npm }: Setup): string => `Node.js ${node}, npm ${npm}`
   const sandboxes = await Promise.all(
-    SETUPS.map((setup) =>
+    setups.map((setup) =>
       step(`${titleOf(setup)}: npm install ${setup.isGlobal ? '--global ' : ''}warns of nothing`, () =>
         install(setup, archive)
       )
     )
   )
-  for (const [index, setup] of SETUPS.entries()) {
+  for (const [index, setup] of setups.entries()) {
     const sandbox = sandboxes[index]
     if (sandbox === undefined) continue
     console.log(titleOf(setup))

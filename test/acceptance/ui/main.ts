@@ -10,9 +10,14 @@ import { endWithTests } from '../../process/processes.js'
 import { exitWithTotals } from '../checks.js'
 import { CHROMIUM } from './chromium.js'
 
-const filters = process.argv.slice(2)
+/** The files that are too slow for CI. They run only by name, or with `--long`. */
+const LONG = ['lab.browser.ts']
+
+const filters = process.argv.slice(2).flatMap((word) => (word === '--long' ? LONG : word))
 const names = readdirSync('test/acceptance/ui').filter(
-  (name) => name.endsWith('.browser.ts') && (filters.length === 0 || filters.some((part) => name.includes(part)))
+  (name) =>
+    name.endsWith('.browser.ts') &&
+    (filters.length === 0 ? !LONG.includes(name) : filters.some((part) => name.includes(part)))
 )
 const error = !existsSync(CHROMIUM)
   ? `there is no ${CHROMIUM}: install Debian's package chromium, or set CHROMIUM to the path of the program`
