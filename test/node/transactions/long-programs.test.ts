@@ -64,14 +64,16 @@ suite("a partition's long programs", ({ test }) => {
   const keysWith = (tag: string): string[] => Array.from({ length: 20 }, (_, at) => `{${tag}}${at}`)
 
   for (const name of ['exists', 'del'])
-    for (const key of [K0, K1])
-      test(`starve no transaction across partitions: ${name} ${key}`, async () => {
+    for (const keys of [[K0], [K1], [K0, K3]])
+      test(`starve no transaction across partitions: ${name} ${keys.join(' ')}`, async () => {
         const world = await startPartitioned('a', { tuning })
         world.node('a').longProgramMs = 100
-        const request = { ...requestOf([name, ...keysWith(key)]), hasUntaggedKeys: false }
-        const steps = [{ ...request.steps[0]!, tag: key }]
-        const next = (): void => world.node('a').driver!.store.run({ ...request, steps }, OPTIONS, next)
-        for (let count = 0; count < 3; count++) next()
+        for (const key of keys) {
+          const request = { ...requestOf([name, ...keysWith(key)]), hasUntaggedKeys: false }
+          const steps = [{ ...request.steps[0]!, tag: key }]
+          const next = (): void => world.node('a').driver!.store.run({ ...request, steps }, OPTIONS, next)
+          for (let count = 0; count < 3; count++) next()
+        }
         await world.run(200)
         for (const words of [
           ['mset', K1, '1', K2, '1'],
