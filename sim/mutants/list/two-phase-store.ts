@@ -32,6 +32,15 @@ export const twoPhaseStoreMutants: readonly Mutant[] = [
     replace: 'isNewExpiry ? Math.max(expiresAtMs, timeMs)'
   },
   {
+    ...TIME,
+    id: 'coordinated-expiry-changes-revision',
+    about: 'A transaction across partitions that changes only an expiry gives the key a new revision.',
+    breaks: "a new expiry keeps the key's revision",
+    file: 'src/core/transactions/run-transaction.ts',
+    find: 'if (isChanged) keys',
+    replace: "if (isChanged || written === 'expiry') keys"
+  },
+  {
     ...WRITES,
     id: 'expiry-bypasses-lock',
     about: 'A key that has expired since the prepare is removed from its locked bucket.',
