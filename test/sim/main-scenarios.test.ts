@@ -11,5 +11,7 @@ runsAsExpected('the main scenarios', '5', [
   'scale-up-and-down.yaml',
   'store-expiry.yaml',
   'store-scans-and-watches.yaml',
-  'token-revoked-unheard.yaml'
+  'token-revoked-unheard.yaml',
+  'two-phase-contention.yaml',
+  'two-phase-lost-commits.yaml'
 ])
