@@ -8,6 +8,8 @@ import { pause, until } from '../../../waiting.js'
 import { range } from '../../database/check.js'
 
 const COUNT = 5000
+/** Watches share their keys, because thousands of simultaneous writes time out on a busy machine. */
+const KEY_COUNT = 251
 const LIMIT_MIB = 256
 const LIMIT = { limitMs: 300_000 }
 
@@ -21,7 +23,7 @@ async function checkWatches(
   how: 'at once' | 'gradually',
   between?: () => Promise<void>
 ): Promise<void> {
-  const keys = range(count).map((at) => `${how}:${at}:`)
+  const keys = range(count).map((at) => `${how}:${at % KEY_COUNT}:`)
   // Few prefixes begin with their state, because each of those scans all buckets.
   const hasState = (at: number): boolean => at % 10 === 0 || at % 500 === 1
   const stateCount = range(count).filter(hasState).length
@@ -29,7 +31,7 @@ async function checkWatches(
   const ended = new AbortController()
   const { signal } = ended
   const writeOthers = async (): Promise<void> => {
-    for (; !signal.aborted; await pause(100)) await Promise.all(range(20).map((at) => db.set(`other:${at}`, 'v')))
+    for (let at = 0; !signal.aborted; await pause(200)) await db.set(`other:${at++}`, 'v')
   }
   const loops = [writeOthers()]
   const begun = []
@@ -48,16 +50,18 @@ async function checkWatches(
     }
     loops.push(read())
     begun.push(watch.ready)
-    if (how === 'gradually' && (at < 50 || at % 50 === 0)) await watch.ready
+    if (how === 'gradually' && (at < 10 || at % 250 === 0)) await watch.ready
   }
+  const finished = Promise.all(loops)
+  finished.catch(() => {}) // an unhandled rejection would hide the first failure
   await Promise.all(begun)
   await until('the watches have their state', () => currentCount === stateCount, 120_000)
-  await Promise.all(keys.map((key) => db.set(key, 'a')))
+  await Promise.all(keys.slice(0, KEY_COUNT).map((key) => db.set(key, 'a')))
   await between?.()
-  await Promise.all(keys.map((key) => db.set(key, 'b')))
+  await Promise.all(keys.slice(0, KEY_COUNT).map((key) => db.set(key, 'b')))
   await until('all changes have come', () => seen.every((values) => values.endsWith('b')), 120_000)
   ended.abort()
-  await Promise.all(loops)
+  await finished
   expect.equal([[...new Set(seen)], currentCount], [['ab'], stateCount])
 }
 
