@@ -11,6 +11,7 @@ import type {
 } from './backend.js'
 import { abortError, closedError, unchangedError, withCallerStack } from './errors.js'
 import type { GoKeyDbError, Outcome } from './errors.js'
+import { LockAcquirer } from './lock-queue.js'
 import { MessagePublisher } from './message-publisher.js'
 import { abortable, within } from './time.js'
 import { UpdateQueue } from './update-queue.js'
@@ -25,6 +26,7 @@ export class BackendHandle {
   readonly publisher: MessagePublisher
   /** The running queue workers. */
   readonly workers = new Set<{ close(): Promise<void> }>()
+  readonly locks = new LockAcquirer()
   readonly #closing = new AbortController()
   #pendingCount = 0
   #onIdle: (() => void) | undefined

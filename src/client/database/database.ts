@@ -492,9 +492,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Runs `work` while no other client has the lock with this key, which may have up to 984 bytes. Waiters are served in
-   * order. The lock is renewed while `work` runs, and released afterwards; `lock.signal` tells `work` when it must
-   * stop.
+   * Runs `work` while no other client has the lock with this key, which may have up to 984 bytes. Waiting clients take
+   * turns, and each serves its own calls in order. The lock is renewed while `work` runs, and released afterwards;
+   * `lock.signal` tells `work` when it must stop.
    * @returns the result of `work`, whose exceptions propagate
    * @throws {GoKeyDbError} `lock_lost` if the lock was lost before `work` was done; `lock_busy` after `wait`;
    * `wrong_type` if the key holds data: a collection, or a value without an expiry

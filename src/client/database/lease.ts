@@ -64,6 +64,7 @@ export async function takeLease(request: LeaseRequest): Promise<Lease | number> 
  * lease is released, dropped or lost.
  */
 export class Lease {
+  readonly key: Bytes
   readonly revision: number
   readonly #request: LeaseRequest
   readonly #lost = new AbortController()
@@ -79,6 +80,7 @@ export class Lease {
    */
   constructor(request: LeaseRequest, revision: number, sentMs: number) {
     this.#request = request
+    this.key = request.key
     this.revision = revision
     this.#keep(sentMs).catch((error: unknown) => {
       this.#lose(messageOf(error))

@@ -1,71 +1,157 @@
 /**
- * The FIFO queue of a lock's waiters (`DESIGN.md`, "Locks"). Fairness is best effort; mutual exclusion depends only on
+ * The queues of a lock's waiters (`DESIGN.md`, "Locks"). Fairness is best effort; mutual exclusion depends only on
  * the lock's own key.
  */
+import { TIMEOUT_MS_DEFAULT } from './backend.js'
 import type { Backend, StoredEntry } from './backend.js'
-import { bytesOf, quoteKey } from './bytes.js'
+import { bytesOf, identityOf, quoteKey, textOf } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { followChanges } from './changes.js'
-import { unchangedError } from './errors.js'
+import { isTemporary, unchangedError } from './errors.js'
+import type { GoKeyDbError } from './errors.js'
 import { Lease, RENEW_SHARE, takeLease } from './lease.js'
 import type { LeaseRequest } from './lease.js'
-import { after, linkSignals, sleep } from './time.js'
+import { after, linkSignals, nowMs, sleep } from './time.js'
 
-/** The size of the suffix that a waiter's key adds to the lock's key: `:waiting{HASH}:` and an id. */
+/** The size of the suffix that a waiter's key adds to the lock's key: `:waiting{HASH}:`, a ticket and an id. */
 export const WAITER_SUFFIX_BYTES = 40
-/**
- * A client that waits for a lock polls after this many ms without a watch event, because the node that serves its watch
- * may be frozen.
- */
+/** The number of hex digits of a ticket, and of the random id that orders equal tickets. */
+const TICKET_LENGTH = 10
+/** A client that waits for a lock polls after this many ms without a watch event, because its watch may have failed. */
 const READ_AGAIN_MS_MAX = 5000
 
 export interface LockRequest extends LeaseRequest {
-  readonly backend: Pick<Backend, 'transact' | 'scan' | 'watch'>
+  readonly backend: Pick<Backend, 'transact' | 'scan' | 'watch' | 'timeoutMs'>
   /** How long to wait for the lock, in ms. May be 0 or Infinity. */
   readonly waitMs: number
   readonly onWaiting?: (() => void) | undefined
   readonly signal: AbortSignal
 }
 
-/**
- * Acquires a lock, waiting in its FIFO queue if it is held or others are waiting.
- * @returns undefined on timeout or abort
- * @throws {GoKeyDbError} if the cluster does not respond
- */
-export async function acquireInOrder(request: LockRequest): Promise<Lease | undefined> {
-  const prefix = queuePrefixOf(request.key)
-  if ((await listWaiters(request, prefix, 1)).length === 0 && !request.signal.aborted) {
-    const taken = await takeLock(request)
-    if (taken instanceof Lease) return taken
-  }
-  if (request.waitMs === 0) return undefined
-  const waiting = linkSignals(request.signal)
-  const cancel = after(request.waitMs, () => {
-    waiting.abort()
-  })
-  try {
-    // Loops because a waiter that was paused for longer than its ttl loses its place, and must queue again at the end.
-    for (let onWaiting = request.onWaiting; !waiting.signal.aborted; onWaiting = undefined) {
-      const place = await takeLease({ ...request, key: appendSuffix(prefix, randomId()) })
-      if (!(place instanceof Lease)) continue
-      const turn = linkSignals(waiting.signal, place.lost)
-      let lease: Lease | undefined
-      try {
-        onWaiting?.()
-        lease = await awaitTurn({ ...request, signal: turn.signal }, prefix, place.revision)
-      } finally {
-        turn.abort()
-        await place.release().catch(() => false) // on failure, the key expires
+/** The calls of one client that wait for one lock. Only the first sends requests. */
+interface LocalQueue {
+  /** The calls in order of arrival. Aborting a controller wakes its call. */
+  readonly calls: Set<AbortController>
+  /**
+   * The client's key in the cluster's queue. A call that gives up leaves it to the next, or else a client whose calls
+   * keep timing out would never reach the front.
+   */
+  place?: Lease | undefined
+  /** Set if the last call that sent requests found the cluster unavailable. */
+  failure?: GoKeyDbError | undefined
+}
+
+/** Queues the lock acquisitions of one client. */
+export class LockAcquirer {
+  readonly #queues = new Map<string, LocalQueue>()
+
+  /**
+   * Acquires a lock, after the earlier calls of this client and the clients that are waiting by then.
+   * @returns undefined on timeout or abort
+   * @throws {GoKeyDbError} if the cluster does not respond
+   */
+  async acquire(request: LockRequest): Promise<Lease | undefined> {
+    const name = `${request.database} ${identityOf(request.key)}`
+    const queue: LocalQueue = this.#queues.get(name) ?? { calls: new Set() }
+    this.#queues.set(name, queue)
+    const wait = new LockWait(request)
+    const woken = linkSignals(wait.signal)
+    queue.calls.add(woken)
+    try {
+      if (queue.calls.size > 1) {
+        const queuedMs = nowMs()
+        wait.begin()
+        if (request.waitMs > 0) wait.announce()
+        await sleep(Infinity, woken.signal)
+        if (wait.signal.aborted) return undefined
+        // Shares the previous call's failure, so that the calls do not take one timeout each during an outage.
+        if (queue.failure !== undefined && nowMs() - queuedMs >= (request.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT))
+          throw unchangedError(queue.failure.code, queue.failure.message, queue.failure.cause)
       }
-      // Checks that the lock is still held, because deleting this waiter's key from the queue may have taken a full
-      // ttl.
-      if (lease?.lost.aborted === false) return lease
+      queue.failure = undefined
+      return await acquireInOrder(request, queue, wait).catch((error: unknown) => {
+        if (isTemporary(error)) queue.failure = error
+        throw error
+      })
+    } finally {
+      wait.end()
+      if (queue.calls.size === 1 && queue.place !== undefined) await releasePlace(queue)
+      queue.calls.delete(woken)
+      const [first] = queue.calls
+      if (first === undefined) this.#queues.delete(name)
+      else first.abort()
     }
-    return undefined
-  } finally {
-    cancel()
-    waiting.abort()
   }
+}
+
+/** The `waitMs` and `onWaiting` of one call. Each applies once, although the call may queue several times. */
+class LockWait {
+  readonly #ended: AbortController
+  readonly #waitMs: number
+  #onWaiting: (() => void) | undefined
+  #cancelTimer: (() => void) | undefined
+
+  constructor({ signal, waitMs, onWaiting }: LockRequest) {
+    this.#ended = linkSignals(signal)
+    this.#waitMs = waitMs
+    this.#onWaiting = onWaiting
+  }
+
+  /** Aborts when the call must stop waiting. */
+  get signal(): AbortSignal {
+    return this.#ended.signal
+  }
+
+  begin(): void {
+    if (this.#waitMs === 0) this.end()
+    else
+      this.#cancelTimer ??= after(this.#waitMs, () => {
+        this.end()
+      })
+  }
+
+  announce(): void {
+    const onWaiting = this.#onWaiting
+    this.#onWaiting = undefined
+    onWaiting?.()
+  }
+
+  end(): void {
+    this.#cancelTimer?.()
+    this.#ended.abort()
+  }
+}
+
+/** Acquires a lock, waiting in the cluster's queue if it is held or other clients are waiting. */
+async function acquireInOrder(request: LockRequest, queue: LocalQueue, wait: LockWait): Promise<Lease | undefined> {
+  const isOver = (): boolean => wait.signal.aborted
+  // Loops because a client that was paused for longer than its ttl loses its place, and must queue again at the end.
+  while (!isOver()) {
+    if (queue.place === undefined) {
+      const last = await findLastWaiter(request)
+      if (last === undefined && !request.signal.aborted) {
+        const taken = await takeLock(request)
+        if (taken instanceof Lease) return taken
+      }
+      wait.begin()
+      if (isOver() && queue.calls.size === 1) break
+      const place = await takeLease({ ...request, key: buildWaiterKey(request.key, last?.key) })
+      if (!(place instanceof Lease)) continue
+      queue.place = place
+    }
+    if (request.waitMs === 0) break
+    wait.announce()
+    const lease = await awaitTurn(request, queue.place, wait.signal)
+    if (lease !== undefined || queue.place.lost.aborted) await releasePlace(queue)
+    // Checks that the lock is still held, because deleting the waiter's key may have taken a full ttl.
+    if (lease?.lost.aborted === false) return lease
+  }
+  return undefined
+}
+
+async function releasePlace(queue: LocalQueue): Promise<void> {
+  await queue.place?.release().catch(() => false) // on failure, the key expires
+  queue.place = undefined
 }
 
 /**
@@ -89,37 +175,54 @@ async function takeLock(request: LockRequest): Promise<Lease | number> {
  * Waits in the queue, and then takes the lock. Each waiter watches only the one before it, and the first watches the
  * lock.
  */
-async function awaitTurn(request: LockRequest, prefix: Bytes, ownRevision: number): Promise<Lease | undefined> {
-  const isOver = (): boolean => request.signal.aborted
-  while (!isOver()) {
-    let before: StoredEntry | undefined
-    for (const waiter of await listWaiters(request, prefix, Infinity)) {
-      if (waiter.revision < ownRevision && waiter.revision > (before?.revision ?? 0)) before = waiter
+async function awaitTurn(request: LockRequest, place: Lease, waiting: AbortSignal): Promise<Lease | undefined> {
+  const turn = linkSignals(waiting, place.lost)
+  const watching = { ...request, signal: turn.signal }
+  const isOver = (): boolean => turn.signal.aborted
+  try {
+    while (!isOver()) {
+      const before = await findLastWaiter(request, place.key)
+      if (request.signal.aborted) break
+      if (before !== undefined) {
+        await awaitChange(watching, before.key, before.revision)
+        continue
+      }
+      let taken = await takeLock(request)
+      if (!(taken instanceof Lease)) {
+        if (taken !== 0) await awaitChange(watching, request.key, taken)
+        if (!isOver()) taken = await takeLock(request)
+      }
+      // After a second conflict the queue is read again, because a waiter with the same ticket may now be ahead.
+      if (taken instanceof Lease) return taken
     }
-    if (before === undefined) break
-    await awaitChange(request, before.key, before.revision)
+    return undefined
+  } finally {
+    turn.abort()
   }
-  while (!isOver()) {
-    const taken = await takeLock(request)
-    if (taken instanceof Lease) return taken
-    if (taken !== 0) await awaitChange(request, request.key, taken)
-  }
-  return undefined
 }
 
-async function listWaiters({ backend, database }: LockRequest, prefix: Bytes, count: number): Promise<StoredEntry[]> {
-  const waiters: StoredEntry[] = []
-  const limit = Math.min(count, 10_000)
-  let cursor: string | undefined
-  do {
+/** Reads the last key of the cluster's queue, or the last one below the key `below`. */
+async function findLastWaiter(
+  { backend, database, key }: LockRequest,
+  below?: Bytes
+): Promise<StoredEntry | undefined> {
+  const prefix = queuePrefixOf(key)
+  const upper = below === undefined ? undefined : { key: below, isIncluded: false }
+  for (let cursor: string | undefined; ;) {
     const page = await backend.scan(
-      { database, prefix, reverse: false, order: 'bytes', withValues: false, limit, cursor },
+      { database, prefix, upper, reverse: true, order: 'bytes', withValues: false, limit: 1, cursor },
       {}
     )
-    waiters.push(...page.entries)
+    if (page.entries.length > 0 || page.cursor === undefined) return page.entries[0]
     cursor = page.cursor
-  } while (cursor !== undefined && waiters.length < count)
-  return waiters
+  }
+}
+
+/** Builds a waiter's key with the ticket after that of the key `last`, as in Lamport's bakery algorithm. */
+function buildWaiterKey(lockKey: Bytes, last: Bytes = ''): Bytes {
+  const lastTicket = Number.parseInt(textOf(last.slice(-2 * TICKET_LENGTH, -TICKET_LENGTH)) ?? '', 16) || 0
+  const ticket = (lastTicket + 1).toString(16).padStart(TICKET_LENGTH, '0')
+  return appendSuffix(queuePrefixOf(lockKey), ticket + randomId().slice(0, TICKET_LENGTH))
 }
 
 /** Returns once the key is no longer at `revision`, or the signal has aborted. */
@@ -158,7 +261,7 @@ async function awaitChange(
 
 /**
  * The key prefix of a lock's waiters. It begins with the lock's key, so that an access token that covers the lock also
- * covers its waiters. Its hash tag keeps the waiters in one bucket, so their revisions give their order. The tag is a
+ * covers its waiters. Its hash tag keeps the waiters in one bucket, so that one partition has the queue. The tag is a
  * hash (FNV-1a) of the lock's key, which spreads the queues of different locks over the buckets.
  */
 function queuePrefixOf(key: Bytes): Bytes {

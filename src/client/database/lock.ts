@@ -7,7 +7,7 @@ import { abortError, closedError, GoKeyDbError, throwToCaller, unchangedError, w
 import type { BackendHandle } from './backend-handle.js'
 import { STOP_SHARE } from './lease.js'
 import type { Lease } from './lease.js'
-import { acquireInOrder, WAITER_SUFFIX_BYTES } from './lock-queue.js'
+import { WAITER_SUFFIX_BYTES } from './lock-queue.js'
 import { abortable, after, linkSignals, onAbort, TIMER_MS_MAX } from './time.js'
 import type { KeyInput } from './types.js'
 
@@ -28,7 +28,7 @@ export interface LockOptions {
   readonly wait?: number | undefined
   /** Stored as the value of the lock's key, to identify the holder. Default: empty. */
   readonly holder?: string | undefined
-  /** Called once if the caller has to wait, when it has its place in the queue. */
+  /** Called once if the caller has to wait, when it is queued: in the cluster, or behind a call of this client. */
   readonly onWaiting?: (() => void) | undefined
   /**
    * Aborting this signal ends the wait for the lock with the code `aborted`. If the lock is held by then, `lock.signal`
@@ -147,7 +147,7 @@ export async function acquire(
   const { signal } = waiting
   // This promise keeps running after the caller aborts, so that it can release the lock if it still acquires it.
   const taking = handle.call(async () => {
-    const lease = await acquireInOrder({
+    const lease = await handle.locks.acquire({
       backend: handle.backend,
       database,
       key,

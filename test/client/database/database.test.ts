@@ -1,4 +1,4 @@
-import { createDatabase } from '../../../src/client/database/index.js'
+import { createDatabase, unchangedError } from '../../../src/client/database/index.js'
 import type { Backend, Database } from '../../../src/client/database/index.js'
 import { startThread } from '../../../src/embedded/index.js'
 import type { NodeThread } from '../../../src/embedded/index.js'
@@ -8,6 +8,7 @@ import { gate, range, rejects, take } from './check.js'
 suite('databases that share a node', ({ test, before, after }) => {
   let node: NodeThread
   let requestCount = 0
+  let listedCount = 0
   const counted = <Result>(result: Result): Result => {
     requestCount++
     return result
@@ -17,7 +18,11 @@ suite('databases that share a node', ({ test, before, after }) => {
     createDatabase({
       transact: (...args) => counted(node.transact(...args)),
       run: (...args) => counted(node.run(...args)),
-      scan: (...args) => counted(node.scan(...args)),
+      scan: async (...args) => {
+        const page = await counted(node.scan(...args))
+        listedCount += page.entries.length
+        return page
+      },
       watch: (...args) => counted(node.watch(...args)),
       clear: (...args) => node.clear(...args),
       count: (...args) => node.count(...args),
@@ -49,7 +54,7 @@ suite('databases that share a node', ({ test, before, after }) => {
     const first = await client().acquire('busy', { ttl })
     const queued = range(150).map(() => gate())
     let holderCount = 0
-    requestCount = 0
+    requestCount = listedCount = 0
     const work = async (): Promise<void> => {
       expect.is(++holderCount, 1)
       await node.count(0, {})
@@ -60,6 +65,32 @@ suite('databases that share a node', ({ test, before, after }) => {
     await first.release()
     await Promise.all(waiters)
     expect.ok(requestCount / 150 < 20, `${requestCount / 150} requests for each acquisition`)
+    expect.ok(listedCount / 150 < 4, `${listedCount / 150} keys listed for each acquisition`)
+  })
+
+  test('take turns at a lock, with one place each, which a call that gives up leaves to the next', async () => {
+    const [busy, other, stop] = [client(), client(), new AbortController()]
+    const held = await other.acquire('turns')
+    const served: unknown[] = []
+    const [busyQueued, otherQueued] = [gate(), gate()]
+    const first = rejects(busy.acquire('turns', { signal: stop.signal, onWaiting: busyQueued.open }), 'aborted')
+    const calls = range(3).map((index) => busy.lock('turns', () => served.push(index)))
+    await busyQueued.opened
+    calls.push(other.lock('turns', () => served.push('other'), { onWaiting: otherQueued.open }))
+    await otherQueued.opened
+    for (const wait of [0, 1]) await rejects(busy.acquire('turns', { wait }), 'lock_busy')
+    expect.is((await take(other.keys({ prefix: 'turns:' }))).length, 2)
+    stop.abort()
+    await first
+    await held.release()
+    await Promise.all(calls)
+    expect.equal([served, await take(other.keys({ prefix: 'turns' }))], [[0, 'other', 1, 2], []])
+  })
+
+  test('fail all overdue calls for a lock when one finds the cluster unavailable', async () => {
+    let scanCount = 0
+    const db = client({ timeoutMs: 0, scan: () => Promise.reject(unchangedError('no_quorum', `scan ${++scanCount}`)) })
+    await Promise.all(range(3).map(() => rejects(db.acquire('outage'), 'no_quorum', /scan 1/)))
   })
 
   test('get a lock whose holder and first waiter have died', async () => {

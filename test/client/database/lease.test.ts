@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { GoKeyDbError } from '../../../src/client/database/index.js'
 import type { Backend, Transaction, TransactionResponse } from '../../../src/client/database/index.js'
 import { Lease, takeLease } from '../../../src/client/database/lease.js'
-import { acquireInOrder } from '../../../src/client/database/lock-queue.js'
+import { LockAcquirer } from '../../../src/client/database/lock-queue.js'
 import { expect, suite } from '../../harness.js'
 import { block, pause } from '../../waiting.js'
 import { gate } from './check.js'
@@ -128,7 +128,7 @@ suite('a waiter for a lock', ({ test }) => {
       }
     }
     const { signal } = new AbortController()
-    const lease = await acquireInOrder({
+    const lease = await new LockAcquirer().acquire({
       backend,
       database: 0,
       key: 'lock',
