@@ -17,23 +17,30 @@ export interface BufferedResponse extends Omit<Incoming, 'body'> {
   readonly isInDoubt?: boolean
 }
 
+export interface ExchangeListener {
+  /** Called for the response's headers, and for each chunk of its body. */
+  readonly onData: () => void
+  /** Called at least once when the exchange has ended, in whatever way. */
+  readonly onEnd: () => void
+}
+
 /** One request to one node, with an idle timeout that runs only while the caller waits for data. */
 export class HttpExchange {
   readonly url: string
   /** The idle timeout, in ms. */
   silenceMsMax: number
   readonly #ended = new AbortController()
-  readonly #onSilent: () => void
+  readonly #listener: ExchangeListener | undefined
   #incoming: Incoming | undefined
   /** When the current wait for data from the node began. Undefined while the caller processes a chunk. */
   #waitingSinceMs: number | undefined
   #cancelTimer = (): void => {}
   #stopListening = (): void => {}
 
-  constructor(url: string, silenceMsMax: number, onSilent: () => void) {
+  constructor(url: string, silenceMsMax: number, listener?: ExchangeListener) {
     this.url = url
     this.silenceMsMax = silenceMsMax
-    this.#onSilent = onSilent
+    this.#listener = listener
   }
 
   /** Resolves with the status as soon as the response headers arrive. Then call `chunks` or `read`. */
@@ -45,6 +52,7 @@ export class HttpExchange {
     })
     try {
       this.#incoming = await sender.send(this.url, request, this.#ended.signal)
+      this.#listener?.onData()
       return this.#incoming.status
     } catch (error) {
       this.#release()
@@ -68,6 +76,7 @@ export class HttpExchange {
       this.#waitingSinceMs = nowMs()
       for await (const chunk of this.#incoming?.body ?? []) {
         this.#waitingSinceMs = undefined
+        this.#listener?.onData()
         yield chunk
         this.#waitingSinceMs = nowMs()
       }
@@ -121,11 +130,11 @@ export class HttpExchange {
       return
     }
     this.abort('it is silent')
-    this.#onSilent()
   }
 
   #release(): void {
     this.#cancelTimer()
     this.#stopListening()
+    this.#listener?.onEnd()
   }
 }

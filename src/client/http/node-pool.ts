@@ -13,6 +13,7 @@ import type { RequestOptions } from '../database/index.js'
 import { isAdmitted, learnedUrls, parseOrigin } from './discovery.js'
 import { HttpExchange } from './exchange.js'
 import type { BufferedResponse } from './exchange.js'
+import { FailureDetector } from './failure-detector.js'
 import { RetryTracker, unreachable } from './failures.js'
 import type { Effect, JsonObject } from './failures.js'
 import { readObjects, parseObject } from './json.js'
@@ -24,11 +25,6 @@ import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
  * responds by the deadline.
  */
 const SILENCE_FACTOR = 1.2
-/**
- * If a request to a node times out after at least this many ms, the node counts as frozen, and the client also ends its
- * open streams from that node. A shorter timeout does not show that the node is frozen.
- */
-const FROZEN_MS_MIN = 1000
 /**
  * If the caller aborts a request that has been waiting for at least this many ms, the client switches to another node.
  * An earlier abort does not show that the node is slow.
@@ -80,10 +76,8 @@ export interface Request extends Outgoing {
 export interface Node {
   readonly url: string
   readonly avoidance: Backoff
-  /**
-   * The open watch and subscription streams to this node. They are ended if another request finds the node
-   * unresponsive.
-   */
+  readonly detector: FailureDetector<Node>
+  /** The open watch and subscription streams to this node. */
   readonly streams: Set<HttpExchange>
   /**
    * When the member list was last fetched from this node. That also verifies that a discovered address belongs to this
@@ -93,15 +87,6 @@ export interface Node {
   learning: Promise<void> | undefined
   hasFailed: boolean
 }
-
-const nodeAt = (url: string): Node => ({
-  url,
-  avoidance: new Backoff(avoidances),
-  streams: new Set(),
-  learnedAtMs: -Infinity,
-  learning: undefined,
-  hasFailed: false
-})
 
 /** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not in backoff. */
 export class NodePool {
@@ -132,7 +117,7 @@ export class NodePool {
       throw invalidArgument(`urls[${index}]`, 'must be http://HOST:PORT or https://HOST:PORT, without a path or a user')
     })
     this.#given = [...new Set(origins)]
-    this.#nodes = this.#given.map(nodeAt)
+    this.#nodes = this.#given.map((url) => this.#createNode(url))
     this.#current = this.#nodes[0]!
     this.#token = token === undefined || typeof token === 'function' ? token : checkToken(token)
     this.timeoutMs = timeoutMs
@@ -254,16 +239,53 @@ export class NodePool {
   }
 
   /** Fails over to another node for the next request, if `node` is still the current one. */
-  #moveOn(node: Node): void {
+  #moveOn(node: Node, preferred?: Node): void {
     if (node !== this.#current) return
     const now = nowMs()
-    const at = this.#nodes.indexOf(node)
-    const others = [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, Math.max(0, at))]
+    const others = this.#listOthers(node)
     // Nodes in backoff are skipped, until there have been more consecutive failures than there are nodes.
     const skipsAvoided = ++this.#failureCount <= this.#nodes.length
-    const next = others.find(({ avoidance }) => !skipsAvoided || now >= avoidance.untilMs) ?? others[0] ?? node
+    const next =
+      preferred ?? others.find(({ avoidance }) => !skipsAvoided || now >= avoidance.untilMs) ?? others[0] ?? node
     if (now > next.learnedAtMs + LEARN_EVERY_MS_MIN) next.learnedAtMs = -Infinity
     this.#current = next
+  }
+
+  /** The nodes other than `node`, in failover order. */
+  #listOthers(node: Node): Node[] {
+    const at = this.#nodes.indexOf(node)
+    return [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, Math.max(0, at))]
+  }
+
+  #createNode(url: string): Node {
+    const node: Node = {
+      url,
+      avoidance: new Backoff(avoidances),
+      detector: new FailureDetector<Node>({
+        listAlternatives: () => this.#listOthers(node).filter(({ avoidance }) => nowMs() >= avoidance.untilMs),
+        probe: (signal, target = node) => this.#probe(target, signal),
+        onFrozen: (alternative) => {
+          this.#moveOn(node, alternative)
+        }
+      }),
+      streams: new Set(),
+      learnedAtMs: -Infinity,
+      learning: undefined,
+      hasFailed: false
+    }
+    return node
+  }
+
+  /** Whether a node reports that its process runs. That needs no token, and counts against no rate limit. */
+  async #probe({ url }: Node, signal: AbortSignal): Promise<boolean> {
+    const exchange = new HttpExchange(url, Infinity)
+    try {
+      await exchange.send(this.#sender, { method: 'GET', path: '/livez' }, signal)
+      await exchange.read()
+      return true
+    } catch {
+      return false
+    }
   }
 
   /** Closes all connections. Later requests open new ones. */
@@ -313,8 +335,17 @@ export class NodePool {
     const headers = await this.#buildHeaders(request, node)
     signal?.throwIfAborted()
     const silenceMs = waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
-    const exchange = new HttpExchange(node.url, silenceMs, () => {
-      if (silenceMs >= FROZEN_MS_MIN) for (const stream of node.streams) stream.abort('it is silent')
+    const exchange: HttpExchange = new HttpExchange(node.url, silenceMs, {
+      onData: () => {
+        node.detector.reset()
+      },
+      onEnd: node.detector.monitor({
+        isLongLived: () => waitMs > 0 || node.streams.has(exchange),
+        onFrozen: () => {
+          // A request that cannot be retried keeps waiting, because the node may still respond.
+          if (request.effect !== 'once') exchange.abort('it is silent')
+        }
+      })
     })
     const found = await exchange.send(this.#sender, { method, path: request.path + query, headers, body }, signal)
     this.#hasResponded = true
@@ -354,7 +385,7 @@ export class NodePool {
       if (this.#discovers && self !== undefined) {
         const urls = new Set([...this.#given, ...learnedUrls(members, node.url, this.#given).map(this.#rewriteUrl)])
         const known = new Map(this.#nodes.map((each) => [each.url, each]))
-        this.#nodes = [...urls].map((url) => known.get(url) ?? nodeAt(url))
+        this.#nodes = [...urls].map((url) => known.get(url) ?? this.#createNode(url))
         this.#peers = new Set(members.filter(isAdmitted).map(({ peer }) => peer))
       }
       return members

@@ -47,6 +47,7 @@ async function fakeCluster(
       self: name === host
     }))
     if (pathname === '/v1/members') return Response.json({ members })
+    if (pathname === '/livez') return new Response()
     const request = {
       host,
       query,

@@ -54,6 +54,7 @@ export async function withFakeNodes(
             void text(request).then((body) => {
               const { pathname: path, searchParams: query } = new URL(request.url ?? '', 'http://node')
               if (path === '/v1/watches') return rejectWith(404, 'route_unknown')(response)
+              if (path === '/livez') return void response.end() // probes depend on timing, so they take no reply
               received.push({ node, method: request.method ?? '', path, query, body })
               replies[Math.min(received.length, replies.length) - 1]?.(response)
             })
