@@ -56,7 +56,13 @@ const VERSION = 'src/runtime/version.ts'
 /** The file with the part of `client/database` that the package's entry points export. */
 const LIBRARY_EXPORTS = 'src/client/database/public.ts'
 
-const PORTABLE_FILES = ['src/base/backoff.ts', 'src/base/closest.ts', 'src/base/errors.ts', 'protocols/kv/limits.ts']
+const PORTABLE_FILES = [
+  'src/base/backoff.ts',
+  'src/base/closest.ts',
+  'src/base/errors.ts',
+  'src/base/semaphore.ts',
+  'protocols/kv/limits.ts'
+]
 
 const core: ModuleRules = { modules: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: ModuleRules = { modules: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }

@@ -2,6 +2,7 @@
  * The queues of a lock's waiters (`DESIGN.md`, "Locks"). Fairness is best effort; mutual exclusion depends only on
  * the lock's own key.
  */
+import { Semaphore } from '../../base/semaphore.js'
 import { TIMEOUT_MS_DEFAULT } from './backend.js'
 import type { Backend, StoredEntry } from './backend.js'
 import { bytesOf, identityOf, quoteKey, textOf } from './bytes.js'
@@ -19,6 +20,8 @@ export const WAITER_SUFFIX_BYTES = 40
 const TICKET_LENGTH = 10
 /** A client that waits for a lock polls after this many ms without a watch event, because its watch may have failed. */
 const READ_AGAIN_MS_MAX = 5000
+/** The most scans of queues that a client has in flight. Scans are not batched, so over HTTP each takes a connection. */
+const SCAN_COUNT_MAX = 16
 
 export interface LockRequest extends LeaseRequest {
   readonly backend: Pick<Backend, 'transact' | 'scan' | 'watch' | 'timeoutMs'>
@@ -26,6 +29,11 @@ export interface LockRequest extends LeaseRequest {
   readonly waitMs: number
   readonly onWaiting?: (() => void) | undefined
   readonly signal: AbortSignal
+}
+
+interface QueuedRequest extends LockRequest {
+  /** Limits the client's scans, for all its locks together. */
+  readonly scans: Semaphore
 }
 
 /** The calls of one client that wait for one lock. Only the first sends requests. */
@@ -44,10 +52,11 @@ interface LocalQueue {
 /** Queues the lock acquisitions of one client. */
 export class LockAcquirer {
   readonly #queues = new Map<string, LocalQueue>()
+  readonly #scans = new Semaphore((held) => held < SCAN_COUNT_MAX)
 
   /**
    * Acquires a lock, after the earlier calls of this client and the clients that are waiting by then.
-   * @returns undefined on timeout or abort
+   * @returns undefined on timeout. After an abort it returns that too, or throws the signal's reason
    * @throws {GoKeyDbError} if the cluster does not respond
    */
   async acquire(request: LockRequest): Promise<Lease | undefined> {
@@ -69,7 +78,7 @@ export class LockAcquirer {
           throw unchangedError(queue.failure.code, queue.failure.message, queue.failure.cause)
       }
       queue.failure = undefined
-      return await acquireInOrder(request, queue, wait).catch((error: unknown) => {
+      return await acquireInOrder({ ...request, scans: this.#scans }, queue, wait).catch((error: unknown) => {
         if (isTemporary(error)) queue.failure = error
         throw error
       })
@@ -123,7 +132,7 @@ class LockWait {
 }
 
 /** Acquires a lock, waiting in the cluster's queue if it is held or other clients are waiting. */
-async function acquireInOrder(request: LockRequest, queue: LocalQueue, wait: LockWait): Promise<Lease | undefined> {
+async function acquireInOrder(request: QueuedRequest, queue: LocalQueue, wait: LockWait): Promise<Lease | undefined> {
   const isOver = (): boolean => wait.signal.aborted
   // Loops because a client that was paused for longer than its ttl loses its place, and must queue again at the end.
   while (!isOver()) {
@@ -175,7 +184,7 @@ async function takeLock(request: LockRequest): Promise<Lease | number> {
  * Waits in the queue, and then takes the lock. Each waiter watches only the one before it, and the first watches the
  * lock.
  */
-async function awaitTurn(request: LockRequest, place: Lease, waiting: AbortSignal): Promise<Lease | undefined> {
+async function awaitTurn(request: QueuedRequest, place: Lease, waiting: AbortSignal): Promise<Lease | undefined> {
   const turn = linkSignals(waiting, place.lost)
   const watching = { ...request, signal: turn.signal }
   const isOver = (): boolean => turn.signal.aborted
@@ -203,18 +212,26 @@ async function awaitTurn(request: LockRequest, place: Lease, waiting: AbortSigna
 
 /** Reads the last key of the cluster's queue, or the last one below the key `below`. */
 async function findLastWaiter(
-  { backend, database, key }: LockRequest,
+  { backend, database, key, scans, signal }: QueuedRequest,
   below?: Bytes
 ): Promise<StoredEntry | undefined> {
   const prefix = queuePrefixOf(key)
   const upper = below === undefined ? undefined : { key: below, isIncluded: false }
-  for (let cursor: string | undefined; ;) {
-    const page = await backend.scan(
-      { database, prefix, upper, reverse: true, order: 'bytes', withValues: false, limit: 1, cursor },
-      {}
-    )
-    if (page.entries.length > 0 || page.cursor === undefined) return page.entries[0]
-    cursor = page.cursor
+  await new Promise<void>((resume) => {
+    scans.acquire(1, { resume })
+  })
+  try {
+    signal.throwIfAborted()
+    for (let cursor: string | undefined; ;) {
+      const page = await backend.scan(
+        { database, prefix, upper, reverse: true, order: 'bytes', withValues: false, limit: 1, cursor },
+        {}
+      )
+      if (page.entries.length > 0 || page.cursor === undefined) return page.entries[0]
+      cursor = page.cursor
+    }
+  } finally {
+    scans.release(1)
   }
 }
 

@@ -87,6 +87,17 @@ suite('databases that share a node', ({ test, before, after }) => {
     expect.equal([served, await take(other.keys({ prefix: 'turns' }))], [[0, 'other', 1, 2], []])
   })
 
+  test('have few scans in flight, however many locks they take at once', async () => {
+    let scanCount = 0
+    const db = client({
+      scan: (...args) => {
+        expect.ok(++scanCount <= 16)
+        return node.scan(...args).finally(() => scanCount--)
+      }
+    })
+    await Promise.all(range(20).map((index) => db.lock(`many:${index}`, () => 0)))
+  })
+
   test('fail all overdue calls for a lock when one finds the cluster unavailable', async () => {
     let scanCount = 0
     const db = client({ timeoutMs: 0, scan: () => Promise.reject(unchangedError('no_quorum', `scan ${++scanCount}`)) })
