@@ -22,6 +22,11 @@ const TICKET_LENGTH = 10
 const READ_AGAIN_MS_MAX = 5000
 /** The most scans of queues that a client has in flight. Scans are not batched, so over HTTP each takes a connection. */
 const SCAN_COUNT_MAX = 16
+/**
+ * A scan exceeds that limit after waiting for this share of the timeout. Otherwise the scans of an unavailable partition
+ * would block all other locks, and time out only a few at a time.
+ */
+const SCAN_DELAY_SHARE = 1 / 3
 
 export interface LockRequest extends LeaseRequest {
   readonly backend: Pick<Backend, 'transact' | 'scan' | 'watch' | 'timeoutMs'>
@@ -217,9 +222,7 @@ async function findLastWaiter(
 ): Promise<StoredEntry | undefined> {
   const prefix = queuePrefixOf(key)
   const upper = below === undefined ? undefined : { key: below, isIncluded: false }
-  await new Promise<void>((resume) => {
-    scans.acquire(1, { resume })
-  })
+  await acquirePermit(scans, (backend.timeoutMs ?? TIMEOUT_MS_DEFAULT) * SCAN_DELAY_SHARE)
   try {
     signal.throwIfAborted()
     for (let cursor: string | undefined; ;) {
@@ -233,6 +236,24 @@ async function findLastWaiter(
   } finally {
     scans.release(1)
   }
+}
+
+/** Acquires one permit of a semaphore, beyond its limit if none is free within `waitMs`. */
+function acquirePermit(semaphore: Semaphore, waitMs: number): Promise<void> {
+  return new Promise((resolve) => {
+    const cancelTimer = after(waitMs, () => {
+      semaphore.take(1)
+      semaphore.cancel(waiter)
+      resolve()
+    })
+    const waiter = {
+      resume(): void {
+        cancelTimer()
+        resolve()
+      }
+    }
+    semaphore.acquire(1, waiter)
+  })
 }
 
 /** Builds a waiter's key with the ticket after that of the key `last`, as in Lamport's bakery algorithm. */

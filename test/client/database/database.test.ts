@@ -90,12 +90,27 @@ suite('databases that share a node', ({ test, before, after }) => {
   test('have few scans in flight, however many locks they take at once', async () => {
     let scanCount = 0
     const db = client({
+      timeoutMs: 300_000,
       scan: (...args) => {
         expect.ok(++scanCount <= 16)
         return node.scan(...args).finally(() => scanCount--)
       }
     })
     await Promise.all(range(20).map((index) => db.lock(`many:${index}`, () => 0)))
+  })
+
+  test('get a lock while the scans for many others hang', async () => {
+    const recovered = gate()
+    const db = client({
+      timeoutMs: 30,
+      scan: async (request, options) => {
+        if (String(request.prefix).startsWith('stuck')) await recovered.opened
+        return node.scan(request, options)
+      }
+    })
+    const stuck = range(20).map((index) => db.lock(`stuck:${index}`, () => index))
+    await db.lock('available', recovered.open)
+    expect.equal(await Promise.all(stuck), range(20))
   })
 
   test('fail all overdue calls for a lock when one finds the cluster unavailable', async () => {
