@@ -45,6 +45,24 @@ suite('an update', ({ test }) => {
     expect.is(await db.update('k', () => 'next'), 'next')
   })
 
+  test('does not wait for the timeout of each one before it in an outage', async () => {
+    let sentCount = 0
+    const db = scripted({
+      async transact() {
+        sentCount++
+        await sleep(10)
+        throw gone()
+      }
+    })
+    const update = (timeout: number): Promise<unknown> => db.update('k', () => 'v', { timeout })
+    await Promise.all([
+      ...[60_000, 60_000].map((timeout) => rejects(update(timeout), 'unreachable', /no response/, 'unknown')),
+      ...[5, 5].map((timeout) => rejects(update(timeout), 'unreachable', /behind others/, 'unchanged')),
+      rejects(update(60_000), 'unreachable', /no response/, 'unknown')
+    ])
+    expect.is(sentCount, 3)
+  })
+
   test('keeps a fence that its options inherit', async () => {
     const db = scripted({
       transact: ({ checks }) =>
