@@ -159,6 +159,16 @@ export const TRANSACTION_CASES: Readonly<Record<string, (db: Database) => Promis
     equal(await db.get('tx:fenced'), '1')
   },
 
+  async 'changes a collection of several pages while iterating over it'(db) {
+    const list = db.listView('paged')
+    await list.pushMany(range(257).map(String))
+    await db.transaction(async (tx) => {
+      for await (const value of tx.with(list)) if (Number(value) % 256 === 0) tx.with(list).push(value)
+      await rejects(take(tx.with(list)), 'invalid_argument', /cannot be read after/)
+    })
+    equal(await take(list.values({ offset: 257 })), ['0', '256'])
+  },
+
   async 'moves each element of a list once'(db) {
     const [from, to] = [db.listView('move:from'), db.listView('move:to')]
     await from.pushMany(['a', 'b', 'c'])

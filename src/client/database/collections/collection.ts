@@ -40,7 +40,8 @@ export class Collection<Value, Key, InTransaction extends boolean> {
   read<Result>(
     build: () => Words<Bytes>,
     decode: (reply: RawReply) => MaybePromise<Result>,
-    options: CallOptions | undefined
+    options: CallOptions | undefined,
+    isContinued = false
   ): Promise<Result> {
     return this.executor.read(
       () => {
@@ -48,7 +49,8 @@ export class Collection<Value, Key, InTransaction extends boolean> {
         return [name, this.key, ...rest]
       },
       decode,
-      options
+      options,
+      isContinued
     )
   }
 
@@ -94,13 +96,15 @@ export class Collection<Value, Key, InTransaction extends boolean> {
 
   /** Reads a page of an iteration, which shrinks if its elements are too large for one reply. */
   async readPage(
-    page: { count: number },
+    page: { count: number; isContinued?: boolean },
     build: () => Words<Bytes>,
     options: CallOptions | undefined
   ): Promise<readonly RawReply[]> {
     for (;;) {
       try {
-        return await this.read(build, asArray, options)
+        const elements = await this.read(build, asArray, options, page.isContinued)
+        page.isContinued = true
+        return elements
       } catch (error) {
         const mayBeTooLarge = error instanceof GoKeyDbError && error.code === 'invalid_argument'
         if (!mayBeTooLarge || page.count <= SMALL_PAGE_ELEMENT_COUNT) throw error

@@ -16,7 +16,13 @@ type Decode<Result> = (reply: RawReply) => MaybePromise<Result>
  * `build` validates the caller's arguments. It is a function, so that an asynchronous call rejects instead of throwing.
  */
 export interface Executor<InTransaction extends boolean> {
-  read<Result>(build: () => ReadCommand, decode: Decode<Result>, options: CallOptions | undefined): Promise<Result>
+  /** @param isContinued whether this is a later page of an iteration, which ignores the writes of its transaction */
+  read<Result>(
+    build: () => ReadCommand,
+    decode: Decode<Result>,
+    options: CallOptions | undefined,
+    isContinued?: boolean
+  ): Promise<Result>
   /** @param decode gets the reply of the last command */
   write<Result>(
     build: () => Write,
@@ -73,10 +79,10 @@ export function createTransactionExecutor(attempt: Attempt, scope: Scope): Execu
     if (attempt.writesOf(key).length > 0) throw readAfterWrite(key)
   }
   return {
-    read: (build, decode, options) =>
+    read: (build, decode, options, isContinued = false) =>
       attempt.track(async () => {
         const command = build()
-        checkReadable(command, options)
+        if (!isContinued) checkReadable(command, options)
         return decode(await attempt.read(command))
       }),
     write(build, _decode, options) {
