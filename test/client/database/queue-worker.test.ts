@@ -64,6 +64,13 @@ suite('a queue worker', ({ test }) => {
     expect.equal(withoutClaims(sent), ['ACK a', 'RENEW 0 a', 'ACK b', 'FAIL b disk_full', 'close'])
   })
 
+  test('counts endless conflicts as a failed attempt', async () => {
+    const { db, sent } = script({ CLAIM: [claimOf('a')], ACK: [failure('contended')] })
+    db.queue('q').work(() => {}, { onError: () => {} })
+    await db.close()
+    expect.equal(withoutClaims(sent), ['ACK a', 'FAIL a contended', 'close'])
+  })
+
   test('renews leases together, and aborts a job whose renewal is rejected or remains unconfirmed', async () => {
     const { db, sent } = script({
       CLAIM: [claimOf('a', 'b')],

@@ -195,8 +195,7 @@ export class QueueWorker implements AsyncDisposable {
 
   /** Records a failed attempt. If the job is not at fault, lets its lease expire instead, which uses up no attempt. */
   async #release({ job, lease }: Claim, error: unknown): Promise<void> {
-    if (job.signal.aborted || hasCode(error, 'contended') || isTemporary(error))
-      await this.#send('QUEUE.RENEW', ['0', ...lease])
+    if (job.signal.aborted || isTemporary(error)) await this.#send('QUEUE.RENEW', ['0', ...lease])
     else await this.#send('QUEUE.FAIL', [...lease, formatFailure(error)])
   }
 
