@@ -94,6 +94,15 @@ export const QUEUE_CASES: Readonly<Record<string, (db: Database) => Promise<void
     equal([await queue.counts(), await db.get('closing:count')], [{ ...NONE, waiting: 2 }, '3'])
   },
 
+  async 'requeues the job that a closing worker gives up'(db) {
+    const queue = db.queue('released')
+    await queue.add(null, { attempts: 1 })
+    // The error must be of the class that `db` uses, which in a browser is another copy.
+    const outage = Object.assign((await db.get('').catch((error: unknown) => error)) as Error, { code: 'no_quorum' })
+    await queue.work(() => Promise.reject(outage), { onError: () => {} }).close()
+    equal(await queue.counts(), { ...NONE, waiting: 1 })
+  },
+
   async 'discards the writes of a handler whose job was reclaimed'(db) {
     const queue = db.queue('reclaimed')
     const id = await queue.add(null, { attempts: 1 })

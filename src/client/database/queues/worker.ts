@@ -2,7 +2,7 @@
 import { exponentialDelays } from '../../../base/backoff.js'
 import { checkFunction, checkInteger, checkMs, checkOptions, checkSignal, describe } from '../arguments.js'
 import { TIMEOUT_MS_DEFAULT } from '../backend.js'
-import type { RawReply } from '../backend.js'
+import type { Command, RawReply } from '../backend.js'
 import { lossyTextOf, quoteKey } from '../bytes.js'
 import type { Bytes } from '../bytes.js'
 import { followChanges } from '../changes.js'
@@ -195,8 +195,14 @@ export class QueueWorker implements AsyncDisposable {
 
   /** Records a failed attempt. If the job is not at fault, lets its lease expire instead, which uses up no attempt. */
   async #release({ job, lease }: Claim, error: unknown): Promise<void> {
-    if (job.signal.aborted || isTemporary(error)) await this.#send('QUEUE.RENEW', ['0', ...lease])
-    else await this.#send('QUEUE.FAIL', [...lease, formatFailure(error)])
+    if (job.signal.aborted || isTemporary(error)) {
+      // The claim of no jobs moves this one to `waiting`, which wakes the other workers.
+      const commands: Command[] = [
+        ['QUEUE.RENEW', this.#prefix, '0', ...lease],
+        ['QUEUE.CLAIM', this.#prefix, '', String(this.#leaseMs), '0']
+      ]
+      await runCommands(this.#view, { commands, isReadOnly: false }, {})
+    } else await this.#send('QUEUE.FAIL', [...lease, formatFailure(error)])
   }
 
   async #renewUntil(signal: AbortSignal): Promise<void> {

@@ -55,7 +55,7 @@ function reclaimExpired(queue: JobQueue, leaseMs: number, { host }: Context): vo
 
 function claim(queue: JobQueue, [token = '', lease, count]: Args, context: Context): Reply {
   const { waiting, active, timeMs } = queue
-  const [leaseMs, countMax] = [parseMs(lease), parseCount(count, PAGE_JOB_COUNT_MAX)]
+  const [leaseMs, countMax] = [parseMs(lease), Math.min(PAGE_JOB_COUNT_MAX, atLeast(0, count, NOT_AN_INTEGER))]
   if (token.length > TOKEN_BYTES_MAX) throw new CommandError(`LIMIT a token may have at most ${TOKEN_BYTES_MAX} bytes`)
   reclaimExpired(queue, leaseMs, context)
   const claimed: Array<[ByteString, JobState]> = []
