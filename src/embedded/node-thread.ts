@@ -112,6 +112,7 @@ const errorOf = (failure: Failure): GoKeyDbError => new GoKeyDbError(failure.mes
 /** A node in a worker thread, as its host sees it. */
 export class NodeThread implements Backend {
   addresses: Addresses | undefined
+  onClockAdvance: Backend['onClockAdvance']
   readonly #worker: Worker
   readonly #logger: Logger | undefined
   readonly #send: (command: Command) => void
@@ -277,7 +278,16 @@ export class NodeThread implements Backend {
       this.#call<void>({ method: 'setTestTime', timeMs }, {}).catch((error: unknown) => {
         if (!this.#isClosing && this.#end === undefined) throw error
       })
-    void this.#exited.then(follow(clock, setTime))
+    const listeners = new Set<() => void>()
+    this.onClockAdvance = (listener, signal) => {
+      listeners.add(listener)
+      onAbort(signal, () => listeners.delete(listener))
+    }
+    const advance = async (timeMs: number): Promise<void> => {
+      await setTime(timeMs)
+      for (const listener of listeners) listener()
+    }
+    void this.#exited.then(follow(clock, advance))
     await setTime(clock.now())
   }
 

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { open, TestClock } from '../../src/embedded/index.js'
+import { gate } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
 
 const START_MS = 1_000_000_000_000
@@ -50,7 +51,7 @@ suite('TestClock', ({ test }) => {
     }
   })
 
-  test('one clock serves several stores, also while they open and after one has closed', async () => {
+  test('one clock serves several stores and their workers, also while they open and after one has closed', async () => {
     const clock = new TestClock(0)
     const opening = Promise.all([open({ clock }), open({ clock })])
     await clock.advance(5)
@@ -61,6 +62,16 @@ suite('TestClock', ({ test }) => {
     }
     await Promise.all([left.close(), clock.advance(10)])
     expect.is(await right.get('a'), undefined)
+    const queue = right.queue('later')
+    const [first, second] = [gate(), gate()]
+    await queue.add(2, { delay: 3_600_000 })
+    await queue.add(1)
+    queue.work(({ data }) => (data === 1 ? first : second).open())
+    await first.opened
+    // These round trips let the worker finish its claims, so that only the advance can wake it.
+    for (let count = 0; count < 10; count++) await right.incr('b')
+    await clock.advance(3_600_000)
+    await second.opened
     await right.close()
     await clock.advance(1)
   })

@@ -227,6 +227,8 @@ export interface Backend {
   readonly addresses?: Addresses | undefined
   /** The timeout of calls that have none, in ms. Default: `TIMEOUT_MS_DEFAULT`. */
   readonly timeoutMs?: number
+  /** Set if the store has a test clock. Calls `listener` after each advance, until the signal aborts. */
+  readonly onClockAdvance?: ((listener: () => void, signal: AbortSignal) => void) | undefined
   /** Executes a transaction, at most once. An impossible operation, such as adding to a text, is an error. */
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse>
   /** Executes a program, at most once. An unknown command, or an exceeded limit, is an error. */

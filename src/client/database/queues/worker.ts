@@ -85,10 +85,11 @@ export class QueueWorker implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    const { workers } = this.#view.handle
+    const { workers, backend } = this.#view.handle
     const drained = new AbortController()
     workers.add(this)
     onAbort(this.#stopping.signal, () => this.#wake())
+    backend.onClockAdvance?.(() => this.#requestClaim(), this.#stopping.signal)
     const renewing = this.#renewUntil(drained.signal)
     void this.#repeat(() => this.#watch())
     await this.#repeat(() => this.#claimOrWait())
