@@ -1,4 +1,5 @@
 /** Helpers shared by the browser tests of the keys and administration views. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Locator } from 'playwright-core'
 import { each, eventually } from '../../process/processes.js'
 import type { BrowserTab } from './browser.js'
@@ -29,6 +30,11 @@ export class DirectHttpClient {
       headers: this.#headers,
       body: body === undefined ? null : Buffer.isBuffer(body) ? new Uint8Array(body) : JSON.stringify(body)
     })
+    if (response.status === 429) {
+      await response.body?.cancel()
+      await sleep(1000 * Number(response.headers.get('retry-after') ?? 1))
+      return this.json(method, path, body)
+    }
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`)
     return (await response.json()) as Body
   }
