@@ -138,7 +138,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   ),
   bank: row('rest', 20, acceptance('bank/main'), 'the example bank through 20 kills and a rolling deploy'),
   level: row('rest', 30, acceptance('level/main'), 'the test suite of abstract-level on three nodes'),
-  runtimes: row('rest', 10, acceptance('runtimes/main'), 'gokeydb/client in Deno and Bun'),
+  runtimes: row('rest', 10, acceptance('runtimes/main'), 'gokeydb/client in Deno, Bun and workerd'),
   recipes: row(
     'rest',
     60,

@@ -13,6 +13,7 @@ import { abortError, closedError, unchangedError, withCallerStack } from './erro
 import type { GoKeyDbError, Outcome } from './errors.js'
 import { LockAcquirer } from './lock-queue.js'
 import { MessagePublisher } from './message-publisher.js'
+import { scopeToRequest } from './request-scope.js'
 import { abortable, within } from './time.js'
 import { UpdateQueue } from './update-queue.js'
 
@@ -22,11 +23,11 @@ const PAGE_KEY_COUNT = 1000
 /** An open backend, which all views of a `Database` share. It tracks the calls that `close` has to wait for. */
 export class BackendHandle {
   readonly backend: Backend
-  readonly updates = new UpdateQueue()
-  readonly publisher: MessagePublisher
+  readonly updates = scopeToRequest(() => new UpdateQueue())
+  readonly publisher = scopeToRequest(() => new MessagePublisher(this.backend))
   /** The running queue workers. */
   readonly workers = new Set<{ close(): Promise<void> }>()
-  readonly locks = new LockAcquirer()
+  readonly locks = scopeToRequest(() => new LockAcquirer())
   readonly #closing = new AbortController()
   #pendingCount = 0
   #onIdle: (() => void) | undefined
@@ -34,7 +35,6 @@ export class BackendHandle {
 
   constructor(backend: Backend) {
     this.backend = backend
-    this.publisher = new MessagePublisher(backend)
   }
 
   /** Aborts when `close` is called, after it has waited for the queue workers. */

@@ -336,9 +336,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       checkFunction('change', change)
       const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
       const { signal, timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = parseRequestOptions(given)
-      const updated = handle.updates.enqueue({ database, keys: [checked], timeoutMs, signal }, () =>
-        this.#update(checked, change, given)
-      )
+      const updated = handle
+        .updates()
+        .enqueue({ database, keys: [checked], timeoutMs, signal }, () => this.#update(checked, change, given))
       return updated as Promise<Next extends typeof DELETE ? undefined : Value>
     })
   }
@@ -482,7 +482,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const checked = parseRequestOptions(checkOptions(options, CALL))
       const name = checkKey('channel', channel)
       const message = andThen(encoding.encode('value', value), (encoded) => ({ channel: name, value: encoded }))
-      return handle.publisher.publish(message, checked)
+      return handle.publisher().publish(message, checked)
     })
   }
 

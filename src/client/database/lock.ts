@@ -147,16 +147,9 @@ export async function acquire(
   const { signal } = waiting
   // This promise keeps running after the caller aborts, so that it can release the lock if it still acquires it.
   const taking = handle.call(async () => {
-    const lease = await handle.locks.acquire({
-      backend: handle.backend,
-      database,
-      key,
-      value: holder,
-      ttlMs,
-      waitMs,
-      onWaiting,
-      signal
-    })
+    const lease = await handle
+      .locks()
+      .acquire({ backend: handle.backend, database, key, value: holder, ttlMs, waitMs, onWaiting, signal })
     if (signal.aborted) await lease?.release()
     else if (lease !== undefined) return new Lock(handle, lease, { key, database }, ttlMs, given)
     throw unchangedError('lock_busy', `another has the lock ${quoteKey(key)}, or has waited for it longer`)

@@ -1,4 +1,4 @@
-import { GoKeyDbError, isTemporary, onAbort, sendProgram, unchangedError } from '../database/index.js'
+import { GoKeyDbError, isTemporary, onAbort, scopeToRequest, sendProgram, unchangedError } from '../database/index.js'
 import type {
   Backend,
   Bytes,
@@ -27,6 +27,7 @@ import { readBytes, bytesJson, parseEntry, readNumber, readObjects, parseObject,
 import type { QueryField } from './json.js'
 import { ServerEventParser } from './server-events.js'
 import type { ServerEvent } from './server-events.js'
+import { Session } from './session.js'
 import { WatchMultiplexer } from './watch-multiplexer.js'
 import { parseStoreEvent } from './watch-stream.js'
 
@@ -72,25 +73,29 @@ export class HttpBackend implements Backend {
   /** Exposed for requests that the `Backend` interface does not cover. */
   readonly nodes: NodePool
   readonly timeoutMs: number
-  readonly #batcher: RequestBatcher
-  readonly #watches: WatchMultiplexer
+  readonly #batcher: () => RequestBatcher
+  readonly #watches: () => WatchMultiplexer
 
   /** @throws {GoKeyDbError} if an option is wrong */
   constructor(options: NodePoolOptions) {
     this.nodes = new NodePool(options)
     this.timeoutMs = this.nodes.timeoutMs
-    this.#batcher = new RequestBatcher(this.nodes)
-    this.#watches = new WatchMultiplexer(this.nodes, (request, signal) =>
-      this.#events(request, KEEP_ALIVE_MS_MAX, signal)
+    let session = new Session()
+    this.#batcher = scopeToRequest(() => {
+      if (session.isExhausted) session = new Session()
+      return new RequestBatcher(this.nodes, session)
+    })
+    this.#watches = scopeToRequest(
+      () => new WatchMultiplexer(this.nodes, (request, signal) => this.#events(request, KEEP_ALIVE_MS_MAX, signal))
     )
   }
 
   transact(transaction: Transaction, options: RequestOptions = {}): Promise<TransactionResponse> {
-    return this.#batcher.transact(transaction, options)
+    return this.#batcher().transact(transaction, options)
   }
 
   run(program: Program, options: RequestOptions = {}): Promise<ProgramResponse> {
-    return sendProgram(program, () => this.#batcher.run(program, options))
+    return sendProgram(program, () => this.#batcher().run(program, options))
   }
 
   async scan(request: ScanRequest, options: RequestOptions = {}): Promise<Page> {
@@ -137,7 +142,9 @@ export class HttpBackend implements Backend {
   }
 
   watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
-    return this.#watches.watch(encodeQuery(buildWatchFields(request)), signal, () => this.#watchAlone(request, signal))
+    return this.#watches().watch(encodeQuery(buildWatchFields(request)), signal, () =>
+      this.#watchAlone(request, signal)
+    )
   }
 
   async *#watchAlone(watch: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {

@@ -2,9 +2,11 @@ import { Backoff, exponentialDelays } from '../../base/backoff.js'
 import {
   GoKeyDbError,
   invalidArgument,
+  IS_WORKERD,
   isTemporary,
   messageOf,
   nowMs,
+  scopeToRequest,
   sleep,
   TIMEOUT_MS_DEFAULT,
   within
@@ -76,9 +78,9 @@ export interface Request extends Outgoing {
 export interface Node {
   readonly url: string
   readonly avoidance: Backoff
-  readonly detector: FailureDetector<Node>
+  readonly detector: () => FailureDetector<Node>
   /** The open watch and subscription streams to this node. */
-  readonly streams: Set<HttpExchange>
+  readonly streams: WeakSet<HttpExchange>
   /**
    * When the member list was last fetched from this node. That also verifies that a discovered address belongs to this
    * cluster.
@@ -207,7 +209,8 @@ export class NodePool {
     status?: number
   ): Promise<HttpExchange> {
     if (this.#discovers && nowMs() > node.learnedAtMs + LEARN_EVERY_MS) {
-      node.learning ??= this.#learn(node, attemptMs)
+      // In workerd, a pending fetch may belong to another request, and never settle.
+      if (node.learning === undefined || IS_WORKERD) node.learning = this.#learn(node, attemptMs)
       if (this.#given.includes(node.url)) node.learning.catch(() => false)
       else await node.learning
     }
@@ -261,14 +264,17 @@ export class NodePool {
     const node: Node = {
       url,
       avoidance: new Backoff(avoidances),
-      detector: new FailureDetector<Node>({
-        listAlternatives: () => this.#listOthers(node).filter(({ avoidance }) => nowMs() >= avoidance.untilMs),
-        probe: (signal, target = node) => this.#probe(target, signal),
-        onFrozen: (alternative) => {
-          this.#moveOn(node, alternative)
-        }
-      }),
-      streams: new Set(),
+      detector: scopeToRequest(
+        () =>
+          new FailureDetector<Node>({
+            listAlternatives: () => this.#listOthers(node).filter(({ avoidance }) => nowMs() >= avoidance.untilMs),
+            probe: (signal, target = node) => this.#probe(target, signal),
+            onFrozen: (alternative) => {
+              this.#moveOn(node, alternative)
+            }
+          })
+      ),
+      streams: new WeakSet(),
       learnedAtMs: -Infinity,
       learning: undefined,
       hasFailed: false
@@ -335,11 +341,12 @@ export class NodePool {
     const headers = await this.#buildHeaders(request, node)
     signal?.throwIfAborted()
     const silenceMs = waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
+    const detector = node.detector()
     const exchange: HttpExchange = new HttpExchange(node.url, silenceMs, {
       onData: () => {
-        node.detector.reset()
+        detector.reset()
       },
-      onEnd: node.detector.monitor({
+      onEnd: detector.monitor({
         isLongLived: () => waitMs > 0 || node.streams.has(exchange),
         onFrozen: () => {
           // A request that cannot be retried keeps waiting, because the node may still respond.

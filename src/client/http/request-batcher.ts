@@ -1,30 +1,20 @@
 /** Batches transactions into requests to `/v1/transactions` (`DESIGN.md`, "Request batching"). */
 import { TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
-import { bucketOf, databaseBucket } from '../../core/placement/key-bucket.js'
 import {
   abortError,
   after,
   afterInput,
   afterTick,
-  bytesOf,
   GoKeyDbError,
   isTemporary,
   isWrite,
   messageOf,
   nowMs,
   onAbort,
-  randomId,
   TIMEOUT_MS_MAX,
   wallMs
 } from '../database/index.js'
-import type {
-  Bytes,
-  Program,
-  ProgramResponse,
-  RequestOptions,
-  Transaction,
-  TransactionResponse
-} from '../database/index.js'
+import type { Program, ProgramResponse, RequestOptions, Transaction, TransactionResponse } from '../database/index.js'
 import type { NodePool } from './node-pool.js'
 import { RESPONSE_BYTES_MAX } from './exchange.js'
 import { RetryTracker, unexpectedResponse, unreachable, type JsonObject } from './failures.js'
@@ -36,6 +26,7 @@ import {
   stepJson,
   parseTransactionResponse
 } from './json.js'
+import type { Session, SlotPool } from './session.js'
 
 /**
  * The maximum number of transactions per request. A node accepts 1,000, but smaller requests let it process one while
@@ -90,15 +81,6 @@ interface Call {
   flight: InFlightRequest | undefined
 }
 
-/**
- * The idempotency slots of one bucket. A slot is a number under which the cluster remembers a write, so that a retry is
- * not applied twice. Free slots are reused last in, first out, because the cluster stores a record per slot used.
- */
-interface SlotPool {
-  readonly free: number[]
-  count: number
-}
-
 interface InFlightRequest {
   readonly url: string
   /** The number of calls in this HTTP request that still wait for their response. */
@@ -121,11 +103,9 @@ interface Lane {
  */
 export class RequestBatcher {
   readonly #nodes: NodePool
-  readonly #session = randomId()
+  readonly #session: Session
   readonly #pending = new Set<Call>()
   readonly #lanes = new Map<number, Lane>()
-  readonly #slotsByBucket: SlotPool[] = []
-  #sequence = 0
   #requestCount = 0
   #inFlightCount = 0
   #inFlightLength = 0
@@ -140,19 +120,20 @@ export class RequestBatcher {
   /** Functions that cancel the backoff timers. */
   readonly #pauses = new Set<() => void>()
 
-  constructor(nodes: NodePool) {
+  constructor(nodes: NodePool, session: Session) {
     this.#nodes = nodes
+    this.#session = session
   }
 
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
     const { database, checks, operations } = transaction
-    const slots = isWrite(transaction) ? this.#slotsOf(database, (checks[0] ?? operations[0])?.key) : undefined
+    const slots = isWrite(transaction) ? this.#session.slotsOf(database, (checks[0] ?? operations[0])?.key) : undefined
     return this.#add(encodeTransaction(transaction), slots, parseTransactionResponse, options)
   }
 
   run(program: Program, options: RequestOptions): Promise<ProgramResponse> {
     const { database, checks, commands, isReadOnly } = program
-    const slots = isReadOnly ? undefined : this.#slotsOf(database, checks[0]?.key ?? commands[0]?.[1])
+    const slots = isReadOnly ? undefined : this.#session.slotsOf(database, checks[0]?.key ?? commands[0]?.[1])
     return this.#add(encodeProgram(program), slots, parseProgramResponse, options)
   }
 
@@ -190,15 +171,6 @@ export class RequestBatcher {
           this.#abandon(call, abortError(signal, writes && call.hasBegun ? 'unknown' : 'unchanged'))
         })
     })
-  }
-
-  /**
-   * The pool of idempotency slots for the bucket to which a transaction is routed. The bucket must be computed as in
-   * the server's `transactionBucket` and `scopeSlot`.
-   */
-  #slotsOf(database: number, firstKey: Bytes = ''): SlotPool {
-    const bucket = database === 0 ? bucketOf(bytesOf(firstKey)) : databaseBucket(database)
-    return (this.#slotsByBucket[bucket] ??= { free: [], count: 0 })
   }
 
   #laneOf({ lane: key }: Call): Lane {
@@ -257,8 +229,8 @@ export class RequestBatcher {
     call.hasBegun = true
     if (call.slots !== undefined) {
       call.wallEndMs = wallNow + TIMEOUT_MS_MAX
-      call.slot = call.slots.free.pop() ?? call.slots.count++
-      call.json = `{"slot":${call.slot},"sequence":${++this.#sequence},${call.json.slice(1)}`
+      call.slot = call.slots.free.pop() ?? this.#session.addSlot(call.slots)
+      call.json = `{"slot":${call.slot},"sequence":${++this.#session.sequence},${call.json.slice(1)}`
     }
     return true
   }
@@ -277,7 +249,7 @@ export class RequestBatcher {
       method: 'POST',
       path: calls[0]!.lane % 2 === 1 ? '/v1/transactions?consistency=local' : '/v1/transactions',
       headers: JSON_TYPE,
-      body: `{"session":"${this.#session}","transactions":[${calls.map(({ json }) => json).join()}]}`,
+      body: `{"session":"${this.#session.id}","transactions":[${calls.map(({ json }) => json).join()}]}`,
       effect: 'repeatable'
     } as const
     const fail = (failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void => {

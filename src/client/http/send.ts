@@ -1,6 +1,6 @@
 /** The two ways to send one request: `fetch`, and the HTTP modules of Node.js. Neither follows a redirect. */
 import type { Agent } from 'node:http'
-import { abortable, invalidArgument, onAbort } from '../database/index.js'
+import { abortable, invalidArgument, IS_WORKERD, onAbort } from '../database/index.js'
 import { isObject, explainTlsError, unreachable } from './failures.js'
 
 /** What a client presents instead of a token, to nodes with `network.tls.ca`. Both are PEM, not paths. */
@@ -62,7 +62,7 @@ const pemOf = (pem: string | Uint8Array): string => (typeof pem === 'string' ? p
  * @throws {GoKeyDbError} if the options cannot be used in this runtime
  */
 export function createSender({ fetch: given, certificate, ca }: SenderOptions): Sender {
-  const hasModules = given === undefined && host?.getBuiltinModule !== undefined
+  const hasModules = given === undefined && !IS_WORKERD && host?.getBuiltinModule !== undefined
   if (certificate === undefined && ca === undefined) {
     // Use `fetch` in Deno and Bun, because they only emulate the HTTP modules of Node.js.
     const isNode = hasModules && host?.versions?.['deno'] === undefined && host?.versions?.['bun'] === undefined

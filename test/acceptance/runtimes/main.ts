@@ -1,12 +1,14 @@
 /**
- * `npm run suite -- runtimes`: the conformance cases with `gokeydb/client` in Deno and Bun, which come from their
- * makers' npm packages. Chromium runs them in the suite `ui`.
+ * `npm run suite -- runtimes`: the conformance cases with `gokeydb/client` in Deno, Bun and workerd, which come from
+ * their makers' npm packages. Chromium runs them in the suite `ui`.
  */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { range } from '../../client/database/check.js'
 import { expect, suite } from '../../harness.js'
 import { standaloneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { waitForOutput, start } from '../package/install-sandbox.js'
+import { withWorker } from './workerd.js'
 
 const PROGRAM = fileURLToPath(new URL('program.js', import.meta.url))
 const BUN = 'bun@1.5.0'
@@ -27,6 +29,38 @@ suite('gokeydb/client', ({ test }) => {
           await node.kill()
         }
       },
+      { limitMs: 300_000 }
+    )
+  }
+})
+
+suite('gokeydb/client in workerd', ({ test }) => {
+  const RECENT = 'compatibilityDate = "2026-11-01"'
+  /** With these settings, workerd has `process.getBuiltinModule`, but no `node:http`. */
+  const EARLY = 'compatibilityDate = "2025-01-01", compatibilityFlags = ["nodejs_compat"]'
+  const REQUEST_COUNT = 20
+
+  test(
+    'passes the conformance cases',
+    () =>
+      withWorker(RECENT, async (request) => {
+        expect.equal(await request('cases'), [])
+      }),
+    { limitMs: 300_000 }
+  )
+
+  for (const compatibility of [RECENT, EARLY]) {
+    test(
+      `is shared by concurrent requests, after one has abandoned its calls: ${compatibility}`,
+      () =>
+        withWorker(compatibility, async (request) => {
+          for (const counter of (await request('abandon')) as string[]) {
+            const sums = await Promise.all(range(REQUEST_COUNT).map(() => request(counter)))
+            sums.sort((one, other) => Number(one) - Number(other))
+            expect.equal({ counter, sums }, { counter, sums: range(REQUEST_COUNT + 1).slice(1) })
+          }
+          expect.is(await request('jobs'), 2 * REQUEST_COUNT)
+        }),
       { limitMs: 300_000 }
     )
   }

@@ -27,6 +27,7 @@ export async function runTransaction<Value, Input, Result>(
   const requestOptions = parseRequestOptions(given)
   const { signal, timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = requestOptions
   const fences = fenceChecks(database, given)
+  const updates = handle.updates()
 
   /** @returns undefined after a conflict */
   async function run(attempt: Attempt, isFirst: boolean): Promise<{ readonly result: Result } | undefined> {
@@ -44,7 +45,7 @@ export async function runTransaction<Value, Input, Result>(
       return undefined
     }
     // A first attempt yields to this client's queued retries, which new transactions would otherwise starve.
-    if (isFirst && handle.updates.isBusy(database, attempt.updatedKeys)) return undefined
+    if (isFirst && updates.isBusy(database, attempt.updatedKeys)) return undefined
     if (await attempt.commit(fences)) return { result }
     if (fences[0] === undefined) return undefined
     const { kind } = await handle.transact({ database, checks: fences, operations: [] }, requestOptions)
@@ -55,7 +56,7 @@ export async function runTransaction<Value, Input, Result>(
   let last = new Attempt(view, requestOptions)
   const first = await run(last, true)
   if (first !== undefined) return first.result
-  return handle.updates.enqueue({ database, keys: last.updatedKeys, timeoutMs, signal }, async () => {
+  return updates.enqueue({ database, keys: last.updatedKeys, timeoutMs, signal }, async () => {
     const endMs = nowMs() + timeoutMs
     for (let count = 2; ; count++) {
       const attempt = new Attempt(view, requestOptions)

@@ -1,0 +1,40 @@
+import { bucketOf, databaseBucket } from '../../core/placement/key-bucket.js'
+import { bytesOf, randomId } from '../database/index.js'
+import type { Bytes } from '../database/index.js'
+
+/** Half of the slots that a node accepts for a bucket. The rest is for the calls that are already queued. */
+const SLOT_COUNT_MAX = 32_768
+
+/**
+ * The idempotency slots of one bucket. A slot is a number under which the cluster remembers a write, so that a retry is
+ * not applied twice. Free slots are reused last in, first out, because the cluster stores a record per slot used.
+ */
+export interface SlotPool {
+  readonly free: number[]
+  count: number
+}
+
+/** The idempotency keys of one client. */
+export class Session {
+  readonly id = randomId()
+  /** The sequence number of the last write. */
+  sequence = 0
+  /** Whether a bucket is running out of slots. That happens only in workerd, where a cancelled request frees none. */
+  isExhausted = false
+  readonly #slotsByBucket: SlotPool[] = []
+
+  /**
+   * The pool of idempotency slots for the bucket to which a transaction is routed. The bucket must be computed as in
+   * the server's `transactionBucket` and `scopeSlot`.
+   */
+  slotsOf(database: number, firstKey: Bytes = ''): SlotPool {
+    const bucket = database === 0 ? bucketOf(bytesOf(firstKey)) : databaseBucket(database)
+    return (this.#slotsByBucket[bucket] ??= { free: [], count: 0 })
+  }
+
+  /** Adds a slot to a pool that has no free one, and returns its number. */
+  addSlot(pool: SlotPool): number {
+    if (pool.count >= SLOT_COUNT_MAX) this.isExhausted = true
+    return pool.count++
+  }
+}
