@@ -109,7 +109,7 @@ suite('databases that share a node', ({ test, before, after }) => {
       }
     })
     const stuck = range(20).map((index) => db.lock(`stuck:${index}`, () => index))
-    await db.lock('available', recovered.open)
+    await db.lock('available', () => recovered.open())
     expect.equal(await Promise.all(stuck), range(20))
   })
 
