@@ -83,7 +83,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     `${acceptance('package/main')} --older`,
     'the packed archive on Node.js 20.19 and 22'
   ),
-  'ui-long': row('rest', 10, `${acceptance('ui/main')} --long`, 'the fault lab in a browser (needs chromium)'),
+  'ui-long': row('rest', 15, `${acceptance('ui/main')} --long`, 'the slower tests of the web UI (needs chromium)'),
   'many-seeds': row('rest', 90, simulate('--fresh 1820', 1500), 'thousands of fresh seeds'),
   mutants: row('rest', 240, 'node dist/sim/mutants/main.js', 'planted bugs, which the simulator must find'),
   soak: row('rest', 20, acceptance('soak/main'), 'ten minutes in which nodes are lost and replaced under load'),

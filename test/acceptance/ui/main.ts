@@ -11,7 +11,7 @@ import { exitWithTotals } from '../checks.js'
 import { CHROMIUM } from './chromium.js'
 
 /** The files that are too slow for CI. They run only by name, or with `--long`. */
-const LONG = ['lab.browser.ts']
+const LONG = ['admin.browser.ts', 'lab.browser.ts', 'made-up.browser.ts', 'many-keys.browser.ts']
 
 const filters = process.argv.slice(2).flatMap((word) => (word === '--long' ? LONG : word))
 const names = readdirSync('test/acceptance/ui').filter(
