@@ -30,14 +30,16 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   }
 
   async function waitForPreferredMasters(): Promise<void> {
-    await eventually('every partition is mastered by its preferred master', async () => {
+    const arePreferred = async (): Promise<boolean> => {
       for (const name of ['node1', 'node4']) {
         for (const { role, master, preferred } of await getPartitions(at(name))) {
           if (role !== 'none' && master !== preferred) return false
         }
       }
       return true
-    })
+    }
+    // A node that a busy machine has delayed stays unfit to be a master for up to a minute.
+    await eventually('every partition is mastered by its preferred master', arePreferred, 100_000, 250)
   }
 
   before(async () => {
