@@ -27,9 +27,22 @@ export type ErrorCode =
  */
 export type Outcome = 'unchanged' | 'unknown' | 'committed'
 
+/** Marks the prototype of `GoKeyDbError` in every loaded copy of this package. */
+const BRAND = Symbol.for('gokeydb.error')
+
 /** The error with which every call rejects. */
 export class GoKeyDbError extends Error {
-  /** Lets callers recognise this error even if `instanceof` fails because the package is installed twice. */
+  // `instanceof` also accepts the errors of other copies, because a shared node throws those of the copy that started it.
+  static {
+    Object.defineProperty(this.prototype, BRAND, { value: true })
+    Object.defineProperty(this, Symbol.hasInstance, {
+      value(this: unknown, given: unknown): boolean {
+        return this === GoKeyDbError ? BRAND in Object(given) : Function.prototype[Symbol.hasInstance].call(this, given)
+      }
+    })
+  }
+
+  /** Lets callers recognise this error without importing the class. */
   override readonly name = 'GoKeyDbError'
   /** Why the call has failed. Codes are stable; messages are not. */
   readonly code: ErrorCode
@@ -53,7 +66,7 @@ export class GoKeyDbError extends Error {
  * errors are the application's, and are returned as they are.
  */
 export function withCallerStack(error: unknown): unknown {
-  if (!(error instanceof GoKeyDbError) || error.constructor !== GoKeyDbError) return error
+  if (!(error instanceof GoKeyDbError) || !Object.hasOwn(Object.getPrototypeOf(error) as object, BRAND)) return error
   const copy = Object.assign(new GoKeyDbError(error.message, error), error)
   const known = error.stack?.split('\n') ?? []
   const added = copy.stack?.split('\n').filter((line) => !known.includes(line)) ?? []
