@@ -124,6 +124,7 @@ const LONG: readonly string[] = [
   'node/transactions/long-programs.',
   'embedded/host.',
   'embedded/members.',
+  'embedded/shared-lifecycle.',
   'lua/limits.',
   'lua/process/',
   'node/snapshots/last-good-replica.',

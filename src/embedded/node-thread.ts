@@ -36,7 +36,7 @@ import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
 import { checkOpenOptions } from './options.js'
 import { follow } from './test-clock.js'
 import type { TestClock } from './test-clock.js'
-import type { Logger, OpenOptions } from './options.js'
+import type { CheckedOptions, Logger, OpenOptions } from './options.js'
 
 /**
  * How long a thread that failed to open may take to stop before it is terminated. The timeouts of the shutdown steps
@@ -56,7 +56,15 @@ interface Inbox {
  * @throws {GoKeyDbError} as `open` does, once the thread has ended
  */
 export async function startThread(options?: OpenOptions, faults?: { readonly canBeCut: true }): Promise<NodeThread> {
-  const { logger, signal, clock, timeoutMs, resourceLimits, settings } = checkOpenOptions(options)
+  return startCheckedThread(checkOpenOptions(options), faults)
+}
+
+/** `startThread` with options that the host has validated. */
+export async function startCheckedThread(
+  options: CheckedOptions,
+  faults?: { readonly canBeCut: true }
+): Promise<NodeThread> {
+  const { logger, signal, clock, timeoutMs, resourceLimits, settings } = options
   if (signal?.aborted === true) throw abortError(signal, 'unchanged')
   const data = {
     settings,
@@ -113,12 +121,13 @@ const errorOf = (failure: Failure): GoKeyDbError => new GoKeyDbError(failure.mes
 export class NodeThread implements Backend {
   addresses: Addresses | undefined
   onClockAdvance: Backend['onClockAdvance']
+  /** Resolves when the thread has ended, for any reason. */
+  readonly exited: Promise<void>
   readonly #worker: Worker
   readonly #logger: Logger | undefined
   readonly #send: (command: Command) => void
   readonly #calls: WorkerCallQueue
   readonly #streams = new Map<number, Inbox>()
-  readonly #exited: Promise<void>
   #onReady = (): void => {}
   #isClosing = false
   #isReferenced = true
@@ -139,7 +148,7 @@ export class NodeThread implements Backend {
       this.#end ??= this.#crash(messageOf(error), error)
     })
     // Calls fail only after the thread has exited, so that a caller who sees the error can reopen the directory.
-    this.#exited = new Promise((resolve) => {
+    this.exited = new Promise((resolve) => {
       worker.once('exit', () => {
         const error = (this.#end ??= this.#isClosing ? closedError() : this.#crash('its thread has ended'))
         this.#calls.failAll(error)
@@ -148,6 +157,11 @@ export class NodeThread implements Backend {
         resolve()
       })
     })
+  }
+
+  /** Whether the thread is stopping or has ended. */
+  get isEnding(): boolean {
+    return this.#isClosing || this.#end !== undefined
   }
 
   /** Waits until the node is ready. */
@@ -160,7 +174,7 @@ export class NodeThread implements Backend {
     }
     stopTimer = after(timeoutMs, abortStart)
     const stopListening = onAbort(signal, abortStart)
-    await Promise.race([this.#exited, new Promise<void>((resolve) => (this.#onReady = resolve))])
+    await Promise.race([this.exited, new Promise<void>((resolve) => (this.#onReady = resolve))])
     stopTimer()
     stopListening()
     if (this.addresses !== undefined) return
@@ -244,7 +258,7 @@ export class NodeThread implements Backend {
   /** Resolves when the thread has ended, also if it crashed before. */
   async close(): Promise<void> {
     this.#requestClose()
-    await this.#exited
+    await this.exited
   }
 
   /** Ends the thread at once, as a crash does. */
@@ -255,7 +269,7 @@ export class NodeThread implements Backend {
     // terminated thread can abort the process").
     this.#send({ kind: 'kill' })
     const stopTimer = after(ABORT_TIMEOUT_MS, () => void this.#worker.terminate())
-    await this.#exited
+    await this.exited
     stopTimer()
   }
 
@@ -276,7 +290,7 @@ export class NodeThread implements Backend {
   async followClock(clock: TestClock): Promise<void> {
     const setTime = (timeMs: number): Promise<void> =>
       this.#call<void>({ method: 'setTestTime', timeMs }, {}).catch((error: unknown) => {
-        if (!this.#isClosing && this.#end === undefined) throw error
+        if (!this.isEnding) throw error
       })
     const listeners = new Set<() => void>()
     this.onClockAdvance = (listener, signal) => {
@@ -287,7 +301,7 @@ export class NodeThread implements Backend {
       await setTime(timeMs)
       for (const listener of listeners) listener()
     }
-    void this.#exited.then(follow(clock, advance))
+    void this.exited.then(follow(clock, advance))
     await setTime(clock.now())
   }
 
@@ -316,8 +330,7 @@ export class NodeThread implements Backend {
       addresses.redisUrl !== undefined ||
       !this.#calls.isIdle ||
       this.#streams.size > 0 ||
-      this.#isClosing ||
-      this.#end !== undefined
+      this.isEnding
     if (isNeeded === this.#isReferenced) return
     this.#isReferenced = isNeeded
     if (isNeeded) this.#worker.ref()

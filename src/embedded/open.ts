@@ -1,7 +1,8 @@
 import { createDatabase, throwToCaller } from '../client/database/index.js'
 import type { Database } from '../client/database/index.js'
-import { startThread } from './node-thread.js'
+import { checkOpenOptions } from './options.js'
 import type { OpenOptions } from './options.js'
+import { acquireNode } from './shared-nodes.js'
 
 /**
  * Starts a node in a worker thread of this process, and resolves when it is ready.
@@ -12,12 +13,16 @@ import type { OpenOptions } from './options.js'
  * const db = await open({ path, listen, join, secret }) // a member of a cluster
  * ```
  *
+ * Calls with the same `path` in one thread share one node, which stops when the last of their databases is closed. They
+ * must have the same options, except for `signal` and `timeout`; the log goes to the first call's `logger`. A store in
+ * memory is never shared.
+ *
  * The process stays alive for a node that has a port, and while a call or a watch is pending. Otherwise it can exit
  * without `close`, and loses no acknowledged write on disk. If the thread crashes, all calls reject with `crashed`, and
  * the directory can be opened again.
  *
- * @throws {GoKeyDbError} `invalid_argument` names a wrong option; `open_failed` says why the node has not started;
- * `aborted`. Nothing is left open
+ * @throws {GoKeyDbError} `invalid_argument` names a wrong option; `open_failed` says why the node has not started, or
+ * names the options that differ; `aborted`. Nothing is left open
  */
 export const open = async (options?: OpenOptions): Promise<Database> =>
-  createDatabase(await startThread(options).catch(throwToCaller))
+  createDatabase(await acquireNode(checkOpenOptions(options)).catch(throwToCaller))

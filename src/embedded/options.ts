@@ -230,7 +230,8 @@ const LIMITS = ['maxOldGenerationSizeMb', 'maxYoungGenerationSizeMb', 'codeRange
  */
 const OPEN_TIMEOUT_MS_DEFAULT = 60_000
 
-interface CheckedOptions {
+/** The options of `open` after the host's validation. */
+export interface CheckedOptions {
   readonly logger: Logger | undefined
   readonly signal: AbortSignal | undefined
   readonly clock: TestClock | undefined

@@ -194,7 +194,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   embedded: {
     modules: ['client/database'],
     files: ['protocols/kv/limits.ts', 'src/runtime/validate-runtime.ts'],
-    packages: ['node:fs', 'node:worker_threads'],
+    packages: ['node:fs', 'node:path', 'node:worker_threads'],
     pure: false
   },
   testing: {

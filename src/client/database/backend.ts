@@ -1,6 +1,6 @@
 /**
  * The store interface behind a `Database`. `src/client/http` implements it for `connect`, and `src/embedded` for
- * `open`. Only plain, validated data crosses it.
+ * `open`. Only plain, validated data crosses it. If you change it, see `REGISTRY` in `src/embedded/shared-nodes.ts`.
  */
 import type { Bytes } from './bytes.js'
 import type { ErrorCode, Outcome } from './errors.js'

@@ -561,7 +561,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   /**
    * Moves the replicas of this embedded node to other members, removes it from the cluster permanently, and closes the
    * database. Its directory can then be deleted. Other calls work while the data moves, which may take up to 30
-   * minutes. `close` ends the wait, unless `leaveOnClose` is set.
+   * minutes. `close` ends the wait, unless `leaveOnClose` is set or the node is shared. A shared node leaves and stops
+   * for all its databases.
    *
    * @throws {GoKeyDbError} `change_rejected` if too few members would remain: start the new instance first.
    * `change_unknown` if the others stop responding; the node may still leave later. `invalid_argument` after `connect`.
@@ -581,8 +582,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * Ends all watches, subscriptions and waits for locks, tells the holders of locks to stop, and waits for pending
-   * calls. An embedded node then transfers the leadership of its partitions and stops. Later calls, through any view,
-   * reject with `closed`.
+   * calls. An embedded node then transfers the leadership of its partitions and stops, unless another `open` shares
+   * it. Later calls, through any view, reject with `closed`.
    *
    * Queue workers are closed first. The database stays open for their handlers, for at most its timeout.
    */
