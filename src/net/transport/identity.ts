@@ -154,6 +154,7 @@ function derivePublicKey(seed: Uint8Array): Buffer {
 }
 
 async function restrictPermissions(file: string, logger: Logger): Promise<void> {
+  if (process.platform === 'win32') return // Windows reports 0666 for every writable file
   const { mode } = await stat(file)
   if ((mode & 0o077) === 0) return
   await chmod(file, PRIVATE_FILE_MODE)
@@ -189,6 +190,7 @@ async function create(file: string): Promise<Identity> {
 
 /** Syncs a directory, which makes the names of its files durable. */
 async function syncDirectory(directory: string): Promise<void> {
+  if (process.platform === 'win32') return // Windows cannot sync directories, and NTFS journals their entries
   const handle = await open(directory, 'r')
   try {
     await handle.sync()
