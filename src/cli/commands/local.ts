@@ -155,6 +155,7 @@ function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: C
   const child = spawn(process.execPath, [main, ...node.args], {
     env,
     detached: true,
+    windowsHide: true,
     stdio: ['ignore', 'pipe', 'pipe', 'ipc']
   })
   const streams = [
@@ -181,9 +182,10 @@ function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: C
   child.on('error', (error) => {
     if (child.pid === undefined) end(error.message)
   })
-  child.on('close', (code, signal) => {
+  const onEnded = (code: number | null, signal: NodeJS.Signals | null): void => {
     end(signal ?? `exit code ${code ?? '?'}`)
-  })
+  }
+  child.on('close', onEnded)
   child.on('message', (message) => {
     lab.receive(node.name, message)
   })
@@ -195,7 +197,11 @@ function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: C
   send({ lab: 'hello' })
   return {
     kill: (signal) => {
-      child.kill(signal)
+      // On Windows, SIGTERM would kill the node, whereas closing the channel stops it gracefully. Node.js emits no `close`
+      // after `disconnect()`.
+      if (signal === 'SIGTERM' && process.platform === 'win32' && child.connected)
+        child.on('exit', onEnded).disconnect()
+      else child.kill(signal)
     },
     freeze: (isFrozen) => {
       freezer.set(isFrozen)
