@@ -59,6 +59,9 @@ const SLACK_BYTES = 256
 /** The stream muxer for libp2p's options: libp2p's own yamux, on a connection that is wrapped in `MuxedConnection`. */
 export function muxer({ yamux }: Pick<typeof Packages, 'yamux'>): () => StreamMuxerFactory {
   const factory = yamux({
+    // SWIM detects failures, but the keep-alive must stay on: its pings are yamux 8's only measure of the round-trip
+    // time, without which it never grows a stream's window beyond 256 KiB.
+    enableKeepAlive: true,
     maxInboundStreams: STREAMS_MAX,
     maxOutboundStreams: STREAMS_MAX,
     maxEarlyStreams: STREAMS_MAX,
