@@ -23,6 +23,8 @@ const FILES_MIN = 10
  */
 const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
+/** Windows has none. There, libuv's job object ends the children of a process together with it. */
+const HAS_PROCESS_GROUPS = process.platform !== 'win32'
 /** How many of the slowest files a large run lists at its end. */
 const SLOWEST_COUNT = 15
 /** The most test files per process. Larger batches would spread the work unevenly over the cores. */
@@ -84,7 +86,7 @@ function findTests(): string[] {
   if (!existsSync(SOURCE_DIRECTORY)) return []
   return readdirSync(SOURCE_DIRECTORY, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))
-    .map((path) => `${SOURCE_DIRECTORY}/${path}`)
+    .map((path) => `${SOURCE_DIRECTORY}/${path.replaceAll('\\', '/')}`)
     .sort()
 }
 
@@ -115,7 +117,7 @@ async function runBatch(files: string[]): Promise<void> {
   delete env['FORCE_COLOR']
   if (files.some((file) => tierOf(file) === 'long')) env['TEST_CASE_LIMIT_MS'] = String(FILE_LIMIT_MS)
   const args = [...(files.length > 1 ? [join(COMPILED_DIRECTORY, 'batch.js')] : []), ...files.map(compiledOf)]
-  const child = spawn(process.execPath, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'], env })
+  const child = spawn(process.execPath, args, { detached: HAS_PROCESS_GROUPS, stdio: ['ignore', 'pipe', 'pipe'], env })
   const { pid } = child
   if (pid === undefined) return reportResult(files.shift()!, 0, '', ['could not be started'])
   running.add(pid)
@@ -140,7 +142,7 @@ async function runBatch(files: string[]): Promise<void> {
   }
   const ended = await new Promise<Ended>((resolve) => {
     child.on('exit', (code, signal) => {
-      kill(pid)
+      if (HAS_PROCESS_GROUPS) kill(pid)
       // The rest of the output comes before `close`, unless a process outside the group keeps the pipes open.
       const closeTimer = setTimeout(resolve, 2000, { code, signal, timedOut })
       child.on('close', () => {
@@ -191,7 +193,7 @@ function printSlowest(): void {
 
 function kill(pid: number): void {
   try {
-    process.kill(-pid, 'SIGKILL')
+    process.kill(HAS_PROCESS_GROUPS ? -pid : pid, 'SIGKILL')
   } catch {
     return // no process is left
   }
@@ -204,4 +206,4 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   })
 }
 
-process.exitCode = await main(process.argv.slice(2))
+process.exitCode = await main(process.argv.slice(2).map((word) => word.replaceAll('\\', '/')))

@@ -56,7 +56,7 @@ export async function buildMutant({ root, compiled }: Checkout, edits: readonly 
       })
     }
     cpSync(join(root, 'package.json'), join(directory, 'package.json'))
-    symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))
+    symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'), 'junction')
     if (files.size > 0) {
       const sources = join(directory, 'edited')
       for (const [file, text] of files) {

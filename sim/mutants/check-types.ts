@@ -28,7 +28,7 @@ export async function checkTypes(
     try {
       for (const folder of ['src', 'protocols', 'package.json'])
         cpSync(join(root, folder), join(directory, folder), { recursive: true })
-      symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))
+      symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'), 'junction')
       writeFileSync(join(directory, 'tsconfig.json'), typesOnly(readFileSync(join(root, 'tsconfig.json'), 'utf8')))
       for (const mutant of round) {
         for (const [file, text] of applyEdits(root, editsOf(mutant))) writeFileSync(join(directory, file), text)

@@ -459,7 +459,10 @@ suite('the linter', ({ test }) => {
       mkdirSync(dirname(join(cwd, path)), { recursive: true })
       writeFileSync(join(cwd, path), source)
     }
-    return spawnSync(resolve('node_modules/.bin/oxlint'), ['src/node'], { cwd, encoding: 'utf8' }).stdout
+    return spawnSync(process.execPath, [resolve('node_modules/oxlint/bin/oxlint'), 'src/node'], {
+      cwd,
+      encoding: 'utf8'
+    }).stdout
   }
 
   test('finds import cycles, including those of types only', () => {

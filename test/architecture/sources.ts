@@ -18,7 +18,7 @@ function readFiles(tops: readonly string[], endings: readonly string[]): Readonl
   const files = new Map<string, string>()
   for (const top of tops) {
     for (const entry of readdirSync(top, { recursive: true, withFileTypes: true })) {
-      const path = `${entry.parentPath}/${entry.name}`
+      const path = `${entry.parentPath}/${entry.name}`.replaceAll('\\', '/')
       if (entry.isFile() && endings.some((ending) => path.endsWith(ending))) files.set(path, readFileSync(path, 'utf8'))
     }
   }

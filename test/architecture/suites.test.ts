@@ -3,6 +3,7 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
+import { skipWithout } from '../platform.js'
 import { temporaryDirectory } from '../process/processes.js'
 import { SUITES } from '../suites.js'
 
@@ -43,11 +44,13 @@ function run(...words: string[]): { readonly code: number | null; readonly lines
 
 suite('the runner of suites', ({ test }) => {
   test('adds up the totals, and counts a suite without any by its exit code', () => {
+    if (skipWithout('a POSIX shell')) return
     const { code, lines } = run('rest')
     expect.equal([code, lines.at(-1)], [0, '4 passed, 0 failed'])
   })
 
   test('continues after every kind of failure, and lists the failures at the end', () => {
+    if (skipWithout('a POSIX shell')) return
     const { code, lines } = run('some', 'dies', 'hangs', 'counts')
     expect.equal([code, lines.at(-1)], [1, '10 passed, 6 failed'])
     expect.match(
@@ -57,6 +60,7 @@ suite('the runner of suites', ({ test }) => {
   })
 
   test('runs a suite in the background beside the next ones, at the lowest priority, and counts it', () => {
+    if (skipWithout('/proc')) return
     const { code, lines } = run('behind', 'begins')
     expect.equal([code, lines.at(-1)], [1, '1 passed, 1 failed'])
     expect.ok(lines.includes('priority 19'))
@@ -67,6 +71,7 @@ suite('the runner of suites', ({ test }) => {
   })
 
   test('passes arguments on to one suite, and rejects a name that it does not know', () => {
+    if (skipWithout('a POSIX shell')) return
     expect.equal(run('echoes', '--keys', 'a b').lines.slice(1, 3), ['<--keys>', '<a b>'])
     expect.is(run('nothing').code, 1)
   })

@@ -1,4 +1,5 @@
 import { expect, suite } from '../harness.js'
+import { skipWithout } from '../platform.js'
 import { findLosses } from './ratchet.js'
 import { formatDetails, formatSummary } from './report.js'
 import { BenchmarkRunner } from './runner.js'
@@ -79,6 +80,7 @@ suite('the benchmark runner', ({ test }) => {
   }
 
   test('alternates the order, sizes a run by the last rate, and reports failures without unpairing rounds', async () => {
+    if (skipWithout('/proc')) return
     expect.equal(
       await runWith((number) => ({ count: Number(number !== 4), perSecond: number, failures: Number(number === 5) })),
       {

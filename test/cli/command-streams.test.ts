@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
+import { skipWithout } from '../platform.js'
 import { temporaryDirectory } from '../process/processes.js'
 
 const STREAMS = new URL('../../src/cli/output/command-streams.js', import.meta.url).href
@@ -23,10 +24,12 @@ function printToSmallFile(sizeBytes: number): { readonly said: string; readonly 
 
 suite('output to a file', ({ test }) => {
   test('succeeds if the file takes all of it', () => {
+    if (skipWithout('a POSIX shell')) return
     expect.equal(printToSmallFile(100), { said: 'true', fileBytes: 100 })
   })
 
   test('fails if the file takes only a part', () => {
+    if (skipWithout('a POSIX shell')) return
     expect.match(printToSmallFile(5000).said, 'the output cannot be written: EFBIG')
   })
 })

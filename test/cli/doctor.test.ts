@@ -7,6 +7,7 @@ import { runDoctor } from '../../src/cli/commands/doctor.js'
 import { thisMachine } from '../../src/app/examined-machine.js'
 import { openNodeDisk } from '../../src/disk/level/index.js'
 import { expect, suite } from '../harness.js'
+import { skipWithout } from '../platform.js'
 import { freePorts, temporaryDirectory } from '../process/processes.js'
 import { put, write } from '../disk/level/conformance.js'
 import { addressOf, startTestNode, stopTestNodes } from '../net/transport/transport-helpers.js'
@@ -221,6 +222,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   })
 
   test("finds a lost database, a readable key, and a file in the directory's place", async () => {
+    if (skipWithout('file modes')) return
     const directory = join(temporaryDirectory(), 'node')
     mkdirSync(directory)
     writeFileSync(join(directory, 'identity.key'), 'x')
@@ -234,6 +236,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   })
 
   test('names the data and the secrets that other users may use, with commands that fix that', async () => {
+    if (skipWithout('file modes')) return
     const root = join(temporaryDirectory(), "it's here")
     const at = (name: string): string => join(root, name)
     await writeSelfSigned({ hosts: [], directory: root, days: 365 })

@@ -1,3 +1,4 @@
+import { join, resolve } from 'node:path'
 import { parseCommandLine } from '../../src/cli/index.js'
 import { resolveLocal } from '../../src/cli/local/resolve-local.js'
 import type { LocalResult } from '../../src/cli/local/resolve-local.js'
@@ -5,9 +6,12 @@ import { formatConfigError, NODES_MAX } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 import { oneFile } from './one-file.js'
 
-/** Resolves `local --data /d …`, and writes to `disk` the files that a real start would. */
+const DATA = resolve('/d')
+const FILE = join(DATA, 'local.yaml')
+
+/** Resolves `local --data DATA …`, and writes to `disk` the files that a real start would. */
 function start(disk: Map<string, string>, ...args: string[]): LocalResult {
-  const command = parseCommandLine(['local', '--data=/d', ...args], {})
+  const command = parseCommandLine(['local', `--data=${DATA}`, ...args], {})
   if (command.kind !== 'local') throw new Error(JSON.stringify(command))
   const result = resolveLocal(command.options, {
     read: (path) => oneFile(disk.get(path) ?? '')(path),
@@ -30,8 +34,8 @@ suite('local without a file', ({ test }) => {
     const files = new Map<string, string>()
     const result = start(files)
     expect.is(shown(result), 'node1 node2 node3, 1 partitions')
-    expect.match(files.get('/d/local.yaml') ?? '', 'nodes: auto')
-    expect.equal(result.ok && result.nodes[2]?.args, ['-config=/d/local.yaml', '-node=node3', '--drain=0', '--data=/d'])
+    expect.match(files.get(FILE) ?? '', 'nodes: auto')
+    expect.equal(result.ok && result.nodes[2]?.args, [`-config=${FILE}`, '-node=node3', '--drain=0', `--data=${DATA}`])
   })
 
   test('passes ports on as variables, from which the nodes count up', () => {
@@ -47,11 +51,11 @@ suite('local without a file', ({ test }) => {
     start(disk, '--nodes=2', '--partitions=4')
     expect.is(shown(start(disk)), 'node1 node2, 4 partitions')
     expect.is(shown(start(disk, '--nodes=4')), 'node1 node2 node3 node4, 4 partitions')
-    expect.match(shown(start(disk, '--nodes=3')), /^--nodes: is 3, but the cluster in \/d has 4 nodes/)
+    expect.match(shown(start(disk, '--nodes=3')), `--nodes: is 3, but the cluster in ${DATA} has 4 nodes`)
   })
 
   test('rejects the data of a cluster that has its own file', () => {
-    expect.match(shown(start(new Map([['/d/node1', '']]))), /^\/d: holds nodes of a configuration file/)
+    expect.match(shown(start(new Map([[join(DATA, 'node1'), '']]))), `${DATA}: holds nodes of a configuration file`)
   })
 
   test('rejects a bad number of nodes', () => {

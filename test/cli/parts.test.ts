@@ -9,7 +9,8 @@ import { RotatingLogFile } from '../../src/cli/local/log-file.js'
 import { readLogLine, RepetitionFilter } from '../../src/cli/local/log-line.js'
 import { formatConfigError } from '../../src/config/index.js'
 import { SAMPLE } from '../config/sample.js'
-import { expect, skipped, suite } from '../harness.js'
+import { expect, suite } from '../harness.js'
+import { skipWithout } from '../platform.js'
 import { openPathsIn, withoutUmask } from '../permissions.js'
 import { oneFile } from './one-file.js'
 
@@ -81,6 +82,7 @@ suite('a log file', ({ test, before, after }) => {
 
   test('is private, like the directories that are created for it', () =>
     withoutUmask(() => {
+      if (skipWithout('file modes')) return
       const log = new RotatingLogFile(join(root, 'private/node'), fail, 4)
       for (const line of ['one', 'two']) log.append(line)
       log.close()
@@ -92,17 +94,17 @@ suite('a log file', ({ test, before, after }) => {
 
   test('reports a failed write once, with its reason, and writes nothing more', () => {
     const reasons: string[] = []
-    const log = new RotatingLogFile('/dev/null/x', (reason) => {
+    const log = new RotatingLogFile(join(process.execPath, 'x'), (reason) => {
       reasons.push(reason)
     })
     log.append('a')
     log.append('b')
     expect.is(reasons.length, 1)
-    expect.match(reasons[0] ?? '', 'ENOTDIR')
+    expect.match(reasons[0] ?? '', /ENOTDIR|ENOENT/)
   })
 
   test('reports a directory under /proc at once', () => {
-    if (process.platform !== 'linux') return skipped('only Linux has /proc')
+    if (skipWithout('/proc')) return
     const reasons: string[] = []
     new RotatingLogFile('/proc/d/e', (reason) => {
       reasons.push(reason)
@@ -167,7 +169,7 @@ suite('local', ({ test }) => {
       '--bind=127.0.0.1',
       '--log-level=warn'
     ])
-    expect.match(result.nodes[4]?.dataDirectory ?? '', /\/D\/node5$/)
+    expect.match(result.nodes[4]?.dataDirectory ?? '', /[\\/]D[\\/]node5$/)
   })
 
   test('rejects an invalid file, and reports each error once', () => {

@@ -64,7 +64,7 @@ const PRECEDENCE: ReadonlyArray<{
     read: (settings) => settings.dataDirectory,
     fromFlag: [resolve('F/node2'), resolve('F')],
     fromEnv: [resolve('E/node2'), resolve('E')],
-    fromFile: '/data/gokeydb/node2',
+    fromFile: resolve('/data/gokeydb/node2'),
     byDefault: resolve('data')
   },
   {

@@ -59,7 +59,7 @@ suite('the settings of one node of a file', ({ test }) => {
   test('follow from its position in the file', () => {
     const settings = settingsOf(SAMPLE, 'node4')
     expect.is(settings.name, 'node4')
-    expect.is(settings.dataDirectory, '/data/gokeydb/node4')
+    expect.is(settings.dataDirectory, resolve('/data/gokeydb/node4'))
     expect.equal([settings.httpHost, settings.httpPort, settings.advertisedHost], ['0.0.0.0', 8083, '127.0.0.1'])
     expect.equal(settings.listen, ['/ip4/0.0.0.0/tcp/9083'])
     expect.equal(settings.announce, [])

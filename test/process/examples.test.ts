@@ -2,12 +2,14 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { expect, suite } from '../harness.js'
+import { skipWithout } from '../platform.js'
 import { ScriptedTerminal } from './documentation-page.js'
 
 const PAGES = ['README.md', 'docs/getting-started/library.md', 'docs/how-to/migrate-from-leveldb.md']
 
 suite('the JavaScript examples that need only a node', ({ test }) => {
   test('print what their comments say', async () => {
+    if (skipWithout('a POSIX shell')) return
     const terminal = await ScriptedTerminal.open()
     try {
       await terminal.follow(

@@ -7,6 +7,7 @@ import { openDataDirectory } from '../../src/app/data-directory.js'
 import { nodeKey } from '../../src/core/disk-format/index.js'
 import { defaultTuning, DiskError } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
+import { skipWithout } from '../platform.js'
 import { SimulatedCrashError, FileCrashInjector } from './file-crash-injector.js'
 import type { CrashKind } from './file-crash-injector.js'
 import { temporaryDirectory } from './processes.js'
@@ -91,6 +92,7 @@ suite("a node's very first start", ({ test }) => {
     test(
       `may end before any of its steps, ${death}: the next start continues from there, and a loss of the disk is noticed from then on`,
       async () => {
+        if (death === 'without power' && skipWithout('fsync of directories')) return
         let step = 1
         for (; ; step++) {
           const directory = join(root, `${death} ${step}`)
@@ -109,6 +111,7 @@ suite("a node's very first start", ({ test }) => {
     )
 
     test(`may end repeatedly, ${death}, and is still completed in the end`, async () => {
+      if (death === 'without power' && skipWithout('fsync of directories')) return
       const directory = join(root, `again ${death}`)
       let step = 1
       while (await startAndDie(directory, step, death)) step++

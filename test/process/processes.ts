@@ -15,7 +15,13 @@ const children = new Set<ChildProcess>()
 const directories = new Set<string>()
 process.on('exit', () => {
   for (const child of children) child.kill('SIGKILL')
-  for (const directory of directories) rmSync(directory, { recursive: true, force: true })
+  for (const directory of directories) {
+    try {
+      rmSync(directory, { recursive: true, force: true })
+    } catch (error) {
+      if (process.platform !== 'win32') throw error // Windows cannot delete a database that is still open
+    }
+  }
 })
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1))
 

@@ -4,6 +4,7 @@ import { promisify } from 'node:util'
 import { SAMPLE } from '../config/sample.js'
 import { expect, suite } from '../harness.js'
 import { chooseSize } from '../sizes.js'
+import { skipWithout } from '../platform.js'
 import { slowness } from '../slowness.js'
 import { createClusterFromText, getPartitions, type Cluster, waitUntilReady } from '../support/cluster.js'
 import { each, eventually, getKey, json, MAIN, NodeProcess, sendHttp, setKey, standaloneFlags } from './processes.js'
@@ -167,11 +168,13 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     seventhUrl = back.http
     await waitUntilReady(back.http, 30_000)
     await allThere(['seventh'])
+    if (skipWithout('signals')) return await again.kill()
     again.signal('SIGTERM')
     expect.equal(await again.exited, { code: 0, signal: null })
   })
 
   test('on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election', async () => {
+    if (skipWithout('signals')) return
     await waitForPreferredMasters()
     const node1 = cluster.node('node1')
     let longestMs = 0
@@ -198,6 +201,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
 
   after(async () => {
     await joined?.kill() // if its test ended early
+    if (skipWithout('signals')) return await cluster.killAll()
     await Promise.all(running().map((name) => cluster.terminate(name)))
   })
 })

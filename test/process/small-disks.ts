@@ -8,6 +8,7 @@ import { join } from 'node:path'
  * not mount file systems.
  */
 export function mount(sizeBytes: number): string | undefined {
+  if (process.platform !== 'linux') return undefined
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-small-'))
   if (spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${sizeBytes}`, 'tmpfs', directory]).status === 0) return directory
   rmSync(directory, { recursive: true })

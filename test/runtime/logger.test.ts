@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { createLogger } from '../../src/runtime/index.js'
 import type { LogLevel } from '../../src/runtime/index.js'
 import { expect, suite } from '../harness.js'
+import { skipWithout } from '../platform.js'
 
 function collect(level: LogLevel): { readonly lines: string[]; readonly logger: ReturnType<typeof createLogger> } {
   const lines: string[] = []
@@ -94,7 +95,7 @@ suite('logger', ({ test }) => {
         resolve(by)
       })
     })
-    expect.is(signal, 'SIGKILL')
+    if (!skipWithout('signals')) expect.is(signal, 'SIGKILL')
     const lines = output.trimEnd().split('\n')
     expect.equal(
       lines.map((line) => parse(line).index),
@@ -118,6 +119,7 @@ suite('logger', ({ test }) => {
   test(
     'a process does not wait again for each line while the pipe stays full',
     async () => {
+      if (skipWithout('non-blocking pipes')) return
       // If the logger waited for the full pipe on each of these 5000 lines, that would take four minutes, far longer
       // than a test may run.
       const child = spawn(process.execPath, [childFile, '5000', 'unread'], {

@@ -1,9 +1,11 @@
 import { expect, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 import { eventually, NodeProcess } from '../../process/processes.js'
 import { withStubServer } from '../stub-server.js'
 
 suite('gokeydb scale, as a process', ({ test }) => {
   test('stops watching on Ctrl-C, says so, and cancels nothing', async () => {
+    if (skipWithout('signals')) return
     const requests: string[] = []
     const plan = {
       state: 'running',

@@ -21,6 +21,7 @@ import { bucketOf } from '../../../src/core/placement/index.js'
 import { decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 import { temporaryDirectory } from '../../process/processes.js'
 
 const saved = (
@@ -201,6 +202,7 @@ suite('a backup file', ({ test }) => {
   })
 
   test('may be in a directory that can be written but not read', async () => {
+    if (skipWithout('file modes')) return
     const directory = temporaryDirectory()
     const target = await resolveTarget(join(directory, 'backup'))
     const isRoot = process.geteuid?.() === 0

@@ -14,6 +14,7 @@ import { entryLine, LINE_BYTES_MAX, formatLine } from '../../../src/client/trans
 import { ErrorReply, ReplyReader } from '../../../src/client/transfer/sources/redis-connection.js'
 import { runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 import { endWithTests, temporaryDirectory } from '../../process/processes.js'
 
 const cut = (bytes: Buffer, size: number): Buffer[] =>
@@ -157,6 +158,7 @@ suite('the directory of a LevelDB', ({ test }) => {
     expect.is((await read(path, [], '!users!')).entries.length, 1)
     expect.equal(stateOf(path), before)
 
+    if (skipWithout('symbolic links')) return
     const script = `new (require('classic-level').ClassicLevel)(process.argv[1]).open().then(() => console.log()); process.stdin.resume()`
     const holder = spawn(process.execPath, ['-e', script, path])
     endWithTests(holder)

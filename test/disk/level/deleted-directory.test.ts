@@ -4,11 +4,13 @@ import { join } from 'node:path'
 import { DiskError } from '../../../src/ports/index.js'
 import { openLevelDisk } from '../../../src/disk/level/index.js'
 import { expect, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 import { eventually } from '../../process/processes.js'
 import { put, write } from './conformance.js'
 
 suite('a data directory that is deleted while its database is open', ({ test }) => {
   test('makes writes fail soon, although LevelDB could still write to its open log', async () => {
+    if (skipWithout('deletion of open files')) return
     const directory = mkdtempSync(join(tmpdir(), 'gokeydb-deleted-'))
     const disk = await openLevelDisk(directory)
     await write(disk, put('key', 'before'))

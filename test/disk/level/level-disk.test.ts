@@ -22,6 +22,7 @@ import type { DiskOperation } from '../../../src/ports/index.js'
 import { defaultLevelDiskOptions, openLevelDisk } from '../../../src/disk/level/index.js'
 import type { LevelDisk } from '../../../src/disk/level/index.js'
 import { expect, skipped, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 import { eventually } from '../../process/processes.js'
 import { mount, unmount } from '../../process/small-disks.js'
 import { KEYS_PER_BATCH } from './child.js'
@@ -498,7 +499,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   })
 
   test('after a real write error nothing more is written, and acknowledged batches are there', async () => {
-    if (process.platform === 'win32') return
+    if (skipWithout('a POSIX shell')) return
     // `ulimit` limits each file to 512 KiB or 1 MiB, depending on the shell. LevelDB's log then fails with EFBIG, in
     // the middle of a record.
     const child = new ChildProcessReader('/bin/sh', [

@@ -1,6 +1,7 @@
 import dns from 'node:dns'
 import type { Multiaddr } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 import { addressOf, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 
 suite('a host name', ({ test, after }) => {
@@ -17,6 +18,7 @@ suite('a host name', ({ test, after }) => {
   })
 
   test('that now resolves to another machine is dialled again, although the node that responded before is still connected', async () => {
+    if (skipWithout('several loopback addresses')) return
     const node = await startTestNode()
     const first = await startTestNode({ listen: ['/ip4/127.0.0.2/tcp/0'] })
     const port = addressOf(first).split('/')[4]!

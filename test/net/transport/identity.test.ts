@@ -5,6 +5,7 @@ import { loadOrCreateIdentity, TransportError } from '../../../src/net/transport
 import type { Identity } from '../../../src/net/transport/index.js'
 import { silentLogger } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 
 /**
  * Loads or creates a node's identity (private key), and moves it to its final file, as a node does after its first
@@ -36,7 +37,7 @@ suite('transport identity', ({ test, before, after, beforeEach }) => {
     expect.is(created.created, true)
     expect.match(created.peer, /^12D3KooW/)
     const { mode, size } = await stat(file)
-    expect.is(mode & 0o777, 0o600)
+    if (!skipWithout('file modes')) expect.is(mode & 0o777, 0o600)
     expect.is(size, 68)
     expect.equal(await readdir(join(file, '..')), ['identity'])
     const loaded = await loadOrCreateIdentity(file)
@@ -62,6 +63,7 @@ suite('transport identity', ({ test, before, after, beforeEach }) => {
   })
 
   test('an incomplete file from a first start does no harm, even if others can read it', async () => {
+    if (skipWithout('file modes')) return
     await permanentIdentity(file)
     await rm(file)
     await writeFile(`${file}.new`, 'half a key', { mode: 0o644 })
@@ -70,6 +72,7 @@ suite('transport identity', ({ test, before, after, beforeEach }) => {
   })
 
   test('if others can read the file, its permissions are changed, with a warning', async () => {
+    if (skipWithout('file modes')) return
     const { peer } = await permanentIdentity(file)
     await chmod(file, 0o644)
     const warnings: string[] = []
@@ -120,6 +123,8 @@ suite('transport identity', ({ test, before, after, beforeEach }) => {
     } catch (error) {
       message = error instanceof TransportError ? error.message : ''
     }
-    expect.ok(message.startsWith(`${join(file, 'identity')}: this node's identity cannot be read`), message)
+    // Windows reports a path below a file as missing.
+    const reason = process.platform === 'win32' ? 'new identity cannot be written' : 'identity cannot be read'
+    expect.ok(message.startsWith(`${join(file, 'identity')}: this node's ${reason}`), message)
   })
 })

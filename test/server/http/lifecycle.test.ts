@@ -5,6 +5,7 @@ import { AssertionError, silentLogger } from '../../../src/base/index.js'
 import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { ListenError } from '../../../src/net/sockets/index.js'
 import { expect, skipped, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 import { FakeNode } from './fake-node.js'
 import { RawHttpClient, errorOf, post, startFixture, withFixture } from './fixture.js'
 import { pause, until } from '../../waiting.js'
@@ -167,6 +168,7 @@ suite('connections', ({ test }) => {
   }
 
   test('may be opened by a thousand clients while the process is busy', async () => {
+    if (skipWithout('/proc')) return
     if (Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')) < COUNT)
       return skipped(`the system queues fewer than ${COUNT} connections (net.core.somaxconn)`)
     await withFixture({}, async ({ port }) => {
@@ -197,6 +199,7 @@ suite('connections', ({ test }) => {
   for (const [kind, request] of Object.entries(kinds)) {
     test(`use TCP keep-alive while they are idle ${kind}`, () =>
       withFixture(request === '' ? { checkIntervalMs: 5 } : {}, async ({ port }) => {
+        if (skipWithout('/proc')) return
         const client = new RawHttpClient(port).send(request)
         if (request !== '') await client.readResponse()
         else await once(client.socket, 'connect')

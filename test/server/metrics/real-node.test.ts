@@ -3,6 +3,7 @@ import { metricsText } from '../../../src/server/metrics/index.js'
 import type { RunningNode } from '../../../src/app/start-node.js'
 import type { ReplicaMeasurement } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
+import { skipWithout } from '../../platform.js'
 import { startRealNode } from '../http/real-node.js'
 import { ALERT_CASES } from '../../acceptance/monitoring/alert-cases.js'
 import { readQueries, readRules } from '../../acceptance/monitoring/files.js'
@@ -108,6 +109,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
   })
 
   test('tell the memory that counts against the limit from mapped files, such as Node.js itself', async () => {
+    if (skipWithout('/proc')) return
     const samples = samplesOf(await scrape())
     const share =
       (samples.get('gokeydb_memory_anonymous_bytes') ?? NaN) / (samples.get('process_resident_memory_bytes') ?? NaN)

@@ -8,6 +8,7 @@ import { parseCommandLine, writeSelfSigned } from '../../../../src/cli/index.js'
 import { parseConfig } from '../../../../src/config/index.js'
 import { runInProcess } from '../../../cli/in-process.js'
 import { expect, suite } from '../../../harness.js'
+import { skipWithout } from '../../../platform.js'
 import { withFixture } from '../../../server/http/fixture.js'
 import { withoutUmask } from '../../../permissions.js'
 import { NodeProcess, temporaryDirectory } from '../../../process/processes.js'
@@ -27,7 +28,7 @@ const messageOf = (promise: Promise<unknown>): Promise<string> =>
 
 suite('gokeydb tls self-signed', ({ test }) => {
   test('writes a private key and a certificate for the hosts, and prints lines that config.yaml accepts', async () => {
-    const out = join(temporaryDirectory(), 'a: #b')
+    const out = join(temporaryDirectory(), process.platform === 'win32' ? 'a #b' : 'a: #b')
     const text = await selfSigned(
       '--out',
       out,
@@ -44,15 +45,13 @@ suite('gokeydb tls self-signed', ({ test }) => {
       'DNS:db.example, IP Address:10.0.0.1, IP Address:0:0:0:0:0:FFFF:A00:2, DNS:*.xn--bcher-kva.example, ' +
         'DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1'
     )
-    expect.equal(
-      [statSync(key.value).mode & 0o777, certificate.ca, certificate.verify(certificate.publicKey)],
-      [0o600, false, true]
-    )
+    expect.equal([certificate.ca, certificate.verify(certificate.publicKey)], [false, true])
     expect.is(Math.round((Date.parse(certificate.validTo) - Date.now()) / DAY_MS), 36_500)
   })
 
   test('lets nobody else replace the files, whatever the umask', () =>
     withoutUmask(async () => {
+      if (skipWithout('file modes')) return
       const out = join(temporaryDirectory(), 'tls')
       await selfSigned('--out', out)
       expect.equal(

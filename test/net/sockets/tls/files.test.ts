@@ -8,6 +8,7 @@ import type { TlsFiles } from '../../../../src/net/certificates/index.js'
 import { parseCommandLine, resolveStart } from '../../../../src/cli/index.js'
 import { formatConfigError } from '../../../../src/config/index.js'
 import { expect, suite } from '../../../harness.js'
+import { skipWithout } from '../../../platform.js'
 import { RawHttpClient } from '../../../server/http/fixture.js'
 import { temporaryDirectory } from '../../../process/processes.js'
 import { RespClient } from '../../../server/redis/resp-client.js'
@@ -107,6 +108,7 @@ function watch(paths: TlsFiles): {
 
 suite('changed files', ({ test }) => {
   test('are found after a rename, and after the swap of a symbolic link above them', async () => {
+    if (skipWithout('symbolic links')) return
     const root = temporaryDirectory()
     const version = (name: string): TlsFiles =>
       writeFiles(issue(name), undefined, mkdirSync(join(root, name), { recursive: true }))

@@ -1,4 +1,5 @@
 import { expect, suite } from '../../../harness.js'
+import { skipWithout } from '../../../platform.js'
 import { freePorts, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
 import { converse } from '../fixture.js'
 import { CLOSED, RespClient } from '../resp-client.js'
@@ -32,6 +33,7 @@ suite('a real node', ({ test }) => {
       ['GET b', 'nil']
     ])
     expect.is(await (await fetch(`${http}/v1/kv/b?db=3`)).text(), '3')
+    if (skipWithout('signals')) return await node.kill()
     node.signal('SIGTERM')
     expect.equal(
       [await shared.reply(), await own.reply(), await node.exited],
