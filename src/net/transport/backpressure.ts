@@ -2,10 +2,8 @@ import type { Stream } from '@libp2p/interface'
 import type { Chunks } from './frame-decoder.js'
 
 /**
- * js-libp2p 3's own back-pressure is incomplete (`docs/internals/measurements.md`, "Back-pressure on streams"):
- * `stream.onDrain()` stays resolved after its first use, async iteration buffers without limit, and the muxer continues
- * reading if `pause()` is called during `resume()`. So the transport waits for events (`drain`, `idle`, `message`)
- * instead, and never calls `pause()` or `resume()` while a call to `resume()` is in progress.
+ * Async iteration over a libp2p stream buffers without limit (`docs/internals/measurements.md`, "Back-pressure on
+ * streams"). So the transport reads by `message` events, and pauses the stream itself.
  */
 
 /**
@@ -47,7 +45,6 @@ export class StreamSource implements AsyncIterable<Chunks> {
   /** The writer has closed its end, so no more data will follow. */
   #ended = false
   #error: Error | undefined
-  #resuming = false
   #wake: (() => void) | undefined
 
   constructor(stream: Stream) {
@@ -89,7 +86,7 @@ export class StreamSource implements AsyncIterable<Chunks> {
   readonly #onMessage = (event: { readonly data: Chunks & { readonly byteLength: number } }): void => {
     this.#chunks.push(event.data)
     this.#bytes += event.data.byteLength
-    if (!this.#resuming) this.#pauseIfFull()
+    this.#pauseIfFull()
     this.#notify()
   }
 
@@ -114,20 +111,12 @@ export class StreamSource implements AsyncIterable<Chunks> {
       this.#stream.pause()
   }
 
-  /**
-   * Resumes the stream, and pauses it again afterwards if the buffer is full. The stream delivers its buffered data
-   * during `resume()`, and must not be paused before that call has returned.
-   */
   #resume(): void {
-    this.#resuming = true
     try {
       this.#stream.resume()
     } catch (error) {
       this.#error ??= error instanceof Error ? error : new Error(String(error))
-    } finally {
-      this.#resuming = false
     }
-    this.#pauseIfFull()
   }
 
   #notify(): void {

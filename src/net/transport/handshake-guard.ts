@@ -39,8 +39,7 @@ export class HandshakeGuard implements ConnectionProtector {
 
 /**
  * Passes on a few short lines of multistream-select, and after that only complete noise messages. Anything else resets
- * the connection. So libp2p never has to parse a long length prefix, which it does without yielding to the event loop,
- * and never keeps a message in thousands of small buffers.
+ * the connection. So libp2p never negotiates without end, and never keeps a message in thousands of small buffers.
  */
 class GuardedConnection extends WrappedConnection {
   /**
