@@ -1,12 +1,10 @@
 /** The systems that the benchmark can measure. To add one, add an entry to `SYSTEMS`. */
-import { statSync } from 'node:fs'
-import { join, resolve } from 'node:path'
 import { countText } from '../../src/cli/output/text.js'
 import { run } from '../support/programs.js'
 import { MAIN, temporaryDirectory } from '../process/processes.js'
 import { startGoKeyDb } from '../support/gokeydb-system.js'
 import type { Layout } from '../support/gokeydb-system.js'
-import { UsageError } from '../support/options.js'
+import { prepareBuild } from '../support/builds.js'
 import { startEtcd, startRedis } from '../support/servers.js'
 import type { System } from '../support/system.js'
 import { BASELINE_COMMIT } from './ratchet.js'
@@ -32,7 +30,7 @@ export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
     title: 'GoKeyDB with tags',
     usesTags: true
   })),
-  baseline: buildRow(`commit ${BASELINE_COMMIT}`, () => buildCommit(BASELINE_COMMIT)),
+  baseline: buildRow(`commit ${BASELINE_COMMIT}`, () => prepareBuild(BASELINE_COMMIT)),
   etcd: programRow('three members of etcd 3.4 or 3.5', { title: 'etcd', program: 'etcd' }, startEtcd),
   redis: programRow('one Redis that syncs every write', { title: 'one Redis', program: 'redis-server' }, startRedis)
 }
@@ -44,10 +42,7 @@ export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
  * @throws {NotInstalledError}
  */
 export function prepareSystem(name: string, layouts: readonly Layout[]): Promise<SystemLauncher[]> {
-  const findBuild = async (): Promise<Build> =>
-    statSync(name, { throwIfNoEntry: false })?.isFile() === true
-      ? { title: name, version: name, main: resolve(name) }
-      : buildCommit(name)
+  const findBuild = (): Promise<Build> => prepareBuild(name, [`a system (${Object.keys(SYSTEMS).join(', ')})`])
   return (SYSTEMS[name] ?? buildRow(name, findBuild)).prepare(layouts)
 }
 
@@ -88,19 +83,4 @@ async function findWorkingTree(): Promise<Build> {
     () => 'outside git'
   )
   return { title: 'GoKeyDB', version, main: MAIN }
-}
-
-/** Builds a commit with its own dependencies, in a temporary directory. */
-async function buildCommit(commit: string): Promise<Build> {
-  const { out } = await run('git', ['rev-parse', '--short', '--verify', `${commit}^{commit}`]).catch(() => {
-    throw new UsageError(
-      `"${commit}" is neither a system (${Object.keys(SYSTEMS).join(', ')}), a file, nor a commit of this clone`
-    )
-  })
-  const [version, cwd] = [out.trim(), temporaryDirectory()]
-  await run('git', ['archive', '--output', join(cwd, 'source.tar'), version])
-  await run('tar', ['-xf', 'source.tar'], { cwd })
-  // `npm ci` also builds the commit, through the script `prepare`.
-  await run('npm', ['ci', '--ignore-scripts=false', '--no-audit', '--no-fund', '--prefix', cwd], { cwd })
-  return { title: commit, version, main: join(cwd, 'dist/src/main.js') }
 }
