@@ -83,6 +83,21 @@ export class SteadyLoad {
     return phase
   }
 
+  /** Puts the address of a restarted node back into the rotation. */
+  readmit(base: string): void {
+    this.#refused.delete(base)
+  }
+
+  /** Describes each phase in which a request failed twice, or a response was wrong. */
+  listFailures(): string[] {
+    return this.phases
+      .filter(({ failedTwice, wrong }) => failedTwice > 0 || wrong > 0)
+      .map(
+        ({ name, failedTwice, wrong, reasons }) =>
+          `${name}: ${failedTwice} requests failed after one retry, ${wrong} responses were wrong: ${[...reasons.keys()].join('; ')}`
+      )
+  }
+
   /** Waits for the last responses. */
   async stop(): Promise<void> {
     clearTimeout(this.#timer)

@@ -2,7 +2,16 @@ import { expect, suite } from '../../harness.js'
 import { risingFigures } from './figures.js'
 import type { Figures } from './figures.js'
 
-const flat: Figures = { heapMib: 60, timers: 12, descriptors: 70, peers: 5, members: 5, mapBytes: 900 }
+const flat: Figures = {
+  heapMib: 60,
+  residentMib: 200,
+  diskMib: 300,
+  timers: 12,
+  descriptors: 70,
+  peers: 5,
+  members: 5,
+  mapBytes: 900
+}
 const samples = (change: (sample: number) => Partial<Figures>): Figures[] =>
   Array.from({ length: 12 }, (_, sample) => ({ ...flat, ...change(sample) }))
 
@@ -27,6 +36,12 @@ suite('the figures that rise during a soak', ({ test }) => {
       2
     )
     expect.match(risingFigures(samples((sample) => ({ members: 5 + sample }))).join(), /members rose from 7.0 to 13.0/)
+  })
+
+  test('include resident memory and disk space, unless they are ignored', () => {
+    const growing = samples((sample) => ({ residentMib: 200 + 10 * sample, diskMib: 300 + 10 * sample }))
+    expect.is(risingFigures(growing).length, 2)
+    expect.equal(risingFigures(growing, ['residentMib']), ['diskMib rose from 320.0 to 380.0'])
   })
 
   test('are unknown after only a few measurements', () => {

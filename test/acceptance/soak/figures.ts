@@ -2,6 +2,9 @@
 export interface Figures {
   /** The size of the JavaScript heap and its buffers, in MiB. */
   readonly heapMib: number
+  readonly residentMib: number
+  /** The size of the data directory. */
+  readonly diskMib: number
   readonly timers: number
   readonly descriptors: number
   /**
@@ -20,6 +23,8 @@ export interface Figures {
  */
 const MARGINS: Readonly<Record<keyof Figures, { readonly share: number; readonly more: number }>> = {
   heapMib: { share: 0.1, more: 4 },
+  residentMib: { share: 0.1, more: 16 },
+  diskMib: { share: 0.1, more: 16 },
   timers: { share: 0.25, more: 8 },
   descriptors: { share: 0.1, more: 8 },
   peers: { share: 0, more: 0 },
@@ -28,19 +33,21 @@ const MARGINS: Readonly<Record<keyof Figures, { readonly share: number; readonly
 }
 
 /** The minimum number of measurements from which `risingFigures` infers a trend. */
-const SAMPLES_MIN = 4
+export const SAMPLES_MIN = 4
 
 const median = (values: readonly number[]): number =>
   [...values].sort((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? NaN
 
 /**
  * Describes the values that rose during a run.
- * @param samples figures of one surviving node, taken each time another node was replaced
+ * @param samples figures of one surviving node, taken after each fault of another node
+ * @param ignored figures that may rise, because caches and logs are still filling
  */
-export function risingFigures(samples: readonly Figures[]): string[] {
+export function risingFigures(samples: readonly Figures[], ignored: ReadonlyArray<keyof Figures> = []): string[] {
   if (samples.length < SAMPLES_MIN) return []
   const half = Math.floor(samples.length / 2)
   return (Object.keys(MARGINS) as Array<keyof Figures>).flatMap((name) => {
+    if (ignored.includes(name)) return []
     const before = median(samples.slice(0, half).map((sample) => sample[name]))
     const after = median(samples.slice(-half).map((sample) => sample[name]))
     const { share, more } = MARGINS[name]

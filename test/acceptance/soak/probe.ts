@@ -24,5 +24,5 @@ process.on('SIGUSR2', () => {
     heapMib: (heapUsed + external) / 1024 ** 2,
     timers: process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length
   }
-  process.stderr.write(`${PROBE_MARK}${JSON.stringify(holdings)}\n`)
+  process.stderr.write(`${PROBE_MARK}${JSON.stringify({ ...holdings, atMs: performance.now() })}\n`)
 })

@@ -28,5 +28,5 @@ export async function restart(count: number, say: (line: string) => void): Promi
   } finally {
     await nodes.killAll()
   }
-  return risingFigures(samples)
+  return risingFigures(samples, ['residentMib', 'diskMib'])
 }
