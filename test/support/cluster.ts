@@ -38,6 +38,8 @@ interface LaunchOptions {
   /** The HTTP port. By default the operating system chooses a free one. */
   readonly port?: number
   readonly listen?: string
+  /** The executable, if it is not that of the whole cluster. */
+  readonly main?: string | undefined
 }
 
 interface ConfigOptions {
@@ -53,6 +55,7 @@ interface ConfigOptions {
 /** The fields of `/status` that tests wait for. */
 interface Status {
   readonly admitted: boolean
+  readonly clusterVersion: { readonly current: number; readonly known: number }
   readonly failureTolerance: number
   readonly partitions: { readonly count: number; readonly replicas: number; readonly masters: number }
   readonly partitioning: { readonly advice: string | null }
@@ -199,7 +202,7 @@ export class Cluster {
     const own = this.#hasConfig
       ? [`-config=${this.configPath}`, `-node=${name}`]
       : ['start', '--name', name, '--data', data, '--port', String(port), '--listen', listen]
-    const process = new NodeProcess([...own, ...common, ...flags], environment, undefined, prefix, main)
+    const process = new NodeProcess([...own, ...common, ...flags], environment, undefined, prefix, options.main ?? main)
     this.#processes.set(name, process)
     return process
   }
