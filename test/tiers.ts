@@ -41,6 +41,7 @@ const SLOW: readonly string[] = [
   'node/coordinator/stale-replica-recovery.',
   'node/coordinator/spare-replicas.',
   'health/routes.',
+  'formats/',
   'process/building-page.',
   'process/command-line.',
   'process/memory-limit.',

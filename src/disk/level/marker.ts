@@ -8,7 +8,7 @@ const MARKER_TEXT = `{
 }
 `
 
-/** The format version of the data directory. Until the first release it is incremented without a migration. */
+/** The format version of the data directory. A release that increments it must still open the earlier formats. */
 const FORMAT = 1
 const FORMAT_TEXT = `{ "format": ${FORMAT} }\n`
 

@@ -177,8 +177,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok((await contents(target)) === original)
   })
 
-  // Data directories may change without a migration, so backups are the upgrade path between versions. Never regenerate
-  // these fixtures.
+  // Every version must restore the backups of earlier ones. Never regenerate these fixtures.
   test('restore also if commit 1724f00f has written them, full and incremental', async () => {
     const [full, incremental] = [
       'test/client/backup/fixtures/format-1-full.backup',

@@ -1,0 +1,161 @@
+/** `npm run suite -- record-formats`: makes the fixture of the version in package.json. */
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join, relative, sep } from 'node:path'
+import { allLogsRange, recordRanges } from '../../src/core/disk-format/index.js'
+import { openNodeDisk } from '../../src/disk/level/index.js'
+import { isBefore } from '../../src/disk/log/index.js'
+import { connect } from '../../src/index.js'
+import { beginBoot } from '../../src/node/index.js'
+import { VERSION } from '../../src/runtime/version.js'
+import { runInProcess } from '../cli/in-process.js'
+import { EXPIRES_AT_MS, fillCollections } from '../client/backup/collections.js'
+import { NodeProcess, standaloneFlags, temporaryDirectory } from '../process/processes.js'
+import { RespClient } from '../server/redis/resp-client.js'
+import { FIXTURES, transcribe, writeFixture } from './fixture.js'
+import type { Files, Transcript } from './fixture.js'
+
+/** Enough for collections of several records. */
+const ELEMENT_COUNT = 600
+const QUEUE = 'queue:{mail}:'
+/** LevelDB's diagnostics contain paths, and the others belong to the process. */
+const OMITTED = /^(LOG|LOG\.old|LOCK|node\.pid|node\.claim|ballast)$/
+
+const WRITES = [
+  'SET \xff\0 \0\xfe',
+  `SET large:string ${'0123456789'.repeat(1000)}`,
+  `SET expiring soon PXAT ${EXPIRES_AT_MS}`,
+  'MSET deleted:1 x deleted:2 x {user}:name Ada',
+  'SETBIT bitmap 100 1',
+  'PFADD visitors ada bo cy',
+  'GEOADD places 13.361389 38.115556 Palermo 15.087269 37.502669 Catania',
+  `QUEUE.ADD ${QUEUE} 0 1 0 failed {"n":1} active {"n":2}`,
+  `QUEUE.CLAIM ${QUEUE} worker 86400000 2`,
+  `QUEUE.FAIL ${QUEUE} failed worker bounced`,
+  `QUEUE.ADD ${QUEUE} 0 5 1000 waiting {"n":3}`,
+  `QUEUE.ADD ${QUEUE} 86400000 5 1000 delayed {"n":4}`,
+  ...['SELECT 7', 'SET cleared x', 'FLUSHDB', 'SET kept y', 'SELECT 0']
+]
+
+/** Changes of every type, and a transaction across partitions. Several would show if they were applied twice. */
+const listChanges = (round: number): string[] => [
+  'INCR counter',
+  `DEL deleted:${round}`,
+  'APPEND large:string more',
+  `PEXPIREAT expiring ${EXPIRES_AT_MS + round}`,
+  'HINCRBY hash a 1',
+  'HINCRBY large:hash f1 1',
+  'LPOP large:list',
+  `SADD large:set new${round}`,
+  'ZINCRBY large:zset 1 1',
+  `XADD large:stream 9000-${round} f v`,
+  `XACK large:stream g ${round}-1`,
+  ...['MULTI', ...['a', 'b', 'c', 'd', 'e'].map((key) => `INCR ${key}`), 'EXEC']
+]
+
+const listCollectionReads = (prefix: string, group: string): string[] => [
+  `HGETALL ${prefix}hash`,
+  `LRANGE ${prefix}list 0 -1`,
+  `SORT_RO ${prefix}set ALPHA`,
+  `ZRANGE ${prefix}zset 0 -1 WITHSCORES`,
+  `XRANGE ${prefix}stream - +`,
+  `XINFO GROUPS ${prefix}stream`,
+  `XPENDING ${prefix}stream ${group} - + ${ELEMENT_COUNT}`,
+  `PEXPIRETIME ${prefix}hash`,
+  `PEXPIRETIME ${prefix}list`
+]
+
+const READS = [
+  ...['SELECT 7', 'DBSIZE', 'MGET cleared kept'],
+  ...[2, 0].flatMap((database) => [`SELECT ${database}`, 'DBSIZE', ...listCollectionReads('', 'workers')]),
+  ...listCollectionReads('large:', 'g'),
+  'XINFO GROUPS empty',
+  'MGET string \xff\0 expiring deleted:1 deleted:2 {user}:name counter by-library a b c d e',
+  'GET large:string',
+  'PEXPIRETIME expiring',
+  'BITPOS bitmap 1',
+  'PFCOUNT visitors',
+  'GEODIST places Palermo Catania km',
+  `QUEUE.FAILED ${QUEUE} 9`,
+  `HGETALL ${QUEUE}jobs`,
+  `HGETALL ${QUEUE}state`,
+  `ZRANGE ${QUEUE}waiting 0 -1 WITHSCORES`,
+  `ZRANGE ${QUEUE}active 0 -1 WITHSCORES`
+]
+
+const root = temporaryDirectory()
+
+async function startNode() {
+  const node = new NodeProcess(['start', '--name=fixture', '--partitions=4', ...standaloneFlags('data')], {}, root)
+  const { http } = await node.ready()
+  const redis = new RespClient(Number(new URL(http).port))
+  const send = async (commands: readonly string[]): Promise<Transcript> => {
+    const transcript = await transcribe(redis, commands)
+    for (const [command, reply] of transcript) assert.doesNotMatch(reply, /^(-[A-Z]|closed)/, `${command}: ${reply}`)
+    return transcript
+  }
+  const runCli = async (...words: string[]): Promise<string> => {
+    const { code, out, err } = await runInProcess([...words, `--url=${http}`])
+    assert.equal(code, 0, err)
+    return out.trim()
+  }
+  return { node, redis, send, runCli, db: await connect(http) }
+}
+
+function readFiles(): Files {
+  const files: Record<string, string> = {}
+  for (const entry of readdirSync(root, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile() || OMITTED.test(entry.name)) continue
+    const path = join(entry.parentPath, entry.name)
+    const content = readFileSync(path)
+    for (const text of [root, process.cwd()]) assert.ok(!content.includes(text), `${path} contains ${text}`)
+    files[relative(root, path).replaceAll(sep, '/')] = content.toString('base64')
+  }
+  return files
+}
+
+/** Checks that a start has to replay both the segment log and a Raft log. This changes the directory. */
+async function checkNeedsReplay(): Promise<void> {
+  const disk = await openNodeDisk(join(root, 'data'))
+  assert.ok(isBefore(disk.progress.checkpoint, disk.progress.end), 'a checkpoint came before the kill: try again')
+  const loader = beginBoot((await Promise.all(recordRanges().map((range) => disk.scan(range)))).flat())
+  loader.addLogs(await disk.scan(allLogsRange()))
+  const counts = [...loader.finish().partitions.values()]
+    .filter(({ slice }) => slice !== undefined)
+    .map(({ group }) => (group.entries.at(-1)?.index ?? 0) - group.appliedIndex)
+  assert.ok(Math.min(...counts) > 0, 'a state was written before the kill: try again')
+  console.log(`unapplied entries by partition: ${counts.join(', ')}`)
+  await disk.close()
+}
+
+assert.ok(!existsSync(join(FIXTURES, VERSION)), `${VERSION} has a fixture, and those of releases must never change`)
+
+const first = await startNode()
+await fillCollections(first.redis, ELEMENT_COUNT)
+// The watch leaves a history on the disk, and the library's write an idempotency record.
+await first.db.watch().ready
+await first.db.incr('by-library')
+await first.send(WRITES)
+const script = JSON.parse(await first.redis.call(['SCRIPT', 'LOAD', "return redis.call('GET', KEYS[1])"])) as string
+const token = await first.runCli('token', 'create', 'reader', '--read', 'string')
+await first.runCli('backup', join(root, 'full.backup'))
+await first.db.close()
+first.node.signal('SIGTERM')
+await first.node.exited
+
+// The restart turns LevelDB's log into a table.
+const second = await startNode()
+await second.send(listChanges(1))
+await second.runCli('backup', join(root, 'incremental.backup'), '--base', join(root, 'full.backup'))
+const backup = await second.send(READS)
+const notInBackups = await second.send([`EVALSHA ${script} 1 string`, 'REVISION string'])
+await second.send(listChanges(2))
+await second.db.incr('by-library')
+const directory = [...(await second.send([...READS, 'REVISION counter'])), ...notInBackups]
+await second.node.kill()
+await second.db.close()
+
+const files = readFiles()
+await checkNeedsReplay()
+writeFixture(VERSION, files, { token, directory, backup })
+console.log(`${join(FIXTURES, VERSION)} has ${Object.keys(files).join(', ')}`)
