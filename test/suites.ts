@@ -86,7 +86,8 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   'ui-long': row('rest', 15, `${acceptance('ui/main')} --long`, 'the slower tests of the web UI (needs chromium)'),
   'many-seeds': row('rest', 90, simulate('--fresh 1820', 1500), 'thousands of fresh seeds'),
   mutants: row('rest', 240, 'node dist/sim/mutants/main.js', 'planted bugs, which the simulator must find'),
-  soak: row('rest', 20, acceptance('soak/main'), 'ten minutes in which nodes are lost and replaced under load'),
+  soak: row('rest', 105, acceptance('soak/main'), '90 minutes of mixed load with a fault every minute'),
+  upgrade: row('rest', 15, acceptance('upgrade/main'), 'a rolling upgrade under load from an earlier commit'),
   network: row(
     'rest',
     10,
@@ -199,6 +200,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   ),
   traces: row('tool', 1, 'node dist/test/core/replication/trace-runner/main.js', 'regenerates the Raft traces'),
   'record-costs': row('tool', 5, 'node dist/test/costs/record.js', 'records what each kind of operation costs now'),
+  'record-formats': row(
+    'tool',
+    5,
+    'node dist/test/formats/record.js',
+    "records a release's data directory and backups"
+  ),
   api: row('tool', 5, acceptance('package/write-reference'), 'generates the API reference from the docstrings'),
   screenshots: row('tool', 10, acceptance('ui/screenshots'), 'takes the pictures of the web UI again')
 }
