@@ -118,8 +118,9 @@ export async function resolveTarget(given: string): Promise<Target> {
 }
 
 export async function isAt(file: FileHandle, path: string): Promise<boolean> {
-  const [own, named] = [await file.stat(), await stat(path).catch(unlessMissing)]
-  return own.ino === named?.ino && own.dev === named.dev
+  const [own, named] = [await file.stat({ bigint: true }), await stat(path, { bigint: true }).catch(unlessMissing)]
+  // On Windows, file ids have 64 bits, and `stat` and `fstat` may report different devices for one file.
+  return own.ino === named?.ino && (own.dev === named.dev || process.platform === 'win32')
 }
 
 /** Renames the finished backup to its final path. Until then, an older file at that path is untouched. */
