@@ -183,11 +183,10 @@ export class SteadyLoad {
     const { retryTargets, targets } = this.#options
     const open = targets().filter((base) => !this.#refused.has(base))
     const first = open[number % open.length]!
-    const others = retryTargets().filter((base) => base !== first)
-    for (const [attempt, base] of [
-      ['at first', first],
-      ['again', others[number % others.length]!]
-    ] as const) {
+    for (const attempt of ['at first', 'again'] as const) {
+      // The retry's node is chosen late, because another node may have stopped during the first attempt.
+      const candidates = attempt === 'at first' ? [first] : retryTargets().filter((base) => base !== first)
+      const base = candidates[number % candidates.length]!
       const response = await send(base).catch((error: unknown) =>
         error instanceof Error ? error : new Error(String(error))
       )
