@@ -110,4 +110,8 @@ export const abortError = (signal: AbortSignal, outcome: Outcome): GoKeyDbError 
 
 export const closedError = (): GoKeyDbError => unchangedError('closed', 'the database is closed')
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : 'an unknown error')
+/** Avoids `instanceof Error`, which is false for the errors of Node.js in Jest's sandbox. */
+export function messageOf(error: unknown): string {
+  const { message } = Object(error) as { readonly message?: unknown }
+  return typeof message === 'string' ? message : 'an unknown error'
+}
