@@ -4,6 +4,7 @@ import type { Logger } from '../base/index.js'
 import { bucketOf, tagOf } from '../core/placement/index.js'
 import { LimitError, runJob, STEP_WORK_MAX } from '../core/redis/index.js'
 import type { JobResult, JobServer, ProgramJob, ProgramWorker, ScriptEngine } from '../core/redis/index.js'
+import { findWorkerFlags } from '../runtime/index.js'
 import { CallChannel, CHANNEL_BYTES, memoryExceeded, timeExceeded } from './program-channel.js'
 import type { ProgramLimits, ProgramWorkerData, WorkerNotice } from './program-channel.js'
 
@@ -125,7 +126,7 @@ export class ProgramThread implements ProgramWorker {
         maxOldGenerationSizeMb: (HEAP_FACTOR * bytesMax) / MIB,
         maxYoungGenerationSizeMb: Math.ceil((YOUNG_SHARE * bytesMax) / MIB)
       },
-      execArgv: [],
+      execArgv: findWorkerFlags(),
       env: {}
     })
     worker.on('message', (notice: WorkerNotice) => {

@@ -27,6 +27,7 @@ import {
   guardMemory,
   limitYoungGeneration,
   nowMs,
+  polyfillFileSync,
   validateRuntime,
   setHeapGrowth,
   stderrStream
@@ -45,6 +46,7 @@ const BAD_USAGE = 2
  */
 export async function run(main: string): Promise<void> {
   setHeapGrowth()
+  await polyfillFileSync()
   process.exitCode = await runCommandLine(process.argv.slice(2), {
     version: VERSION,
     main,

@@ -10,7 +10,7 @@ import { GoKeyDbError, messageOf, unchangedError, sleep } from '../client/databa
 import { createBatcher } from '../embedded/index.js'
 import type { Command, Failure, Notice, ThreadData } from '../embedded/index.js'
 import { DEPARTED_MS } from '../ports/index.js'
-import { createLogger } from '../runtime/index.js'
+import { createLogger, polyfillFileSync } from '../runtime/index.js'
 import { HostRequestHandler } from './host-request-handler.js'
 import { openSettings, withOptionNames } from './open-settings.js'
 import { startNode } from './start-node.js'
@@ -98,6 +98,7 @@ async function awaitReadiness({ api }: RunningNode, settings: NodeSettings): Pro
 }
 
 async function run(): Promise<void> {
+  await polyfillFileSync()
   const settings = openSettings(data.settings)
   const log = createLogger({ level: data.hasLogger ? settings.logLevel : 'silent', stream: { write: writeLine } })
   const node = await start(settings, log)

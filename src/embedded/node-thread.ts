@@ -30,6 +30,7 @@ import type {
   WatchRequest
 } from '../client/database/index.js'
 import { validateRuntime } from '../runtime/validate-runtime.js'
+import { findWorkerFlags } from '../runtime/yarn-pnp.js'
 import { WorkerCallQueue } from './worker-call-queue.js'
 import { createBatcher } from './messages.js'
 import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
@@ -80,17 +81,18 @@ export async function startCheckedThread(
 
 /**
  * Locates the worker's script. Prefers the bundle, as in `src/main.ts`. In an application's CommonJS bundle,
- * `import.meta` has no `url`.
+ * `import.meta` has no `url`. Bundlers would rewrite `new URL(path, import.meta.url)`, but leave `URL.parse` alone.
  */
 function workerFile(): URL {
   for (const path of ['../../bundle/worker.js', '../app/worker.js']) {
-    const file = URL.canParse(path, import.meta.url) ? new URL(path, import.meta.url) : undefined
+    const file = URL.parse(path, import.meta.url)
     if (file?.protocol === 'file:' && existsSync(file)) return file
   }
   throw unchangedError(
     'open_failed',
     'the files of the node are missing, probably because gokeydb was bundled into the application; mark it as external ' +
-      '(for esbuild: --external:gokeydb), and install it where the application runs'
+      "(Next.js: serverExternalPackages: ['gokeydb']; webpack: externals; Vite: ssr.external; esbuild: --external:gokeydb), " +
+      'and install it where the application runs'
   )
 }
 
@@ -105,7 +107,7 @@ function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<strin
       name: 'gokeydb',
       workerData,
       resourceLimits,
-      execArgv: [],
+      execArgv: findWorkerFlags(),
       env: {},
       stdout: true,
       stderr: true

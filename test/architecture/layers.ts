@@ -193,7 +193,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   // only in the worker thread.
   embedded: {
     modules: ['client/database'],
-    files: ['protocols/kv/limits.ts', 'src/runtime/validate-runtime.ts'],
+    files: ['protocols/kv/limits.ts', 'src/runtime/validate-runtime.ts', 'src/runtime/yarn-pnp.ts'],
     packages: ['node:fs', 'node:path', 'node:worker_threads'],
     pure: false
   },
