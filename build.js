@@ -1,16 +1,15 @@
 /**
- * `npm run build`: compiles the sources that have changed into `dist`, and bundles the program and the web UI. Types
- * are checked by `npm run lint`.
+ * `npm run build`: compiles the sources that have changed into `dist`, and bundles them (`docs/internals/packaging.md`).
+ * Types are checked by `npm run lint`.
  *
- *   --no-tests    leaves `test` out
- *   --no-bundle   leaves the program's bundle out; `gokeydb` then runs from its modules, and starts more slowly
- *   --packed      after `npm pack`: only patches the archive
+ *   --no-tests       leaves `test` out
+ *   --no-bundle      leaves `dist/bundle` out; nodes then start more slowly
+ *   --only-compile   bundles nothing, so it also works while imports are broken
  */
 import { execFileSync } from 'node:child_process'
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -18,12 +17,12 @@ import {
   statSync,
   writeFileSync
 } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
 
 /** The size and time of each source when it was last compiled. */
 const STAMPS = 'dist/sources.json'
 const SETTINGS = ['build.js', 'tsconfig.json', 'package-lock.json']
+/** The modules of `src` that applications import, by their names in `dist/lib`. */
+const LIBRARY_ENTRIES = { index: 'index', client: 'client', testing: 'testing', level: 'client/level/index' }
 
 const has = (flag) => process.argv.includes(flag)
 const say = (text) => process.stderr.write(`${text}\n`)
@@ -49,6 +48,7 @@ function compile(folders) {
   if (changed.length + deleted.length === 0) return
   for (const path of [...changed, ...deleted]) {
     if (/^(src|protocols)\//.test(path)) remove('dist/bundle')
+    if (!path.startsWith('test/')) remove('dist/lib')
     if (path.startsWith('src/ui/')) remove('dist/page')
     if (path.startsWith('sim/report/')) remove('dist/sim/report/script')
   }
@@ -86,18 +86,36 @@ function compile(folders) {
   writeFileSync(STAMPS, JSON.stringify({ ...before, ...stamps }))
 }
 
-/** Bundles into `dist/NAME` unless that exists. The folder is renamed into place when it is complete. */
-async function bundle(name, what, optionsList) {
+/**
+ * Bundles into `dist/NAME` unless that exists. The folder is renamed into place when it is complete.
+ * @param finish is called before that, with the folder and esbuild's results
+ */
+async function bundle(name, what, optionsList, finish) {
   if (existsSync(`dist/${name}`)) return
   say(`bundling ${what}`)
   const { build } = await import('esbuild')
   const outdir = `dist/${name}.new`
   remove(outdir)
-  await Promise.all(
+  const results = await Promise.all(
     optionsList().map((options) => build({ bundle: true, format: 'esm', logLevel: 'warning', outdir, ...options }))
   )
+  await finish?.(outdir, results)
   renameSync(outdir, `dist/${name}`)
 }
+
+const NODE_OPTIONS = {
+  platform: 'node',
+  target: 'node20.19',
+  // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a
+  // fifth longer.
+  splitting: true,
+  // Every process keeps the source text in memory. Names stay, for stack traces.
+  minifyWhitespace: true,
+  lineLimit: 160,
+  // These globals are getters in Node.js, which V8 would call at each use.
+  define: { Buffer: '$Buffer', performance: '$performance', process: '$process' }
+}
+const CACHED_GLOBALS = 'const { Buffer: $Buffer, performance: $performance, process: $process } = globalThis;'
 
 /**
  * The node is a bundle of its own, which the command and the worker thread of `open` both load. If it shared chunks
@@ -105,23 +123,14 @@ async function bundle(name, what, optionsList) {
  */
 const programOptions = () =>
   ['program', 'worker', 'start-node', 'program-worker'].map((entry) => ({
+    ...NODE_OPTIONS,
     entryPoints: [`dist/src/app/${entry}.js`],
     chunkNames: `${entry}-[hash]`,
-    platform: 'node',
-    target: 'node20.19',
-    // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a
-    // fifth longer.
-    splitting: true,
-    // Every process keeps the source text in memory. Names stay, for stack traces.
-    minifyWhitespace: true,
-    lineLimit: 160,
     // classic-level loads its native addon from its own folder.
     external: ['classic-level', './start-node.js'],
-    // These globals are getters in Node.js, which V8 would call at each use. The dependencies that are CommonJS need
-    // `require`.
-    define: { Buffer: '$Buffer', performance: '$performance', process: '$process' },
+    // The dependencies that are CommonJS need `require`.
     banner: {
-      js: `const { Buffer: $Buffer, performance: $performance, process: $process } = globalThis;
+      js: `${CACHED_GLOBALS}
         const require = $process.getBuiltinModule('node:module').createRequire(import.meta.url);`
     }
   }))
@@ -150,48 +159,91 @@ function pageOptions() {
   ]
 }
 
+/** Chunks go into `app`, so that the sources' relative paths to workers and to `dist/bundle` hold in `dist/lib` too. */
+const packageOptions = () => [
+  {
+    ...NODE_OPTIONS,
+    entryPoints: [
+      ...Object.entries(LIBRARY_ENTRIES).map(([out, source]) => ({ in: `dist/src/${source}.js`, out })),
+      ...['main', 'app/worker', 'app/program-worker'].map((out) => ({ in: `dist/src/${out}.js`, out })),
+      { in: 'dist/sim/main.js', out: 'sim' }
+    ],
+    chunkNames: 'app/[name]-[hash]',
+    packages: 'external',
+    metafile: true
+  },
+  { ...reportOptions()[0], entryNames: 'script/main' }
+]
+
 /**
- * The archive contains its dependencies, but npm ignores the `overrides` of a package that it installs, and `npm ls`
- * would then fail in every project that uses it. So they are written into the manifests inside the archive. Its scripts
- * are taken out: they need a checkout, and npm 11 and later warn of `prepare` as of an install script.
+ * Rewrites a chunk so that its functions use local constants in place of imported and exported bindings, which V8 loads
+ * and checks at each use. This is valid because chunks have no import cycles, and the linter forbids `export let`.
  */
-function mendArchive() {
-  const { name, version, overrides } = readJson('package.json')
-  const archive = resolve(
-    process.env.npm_config_local_prefix ?? '.',
-    process.env.npm_config_pack_destination ?? '.',
-    `${name}-${version}.tgz`
-  )
-  if (process.env.npm_config_dry_run === 'true') return
-  if (!existsSync(archive))
-    throw new Error(`${archive} is missing. To publish, run "npm pack" and then "npm publish ARCHIVE"`)
-  const copy = mkdtempSync(join(tmpdir(), 'gokeydb-pack-'))
-  execFileSync('tar', ['-xzf', archive, '-C', copy])
-  const edit = (folder, change) => {
-    const path = join(copy, 'package', folder, 'package.json')
-    const manifest = readJson(path)
-    change(manifest)
-    writeFileSync(path, `${JSON.stringify(manifest, undefined, 2)}\n`)
-  }
-  edit('', (manifest) => delete manifest.scripts)
-  for (const [folder, { dev, dependencies = {} }] of Object.entries(readJson('package-lock.json').packages)) {
-    for (const overridden of Object.keys(overrides).filter((each) => folder !== '' && !dev && each in dependencies)) {
-      edit(folder, (manifest) => (manifest.dependencies[overridden] = overrides[overridden]))
-    }
-  }
-  execFileSync('tar', ['-czf', archive, '-C', copy, 'package'])
-  remove(copy)
+function localizeBindings(code) {
+  const parse = (list) => list.split(',').map((item) => item.trim().split(/\s+as\s+/))
+  return code
+    .replace(/\bimport\s*\{([^}]+)\}\s*from\s*("\.[^"]+");/g, (_, list, path) => {
+      const names = parse(list)
+      const imports = names.map(([name, local = name]) => `${name} as $$${local}`)
+      return `import{${imports}}from${path};const ${names.map(([name, local = name]) => `${local}=$$${local}`)};\n`
+    })
+    .replace(/\bexport\s*\{([^}]+)\};\s*$/, (_, list) => {
+      const names = parse(list)
+      const exports = names.map(([local, name = local], index) => `$$${index} as ${name}`)
+      return `\nconst ${names.map(([local], index) => `$$${index}=${local}`)};export{${exports}};\n`
+    })
 }
 
-if (has('--packed')) mendArchive()
-else {
-  try {
-    compile(['src', 'protocols', 'sim', ...(has('--no-tests') ? [] : ['test'])])
+/** File tracers follow this import, which never runs. For bundlers, `imports` in package.json makes it empty. */
+const TRACER_HINT = "if (globalThis.GOKEYDB_NEVER_SET) import('#traced-files');\n"
+/** The files that are loaded by computed paths, and the ES modules that `require` gets in place of the CommonJS ones. */
+const listTracedFiles = () => [
+  ...['app/worker', 'app/program-worker', ...Object.keys(LIBRARY_ENTRIES)].map((name) => `import './${name}.js'`),
+  "import 'wasmoon-lua5.1/dist/liblua5.1.wasm'",
+  ...readdirSync('dist/page').map((name) => `new URL('../page/${name}', import.meta.url)`)
+]
+
+async function convertToCommonJs(code) {
+  const { transform } = await import('esbuild')
+  const result = await transform(code.replace(/((?:from|import)\s*"\.[^"]+)\.js"/g, '$1.cjs"'), {
+    format: 'cjs',
+    define: { 'import.meta.url': '$url' },
+    banner: `'use strict';${code.includes('import.meta.url') ? "const $url = require('node:url').pathToFileURL(__filename).href;" : ''}`
+  })
+  return result.code
+}
+
+/** Optimizes the node's chunks, and adds the library's CommonJS files and the hints for file tracers. */
+async function finishPackage(folder, [{ metafile }]) {
+  const library = new Set(Object.keys(LIBRARY_ENTRIES).map((name) => `${folder}/${name}.js`))
+  for (const file of library)
+    for (const { path, external } of metafile.outputs[file].imports) if (!external) library.add(path)
+  for (const [file, { inputs }] of Object.entries(metafile.outputs)) {
+    // `lineLimit` also wraps string literals, such as the paths of imports.
+    let code = readFileSync(file, 'utf8').replace(/\b(from|import)\s*"[\w./\\\n-]+"/g, (text) => text.replaceAll('\\\n', ''))
+    if (library.has(file)) {
+      // Applications may replace globals, as fake timers do.
+      code = code.replace(/\$(Buffer|performance|process)\b/g, 'globalThis.$1')
+      if ('dist/src/embedded/node-thread.js' in inputs) code += TRACER_HINT
+      writeFileSync(file.replace(/js$/, 'cjs'), await convertToCommonJs(code))
+    } else code = localizeBindings(code).replace(/^(#!.*\n)?/, (hashbang) => `${hashbang}${CACHED_GLOBALS}\n`)
+    writeFileSync(file, code)
+  }
+  for (const [name, source] of Object.entries(LIBRARY_ENTRIES))
+    writeFileSync(`${folder}/${name}.d.cts`, `export * from '../src/${source}.js'\n`)
+  writeFileSync(`${folder}/traced-files.js`, `${listTracedFiles().join('\n')}\n`)
+  writeFileSync(`${folder}/empty.js`, 'export {}\n')
+}
+
+try {
+  compile(['src', 'protocols', 'sim', ...(has('--no-tests') ? [] : ['test'])])
+  if (!has('--only-compile')) {
     await bundle('page', 'the web UI', pageOptions)
     await bundle('sim/report/script', "the simulator's report", reportOptions)
+    await bundle('lib', 'the package', packageOptions, finishPackage)
     if (!has('--no-bundle')) await bundle('bundle', 'the program', programOptions)
-  } catch (error) {
-    if (error.status === undefined && error.errors === undefined) throw error
-    process.exitCode = 1 // the compiler or esbuild has printed the reason
   }
+} catch (error) {
+  if (error.status === undefined && error.errors === undefined) throw error
+  process.exitCode = 1 // the compiler or esbuild has printed the reason
 }

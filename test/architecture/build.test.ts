@@ -18,12 +18,17 @@ function node(...args: string[]): string {
 
 suite('the build, of a small imitation of the project', ({ test, before }) => {
   before(() => {
-    for (const folder of ['src/ui', 'src/app', 'protocols', 'sim/report/page', 'test'])
+    for (const folder of ['src/ui', 'src/app', 'src/client/level', 'protocols', 'sim/report/page', 'test'])
       mkdirSync(join(root, folder), { recursive: true })
     for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts'])
       copyFileSync(file, join(root, file))
     symlinkSync(resolve('node_modules'), join(root, 'node_modules'))
     for (const file of [
+      'src/index.ts',
+      'src/client.ts',
+      'src/testing.ts',
+      'src/client/level/index.ts',
+      'sim/main.ts',
       'src/ui/main.tsx',
       'src/ui/index.html',
       'src/app/program-worker.ts',
@@ -39,7 +44,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   test('says what it does, and does nothing the second time', () => {
     expect.is(
       node('build.js'),
-      "compiling 8 files\nbundling the web UI\nbundling the simulator's report\nbundling the program"
+      "compiling 13 files\nbundling the web UI\nbundling the simulator's report\nbundling the package\nbundling the program"
     )
     expect.is(node('build.js'), '')
   })
@@ -54,8 +59,8 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   test('compiles only what has changed, and leaves no outdated bundle', () => {
     write('src/app/program.ts', program('second'))
     expect.equal(
-      [node('build.js', '--no-bundle'), node('dist/src/main.js')],
-      ['compiling src/app/program.ts', 'second app']
+      [node('build.js', '--no-bundle'), node('dist/src/main.js'), node('dist/lib/main.js')],
+      ['compiling src/app/program.ts\nbundling the package', 'second app', 'second app']
     )
   })
 

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { EXIT } from '../data/exit-codes.js'
 import { defineCommand } from '../parsing/command.js'
@@ -13,7 +14,9 @@ export const simCommand = defineCommand({
   parse: (args) => ({ args: args.words }),
   // The simulator runs as a separate process, since nothing in `src` may depend on it.
   run({ args }, { main }) {
-    const child = spawn(process.execPath, [join(dirname(main), '../sim/main.js'), ...args], { stdio: 'inherit' })
+    const packaged = join(dirname(main), 'sim.js')
+    const script = existsSync(packaged) ? packaged : join(dirname(main), '../sim/main.js')
+    const child = spawn(process.execPath, [script, ...args], { stdio: 'inherit' })
     for (const signal of STOP_SIGNALS)
       process.on(signal, () => {
         child.kill(signal)

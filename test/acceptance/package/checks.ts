@@ -1,54 +1,50 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from '../../harness.js'
-import { sendHttp, eventually, freePorts, getKey, MAIN, setKey, StopWaitingError } from '../../process/processes.js'
+import {
+  sendHttp,
+  eventually,
+  freePorts,
+  getKey,
+  MAIN,
+  setKey,
+  StopWaitingError,
+  temporaryDirectory
+} from '../../process/processes.js'
 import { waitForOutput, start } from './install-sandbox.js'
 import type { Command, InstallSandbox } from './install-sandbox.js'
-import { differences, installedVersions, lockedVersions } from './versions.js'
 
 /** The root of the checkout. The path is relative to `dist/test/acceptance/package`, where this file runs. */
 export const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
 
 const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { readonly version: string }
 const NODE_NAMES = ['node1', 'node2', 'node3']
-/** The only warning that a node may log in these checks. Other tests on the same machine can cause it. */
-const BUSY_MACHINE = 'the disk or the event loop of this node does not keep up'
+/** The only warnings that a node may log here. On a busy machine it is slow, or dials a node that has stopped sooner. */
+const BUSY_MACHINE = /the disk or the event loop of this node does not keep up|nothing listens at/
+const ARCHIVE_BYTES_MAX = 4_000_000
 
-const packageOf = (sandbox: InstallSandbox): string => join(sandbox.directory, 'node_modules/gokeydb')
-
-async function checkVersions(sandbox: InstallSandbox): Promise<void> {
-  const locked = lockedVersions(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'))
-  const tested = new Map([...locked].map(([path, version]) => [`node_modules/gokeydb/${path}`, version])).set(
-    'node_modules/gokeydb',
-    MANIFEST.version
-  )
-  const found = differences(tested, installedVersions(sandbox.directory))
-  expect.is(found.length, 0, found.join('\n'))
-  // This fails if a dependency's installed version is not the required one.
-  await sandbox.run('npm', 'ls', '--all', ...sandbox.scope)
+/** Runs a plain `npm pack`, and returns the archive's path. */
+export async function packArchive(): Promise<string> {
+  const directory = temporaryDirectory()
+  return join(directory, await waitForOutput(start(['npm', 'pack', '--silent', '--pack-destination', directory], ROOT)))
 }
 
-/**
- * Only this platform's native addon can run here, so check that our npm tarball has the same addon files as
- * `classic-level` from the registry.
- */
-function checkAddons(sandbox: InstallSandbox): void {
-  const filesBelow = (root: string): string[] =>
-    ['prebuilds', 'deps']
-      .flatMap((folder) =>
-        readdirSync(join(root, 'node_modules/classic-level', folder), { recursive: true, encoding: 'utf8' })
-      )
-      .filter((path) => /\.(node|cc|h|gyp)$/.test(path))
-      .sort()
-  expect.equal(filesBelow(packageOf(sandbox)), filesBelow(ROOT))
+/** Checks the archive's size, that it has no second copy of the code, and its notices. Returns a summary. */
+export async function checkArchive(archive: string): Promise<string> {
+  const { size } = statSync(archive)
+  expect.ok(size <= ARCHIVE_BYTES_MAX, `the archive has ${size} bytes`)
+  const files = (await waitForOutput(start(['tar', '-tzf', archive], ROOT))).split('\n')
+  expect.equal(
+    files.filter((path) => /node_modules|\.map$|dist\/(?!lib|page).*\.js$/.test(path)),
+    []
+  )
+  const notices = await waitForOutput(start(['tar', '-xzOf', archive, 'package/docs/THIRD-PARTY-NOTICES.md'], ROOT))
+  expect.match(notices, readFileSync(join(ROOT, 'node_modules/preact/LICENSE'), 'utf8').trim())
+  return `${(size / 1e6).toFixed(1)} MB, ${files.length} files`
 }
 
 async function checkCommand(sandbox: InstallSandbox): Promise<void> {
-  expect.ok(
-    existsSync(join(packageOf(sandbox), 'dist/bundle/program.js')),
-    'the archive has no bundle; was a build running while it was packed?'
-  )
   expect.is(await sandbox.run('gokeydb', '--version'), `gokeydb ${MANIFEST.version}`)
 }
 
@@ -89,9 +85,7 @@ network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
     await Promise.all(nodes.map(({ ended }) => ended))
   }
   await Promise.all(nodes.map(waitForOutput))
-  const warnings = nodes
-    .flatMap(({ err }) => err.split('\n'))
-    .filter((line) => line !== '' && !line.includes(BUSY_MACHINE))
+  const warnings = nodes.flatMap(({ err }) => err.split('\n')).filter((line) => line !== '' && !BUSY_MACHINE.test(line))
   expect.is(warnings.length, 0, warnings.join('\n'))
 }
 
@@ -126,10 +120,13 @@ export type Checks = Readonly<Record<string, (sandbox: InstallSandbox) => void |
 
 /** The checks to run once our npm tarball is installed in an `InstallSandbox`, a new user's clean environment. */
 export const CHECKS: Checks = {
-  'every package has the version in the lock file, and npm ls agrees': checkVersions,
-  'the native addon is there for all platforms': checkAddons,
   'gokeydb --version': checkCommand,
   'three nodes serve a set, a get and the page, and stop without a warning': checkCluster,
   'npx gokeydb starts a node, with its page and its metrics': checkNpx,
+  async 'the CommonJS entry works where require cannot load ES modules'(sandbox) {
+    const program = `for (const entry of ['client', 'testing', 'level']) require('gokeydb/' + entry)
+      require('gokeydb').open().then((db) => db.incr('visits')).then(console.log)`
+    expect.is(await sandbox.run('node', '--no-experimental-require-module', '-e', program), '1')
+  },
   'gokeydb sim runs a seed exactly as the checkout does': checkSimulator
 }

@@ -4,8 +4,8 @@ import { delimiter, join } from 'node:path'
 import { expect } from '../../harness.js'
 import { endWithTests, temporaryDirectory } from '../../process/processes.js'
 
-/** The longest that any command may run. Packing is the slowest, and takes 20 s on an idle machine. */
-const COMMAND_MS_MAX = 180_000
+/** The longest that any command may run. Installing is the slowest, and takes 20 s on an idle machine. */
+const COMMAND_MS_MAX = 300_000
 
 /** A command that runs or has run, with its output so far. */
 export interface Command {
@@ -77,9 +77,8 @@ export interface Setup {
 }
 
 /**
- * A clean environment with only Node.js, npm and the archive. The home directory is empty, so npm has no settings and
- * no cache from this machine, and every warning is about our package. npm is offline, so a dependency that is missing
- * in the archive cannot come from a registry.
+ * A clean environment with only Node.js, npm and the archive. The home directory is empty, and npm is offline, except
+ * during `install`.
  */
 export class InstallSandbox {
   /**
@@ -88,13 +87,13 @@ export class InstallSandbox {
    */
   readonly directory: string
   /** The flags that tell npm where the package is installed. */
-  readonly scope: readonly string[]
+  readonly #scope: readonly string[]
   readonly #environment: NodeJS.ProcessEnv
 
   private constructor({ isGlobal }: Setup, tools: string) {
     const home = temporaryDirectory()
     this.directory = join(home, isGlobal ? 'lib' : 'project')
-    this.scope = isGlobal ? ['--global'] : []
+    this.#scope = isGlobal ? ['--global'] : []
     mkdirSync(this.directory)
     if (!isGlobal) writeFileSync(join(this.directory, 'package.json'), '{ "private": true }\n')
     this.#environment = {
@@ -124,6 +123,19 @@ export class InstallSandbox {
       expect.ok(`${version}.`.startsWith(`${setup[tool]}.`), `${tool} is ${version}, not ${setup[tool]}`)
     }
     return sandbox
+  }
+
+  /**
+   * Installs the archive, with this machine's registry and cache. Indirect dependencies come in their newest versions, as
+   * they do for users.
+   */
+  async install(archive: string): Promise<void> {
+    const { PATH, npm_config_prefix } = this.#environment
+    const inherited = Object.entries(process.env).filter(
+      ([name]) => !/^npm_(config_\w*prefix|package_|lifecycle_)/i.test(name)
+    )
+    const environment = { ...Object.fromEntries(inherited), PATH, npm_config_prefix }
+    await waitForOutput(start(['npm', 'install', '--no-audit', ...this.#scope, archive], this.directory, environment))
   }
 
   start(...words: [string, ...string[]]): Command {

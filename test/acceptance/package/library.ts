@@ -1,5 +1,5 @@
 /** Tests the npm tarball as a library, in the TypeScript project of `packages/project`. */
-import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
@@ -19,9 +19,11 @@ const TYPESCRIPT_7 = join(ROOT, 'node_modules/typescript/bin/tsc')
 async function checkContract(sandbox: InstallSandbox): Promise<void> {
   const { directory } = sandbox
   cpSync(join(await installPackages('package'), 'project'), directory, { recursive: true })
-  mkdirSync(join(directory, 'node_modules/@types'))
-  for (const name of ['@types/node', 'valibot', 'zod', 'vitest'])
+  mkdirSync(join(directory, 'node_modules/@types'), { recursive: true })
+  for (const name of ['@types/node', 'valibot', 'zod', 'vitest']) {
+    rmSync(join(directory, 'node_modules', name), { recursive: true, force: true })
     symlinkSync(await tool(name), join(directory, 'node_modules', name))
+  }
   await sandbox.run('node', TYPESCRIPT_7)
   expect.is(await sandbox.run('node', 'contract.mjs'), 'kept')
   await sandbox.run('node', 'application.mjs')
@@ -34,7 +36,6 @@ async function checkDeclarations(sandbox: InstallSandbox): Promise<void> {
 }
 
 async function checkManifest(sandbox: InstallSandbox): Promise<void> {
-  // Check a copy without the bundled dependencies. Neither linter needs them, and both would read them all.
   const copy = temporaryDirectory()
   const installed = join(sandbox.directory, 'node_modules/gokeydb')
   cpSync(installed, join(copy, 'package'), {
@@ -44,9 +45,7 @@ async function checkManifest(sandbox: InstallSandbox): Promise<void> {
   const run = (...words: [string, ...string[]]): Promise<string> => waitForOutput(start(words, copy))
   await run('tar', '-czf', 'package.tgz', 'package')
   await run(await tool('.bin/publint'), '--strict', 'package.tgz')
-  // The rule `cjs-resolves-to-esm` is ignored. The package is ESM, which `require` can load in every Node.js version
-  // that `engines` allows (`contract.mts` tests that), but attw applies the rules of Node.js 16.
-  await run(await tool('.bin/attw'), '--ignore-rules', 'cjs-resolves-to-esm', '--no-definitely-typed', 'package.tgz')
+  await run(await tool('.bin/attw'), '--no-definitely-typed', 'package.tgz')
 }
 
 /** Checks for every Node.js version. They modify the test project, so they run after `CHECKS`. */

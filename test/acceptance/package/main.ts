@@ -4,18 +4,16 @@
  *
  * `npm run suite -- package ARCHIVE` tests an archive that was packed before. The last line is `N passed, N failed`.
  */
-import { lstatSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { temporaryDirectory } from '../../process/processes.js'
+import { resolve } from 'node:path'
 import { exitWithTotals, reportCheck } from '../checks.js'
-import { CHECKS, ROOT } from './checks.js'
+import { checkArchive, CHECKS, packArchive } from './checks.js'
 import { LIBRARY_CHECKS, TOOL_CHECKS } from './library.js'
-import { waitForOutput, start, InstallSandbox } from './install-sandbox.js'
+import { InstallSandbox } from './install-sandbox.js'
 import type { Setup } from './install-sandbox.js'
 
 /**
  * The tested versions of Node.js and npm. The first has the oldest Node.js that `engines` allows. The versions of npm
- * differ in how they treat bundled packages and install scripts.
+ * differ in how they treat install scripts.
  */
 const SETUPS: readonly Setup[] = [
   { node: '20.19.0', npm: '10', isGlobal: false },
@@ -32,38 +30,33 @@ async function step<Result>(name: string, body: () => Promise<Result>): Promise<
   return result
 }
 
-async function pack(): Promise<string> {
-  if (lstatSync(join(ROOT, 'node_modules')).isSymbolicLink())
-    throw new Error('node_modules is a link, so npm cannot pack the dependencies; remove the link and run npm ci')
-  const directory = temporaryDirectory()
-  return join(directory, await waitForOutput(start(['npm', 'pack', '--silent', '--pack-destination', directory], ROOT)))
-}
-
 async function install(setup: Setup, archive: string): Promise<InstallSandbox> {
   const sandbox = await InstallSandbox.create(setup)
-  await sandbox.run('npm', 'install', ...sandbox.scope, archive)
-  // npm checks the `engines` field of bundled packages against the Node.js version only from the second install on.
-  if (!setup.isGlobal) await sandbox.run('npm', 'install')
+  await sandbox.install(archive)
   return sandbox
 }
 
 const setups = process.argv.includes('--older') ? SETUPS.slice(0, -1) : SETUPS.slice(-1)
 const given = process.argv.slice(2).find((word) => word !== '--older')
-const archive = given === undefined ? await step('npm pack', pack) : resolve(given)
+const archive = given === undefined ? await step('npm pack', packArchive) : resolve(given)
 if (archive !== undefined) {
+  await reportCheck('the archive is small, and has its notices', () => checkArchive(archive))
   const titleOf = ({ node, npm }: Setup): string => `Node.js ${node}, npm ${npm}`
   const sandboxes = await Promise.all(
     setups.map((setup) =>
-      step(`${titleOf(setup)}: npm install ${setup.isGlobal ? '--global ' : ''}warns of nothing`, () =>
-        install(setup, archive)
-      )
+      step(`${titleOf(setup)}: npm install ${setup.isGlobal ? '--global ' : ''}succeeds`, () => install(setup, archive))
     )
   )
   for (const [index, setup] of setups.entries()) {
     const sandbox = sandboxes[index]
     if (sandbox === undefined) continue
     console.log(titleOf(setup))
-    const checks = { ...CHECKS, ...LIBRARY_CHECKS, ...(setup === SETUPS.at(-1) ? TOOL_CHECKS : {}) }
+    const checks = {
+      ...CHECKS,
+
+      ...LIBRARY_CHECKS,
+      ...(setup === SETUPS.at(-1) ? TOOL_CHECKS : {})
+    }
     for (const [name, check] of Object.entries(checks)) await reportCheck(name, () => check(sandbox))
   }
 }

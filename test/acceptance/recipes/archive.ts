@@ -75,8 +75,6 @@ async function packAndInstall(): Promise<Installed> {
   const cache = temporaryDirectory()
   chmodSync(prefix, 0o755)
   try {
-    // Replace the `node_modules` symlink with a copy, or npm would not pack the dependencies.
-    await shell.paste('modules=$(realpath node_modules) && rm node_modules && cp -a "$modules" node_modules')
     await shell.paste('npm pkg set version=0.1.0')
     await shell.follow(pack)
     const registry = (await shell.paste('npm config get registry')).trim()

@@ -88,4 +88,5 @@ assert.equal(typeof GoKeyDbLevel, 'function')
 // This fails if a module has a top-level await.
 const require = createRequire(import.meta.url)
 for (const entry of ['', '/client', '/testing', '/level']) require(`gokeydb${entry}`)
+assert.equal(require('gokeydb').open, open)
 console.log('kept')
