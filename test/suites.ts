@@ -140,6 +140,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   bank: row('rest', 20, acceptance('bank/main'), 'the example bank through 20 kills and a rolling deploy'),
   level: row('rest', 30, acceptance('level/main'), 'the test suite of abstract-level on three nodes'),
   runtimes: row('rest', 10, acceptance('runtimes/main'), 'gokeydb/client in Deno, Bun and workerd'),
+  hosts: row('rest', 30, acceptance('hosts/main'), 'the packed archive in Next.js, Jest, bundlers, pnpm and Yarn'),
   recipes: row(
     'rest',
     60,

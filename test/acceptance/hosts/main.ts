@@ -1,0 +1,185 @@
+/**
+ * `npm run suite -- hosts`: the packed archive in frameworks, test runners, bundlers and package managers
+ * (`docs/getting-started/install.md`, "Hosts"). The application is in `packages`.
+ */
+import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { expect } from '../../harness.js'
+import { eventually, freePorts, temporaryDirectory } from '../../process/processes.js'
+import { run } from '../../support/programs.js'
+import { runChecks } from '../checks.js'
+import type { Check } from '../checks.js'
+import { packArchive } from '../package/checks.js'
+import { start } from '../package/install-sandbox.js'
+
+const TOOLS = [
+  'next@16.5.0',
+  'react@19.2.0',
+  'react-dom@19.2.0',
+  'jest@30.5.2',
+  '@vercel/nft@1',
+  'webpack@5',
+  'webpack-cli@6',
+  'esbuild@0.28.2',
+  'vite@7'
+]
+const PNPM = ['-y', 'pnpm@10']
+const YARN = ['-y', '-p', '@yarnpkg/cli-dist@4', 'yarn']
+const NEXT = 'node_modules/next/dist/bin/next'
+const PROGRAMS = ['main.mjs', 'main.cjs']
+/** Each `command` bundles everything into `out`, unless it also gets `flags`. */
+const BUNDLERS = [
+  { command: 'vite build --outDir out', file: 'main.mjs', setting: 'Vite: ssr.external', flags: '--mode external' },
+  {
+    command: 'webpack ./main.mjs --target=node --mode=none --fail-on-warnings -o out',
+    file: 'main.js',
+    setting: 'webpack: externals',
+    flags: '--externals gokeydb --externals-type commonjs'
+  },
+  {
+    command: 'esbuild main.cjs --bundle --platform=node --outfile=out/main.cjs',
+    file: 'main.cjs',
+    setting: '--external:gokeydb',
+    flags: '--external:gokeydb'
+  }
+]
+
+let archive = process.env['ARCHIVE']
+let npmProject: Promise<string> | undefined
+
+const createEnvironment = (): Record<string, string> => ({
+  DATA: join(temporaryDirectory(), 'data'),
+  NEXT_TELEMETRY_DISABLED: '1',
+  YARN_ENABLE_TELEMETRY: '0',
+  YARN_ENABLE_IMMUTABLE_INSTALLS: '0'
+})
+
+const runIn = async (cwd: string, name: string, ...args: string[]): Promise<string> =>
+  (await run(name, args, { cwd, environment: createEnvironment() })).out.trim()
+
+/** Copies the application into a new directory, and runs the command that installs its dependencies. */
+async function createProject(name: string, ...args: string[]): Promise<string> {
+  const project = temporaryDirectory()
+  cpSync('test/acceptance/hosts/packages', project, { recursive: true })
+  const dependencies = { gokeydb: `file:${resolve((archive ??= await packArchive()))}` }
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ private: true, dependencies }))
+  await runIn(project, name, ...args)
+  return project
+}
+
+const installWithNpm = (): Promise<string> =>
+  (npmProject ??= createProject('npm', 'install', '--no-audit', '--ignore-scripts', ...TOOLS))
+
+/** Runs `body` while the project is absent, as it is where a build's output is deployed. */
+async function withoutProject(project: string, body: () => Promise<void>): Promise<void> {
+  const aside = join(temporaryDirectory(), 'project')
+  renameSync(project, aside)
+  try {
+    await body()
+  } finally {
+    renameSync(aside, project)
+  }
+}
+
+type Send = (path: string, method?: string) => Promise<string>
+
+/** Runs `body` while a server of Next.js runs on an empty data directory. */
+async function withServer(cwd: string, args: readonly string[], body: (send: Send) => Promise<void>): Promise<void> {
+  const port = String(await freePorts(1))
+  const environment = { ...process.env, ...createEnvironment(), HOSTNAME: '127.0.0.1', PORT: port }
+  const server = start(['node', ...args, '--hostname', '127.0.0.1'], cwd, environment)
+  try {
+    await eventually('Next.js is ready', () => server.out.includes('Ready'))
+    await body(async (path, method = 'GET') => (await fetch(`http://127.0.0.1:${port}${path}`, { method })).text())
+  } finally {
+    server.stop()
+    await server.ended
+  }
+}
+
+/** Builds the application with Next.js, and serves its standalone output from another place. */
+async function withStandalone(
+  environment: Record<string, string>,
+  flags: readonly string[],
+  body: (send: Send) => Promise<void>
+): Promise<void> {
+  const cwd = await installWithNpm()
+  rmSync(join(cwd, '.next'), { recursive: true, force: true })
+  await run('node', [NEXT, 'build', ...flags], { cwd, environment: { ...createEnvironment(), ...environment } })
+  const deployed = join(temporaryDirectory(), 'standalone')
+  renameSync(join(cwd, '.next/standalone'), deployed)
+  await withoutProject(cwd, () => withServer(deployed, ['server.js'], body))
+}
+
+async function checkPageAndRoute(send: Send): Promise<void> {
+  expect.is(await send('/visit'), 'original 1')
+  expect.match(await send('/'), 'original 2')
+  expect.is(await send('/visit', 'POST'), 'works')
+}
+
+async function checkTracing(project: string): Promise<void> {
+  for (const program of PROGRAMS) {
+    const deployed = temporaryDirectory()
+    await runIn(project, 'node', 'trace.cjs', program, deployed)
+    await withoutProject(project, async () => expect.is(await runIn(deployed, 'node', program), 'works'))
+  }
+}
+
+const check = (claim: string, body: () => Promise<void>): Check => [claim, () => body().then(() => '')]
+
+const CHECKS = {
+  jest: check('Jest needs no settings', async () => {
+    await runIn(await installWithNpm(), 'npx', 'jest', `--cacheDirectory=${temporaryDirectory()}`)
+  }),
+  nft: check('@vercel/nft finds all files, from import and from require', async () =>
+    checkTracing(await installWithNpm())
+  ),
+  bundlers: check("in a bundle, open names the bundler's setting, and works with it", async () => {
+    const project = await installWithNpm()
+    for (const { command, file, setting, flags } of BUNDLERS) {
+      const deployed = join(temporaryDirectory(), 'out')
+      await runIn(project, 'npx', ...command.split(' '))
+      renameSync(join(project, 'out'), deployed)
+      await withoutProject(project, async () => expect.match(await runIn(deployed, 'node', file), setting))
+      await runIn(project, 'npx', ...`${command} ${flags}`.split(' '))
+      expect.is(await runIn(project, 'node', `out/${file}`), 'works')
+    }
+  }),
+  'next-dev': check('next dev keeps the node when a file is saved', async () => {
+    const project = await installWithNpm()
+    const file = join(project, 'app/visits.js')
+    const original = readFileSync(file, 'utf8')
+    await withServer(project, [NEXT, 'dev'], async (send) => {
+      expect.is(await send('/visit'), 'original 1')
+      writeFileSync(file, original.replace('original', 'saved'))
+      await eventually('the route is reloaded', async () => (await send('/visit')).startsWith('saved'))
+      expect.match(await send('/visit'), /^saved \d+$/)
+    }).finally(() => writeFileSync(file, original))
+  }),
+  'next-build': check('a page and a route share a node, standalone and under next start', async () => {
+    await withStandalone({}, [], checkPageAndRoute)
+    await withServer(await installWithNpm(), [NEXT, 'start'], checkPageAndRoute)
+  }),
+  'next-webpack': check('the standalone output of next build --webpack works', () =>
+    withStandalone({}, ['--webpack'], checkPageAndRoute)
+  ),
+  'next-bundled': check('without serverExternalPackages, open names that setting', () =>
+    withStandalone({ BUNDLED: '1' }, [], async (send) => expect.match(await send('/visit'), 'serverExternalPackages'))
+  ),
+  pnpm: check("pnpm's layout works without hoisting, also when it is traced", async () => {
+    const project = await createProject('npx', ...PNPM, 'add', '--config.hoist=false', '@vercel/nft@1')
+    expect.match(await runIn(project, 'npx', ...PNPM, 'exec', 'gokeydb', '--version'), /^gokeydb \d/)
+    await checkTracing(project)
+  }),
+  yarn: check("Yarn Plug'n'Play works", async () => {
+    const project = await createProject('npx', ...YARN, 'install')
+    expect.ok(existsSync(join(project, '.pnp.cjs')))
+    expect.match(await runIn(project, 'npx', ...YARN, 'gokeydb', '--version'), /^gokeydb \d/)
+    for (const program of PROGRAMS) expect.is(await runIn(project, 'npx', ...YARN, 'node', program), 'works')
+  })
+}
+
+await runChecks(`usage: [ARCHIVE=FILE] npm run suite -- hosts [${Object.keys(CHECKS).join(' | ')}]...`, () => ({
+  checks: CHECKS,
+  names: process.argv.slice(2)
+}))

@@ -1,0 +1,4 @@
+import { countVisit } from './visits.js'
+
+export const dynamic = 'force-dynamic'
+export default countVisit

@@ -1,0 +1,1 @@
+require('./probe.cjs')(require('gokeydb')).catch(String).then(console.log)

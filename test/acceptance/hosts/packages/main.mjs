@@ -1,0 +1,4 @@
+import { connect, open } from 'gokeydb'
+import probe from './probe.cjs'
+
+probe({ open, connect }).catch(String).then(console.log)
