@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
+import type { WorkerOptions } from 'node:worker_threads'
 import {
   abortError,
   after,
@@ -103,7 +104,7 @@ function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<strin
   try {
     // The worker does not inherit the application's Node.js flags and NODE_OPTIONS: `--input-type` would prevent it
     // from starting, and loaders would slow it down. Its stdout and stderr are not piped to the application's.
-    return new Worker(file, {
+    const options: WorkerOptions = {
       name: 'gokeydb',
       workerData,
       resourceLimits,
@@ -111,7 +112,9 @@ function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<strin
       env: {},
       stdout: true,
       stderr: true
-    })
+    }
+    // For `new Worker(file)`, Turbopack would bundle every file of this folder, and fail.
+    return Reflect.construct(Worker, [file, options])
   } catch (error) {
     throw unchangedError('open_failed', `no worker thread can be started: ${messageOf(error)}`, error)
   }
