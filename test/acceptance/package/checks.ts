@@ -22,6 +22,7 @@ const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as
 const NODE_NAMES = ['node1', 'node2', 'node3']
 /** The only warnings that a node may log here. On a busy machine it is slow, or dials a node that has stopped sooner. */
 const BUSY_MACHINE = /the disk or the event loop of this node does not keep up|nothing listens at/
+const NOTICES = 'docs/THIRD-PARTY-NOTICES.md'
 const ARCHIVE_BYTES_MAX = 4_000_000
 
 /** Runs a plain `npm pack`, and returns the archive's path. */
@@ -39,7 +40,7 @@ export async function checkArchive(archive: string): Promise<string> {
     files.filter((path) => /node_modules|\.map$|dist\/(?!lib|page).*\.js$/.test(path)),
     []
   )
-  const notices = await waitForOutput(start(['tar', '-xzOf', archive, 'package/docs/THIRD-PARTY-NOTICES.md'], ROOT))
+  const notices = await waitForOutput(start(['tar', '-xzOf', archive, `package/${NOTICES}`], ROOT))
   expect.match(notices, readFileSync(join(ROOT, 'node_modules/preact/LICENSE'), 'utf8').trim())
   return `${(size / 1e6).toFixed(1)} MB, ${files.length} files`
 }

@@ -25,6 +25,7 @@ const undocumented = []
 const block = (code) => `\`\`\`ts\n${code}\n\`\`\``
 const has = (node, flags) => (ts.getCombinedModifierFlags(node) & flags) !== 0
 const isPublic = (member) =>
+  !ts.isClassStaticBlockDeclaration(member) &&
   !has(member, ts.ModifierFlags.NonPublicAccessibilityModifier) &&
   // abstract-level marks its private methods with an underscore.
   !/^[#_]/.test(member.name?.getText() ?? '') &&
