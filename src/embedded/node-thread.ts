@@ -46,6 +46,11 @@ import type { CheckedOptions, Logger, OpenOptions } from './options.js'
  */
 const ABORT_TIMEOUT_MS = 10_000
 
+const FILES_MISSING =
+  'the files of the node are missing, probably because gokeydb was bundled into the application; mark it as external ' +
+  "(Next.js: serverExternalPackages: ['gokeydb']; webpack: externals; Vite: ssr.external; esbuild: --external:gokeydb), " +
+  'and install it where the application runs'
+
 /** The unread events of one watch or subscription. Credit-based flow control bounds their size. */
 interface Inbox {
   readonly events: Array<Extract<Notice, { kind: 'event' }>>
@@ -89,12 +94,7 @@ function workerFile(): URL {
     const file = URL.parse(path, import.meta.url)
     if (file?.protocol === 'file:' && existsSync(file)) return file
   }
-  throw unchangedError(
-    'open_failed',
-    'the files of the node are missing, probably because gokeydb was bundled into the application; mark it as external ' +
-      "(Next.js: serverExternalPackages: ['gokeydb']; webpack: externals; Vite: ssr.external; esbuild: --external:gokeydb), " +
-      'and install it where the application runs'
-  )
+  throw unchangedError('open_failed', FILES_MISSING)
 }
 
 function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<string, number>>): Worker {
@@ -149,8 +149,10 @@ export class NodeThread implements Backend {
     worker.on('message', (notices: readonly Notice[]) => {
       for (const notice of notices) this.#receive(notice)
     })
-    worker.on('error', (error) => {
-      this.#end ??= this.#crash(messageOf(error), error)
+    worker.on('error', (error: NodeJS.ErrnoException) => {
+      // A bundler may have copied the worker without its dependencies.
+      const advice = error.code === 'ERR_MODULE_NOT_FOUND' ? `; ${FILES_MISSING}` : ''
+      this.#end ??= this.#crash(messageOf(error) + advice, error)
     })
     // Calls fail only after the thread has exited, so that a caller who sees the error can reopen the directory.
     this.exited = new Promise((resolve) => {
