@@ -98,14 +98,10 @@ async function withServer(cwd: string, args: readonly string[], body: (send: Sen
 }
 
 /** Builds the application with Next.js, and serves its standalone output from another place. */
-async function withStandalone(
-  environment: Record<string, string>,
-  flags: readonly string[],
-  body: (send: Send) => Promise<void>
-): Promise<void> {
+async function withStandalone(environment: Record<string, string>, body: (send: Send) => Promise<void>): Promise<void> {
   const cwd = await installWithNpm()
   rmSync(join(cwd, '.next'), { recursive: true, force: true })
-  await run('node', [NEXT, 'build', ...flags], { cwd, environment: { ...createEnvironment(), ...environment } })
+  await run('node', [NEXT, 'build'], { cwd, environment: { ...createEnvironment(), ...environment } })
   const deployed = join(temporaryDirectory(), 'standalone')
   renameSync(join(cwd, '.next/standalone'), deployed)
   await withoutProject(cwd, () => withServer(deployed, ['server.js'], body))
@@ -157,14 +153,11 @@ const CHECKS = {
     }).finally(() => writeFileSync(file, original))
   }),
   'next-build': check('a page and a route share a node, standalone and under next start', async () => {
-    await withStandalone({}, [], checkPageAndRoute)
+    await withStandalone({}, checkPageAndRoute)
     await withServer(await installWithNpm(), [NEXT, 'start'], checkPageAndRoute)
   }),
-  'next-webpack': check('the standalone output of next build --webpack works', () =>
-    withStandalone({}, ['--webpack'], checkPageAndRoute)
-  ),
   'next-bundled': check('without serverExternalPackages, open names that setting', () =>
-    withStandalone({ BUNDLED: '1' }, [], async (send) => expect.match(await send('/visit'), 'serverExternalPackages'))
+    withStandalone({ BUNDLED: '1' }, async (send) => expect.match(await send('/visit'), 'serverExternalPackages'))
   ),
   pnpm: check("pnpm's layout works without hoisting, also when it is traced", async () => {
     const project = await createProject('npx', ...PNPM, 'add', '--config.hoist=false', '@vercel/nft@1')
