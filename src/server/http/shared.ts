@@ -8,7 +8,7 @@ import type { OverviewFeed } from './routes/overview-feed.js'
 import type { MiddlewareChain } from './middleware/hooks.js'
 import type { RequestCounter } from './middleware/request-counter.js'
 import type { ScanPageWriter } from './store/key-list.js'
-import type { MultiplexedWatchStream } from './store/multiplexed-watch-stream.js'
+import type { WatchUpdate } from './store/watch-update.js'
 
 /** What all requests of one server share. */
 export interface HttpShared {
@@ -30,7 +30,7 @@ export interface HttpShared {
   readonly connections: ConnectionRegistry
   readonly longLived: LongLivedRequestTracker
   /** The open responses of `GET /v1/watches`, by their id. */
-  readonly watchStreams: Map<string, MultiplexedWatchStream>
+  readonly watchStreams: Map<string, { apply(update: WatchUpdate): boolean }>
   readonly overviews: OverviewFeed
   readonly middleware: MiddlewareChain
   readonly counts: RequestCounter

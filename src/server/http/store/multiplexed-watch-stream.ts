@@ -9,6 +9,7 @@ import { responsesOverloaded } from '../response/reply.js'
 import { ResponseStream, type StreamOwner } from '../response/response-stream.js'
 import { encodeChanges } from './event-data.js'
 import { START, parseWatchQuery } from './watch-route.js'
+import type { WatchUpdate } from './watch-update.js'
 
 /** The credit that an event takes besides its text, for the objects in which a client keeps it. */
 const OVERHEAD_BYTES = 200
@@ -16,15 +17,6 @@ const OVERHEAD_BYTES = 200
 const RESUME_COUNT_MAX = 128
 /** A stream takes no updates while this many bytes of `ended` and `updated` events wait behind a full connection. */
 const CONTROL_BYTES_MAX = 32 * 1024
-
-/** The body of `POST /v1/watches`. */
-export interface WatchUpdate {
-  readonly stream: string
-  readonly sequence: number
-  readonly open: ReadonlyArray<{ readonly watch: number; readonly query: string; readonly credit: number }>
-  readonly grant: ReadonlyArray<{ readonly watch: number; readonly credit: number }>
-  readonly close: readonly number[]
-}
 
 interface OpenWatch {
   readonly id: number

@@ -8,7 +8,8 @@ import { parseJson } from '../request/json-body.js'
 import { validateFormat } from '../request/media.js'
 import { RequestError, badRequest } from '../request/request-error.js'
 import type { HttpShared } from '../shared.js'
-import { MultiplexedWatchStream, peerOfStream, type WatchUpdate } from './multiplexed-watch-stream.js'
+import { MultiplexedWatchStream, peerOfStream } from './multiplexed-watch-stream.js'
+import type { WatchUpdate } from './watch-update.js'
 import { eventDataSchema } from './watch-route.js'
 
 /** The most watches that one update opens, so that it holds up other clients for a few ms at most. */
