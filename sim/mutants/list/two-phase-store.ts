@@ -38,7 +38,7 @@ export const twoPhaseStoreMutants: readonly Mutant[] = [
     breaks: "a new expiry keeps the key's revision",
     file: 'src/core/transactions/run-transaction.ts',
     find: 'if (isChanged) keys',
-    replace: "if (isChanged || written === 'expiry') keys"
+    replace: "if (isChanged || String(written) === 'expiry') keys"
   },
   {
     ...WRITES,
