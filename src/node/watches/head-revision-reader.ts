@@ -101,7 +101,7 @@ export class HeadRevisionReader {
       )
       const won = buckets.filter((bucket) => width >= (widths.get(bucket) ?? 0))
       for (const bucket of won) widths.set(bucket, width)
-      if (won.length === buckets.length) position.fill(response.range, response.revision)
+      if (won.length === buckets.length) position.setRange(response.range, response.revision)
       else for (const bucket of won) position.set(bucket, response.revision)
     }
     if (--round.openCount > 0) return

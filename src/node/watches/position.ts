@@ -90,10 +90,10 @@ export class Position {
   }
 
   set(bucket: Bucket, revision: number): void {
-    this.fill({ first: bucket, last: bucket }, revision)
+    this.setRange({ first: bucket, last: bucket }, revision)
   }
 
-  fill(range: BucketRange, revision: number): void {
+  setRange(range: BucketRange, revision: number): void {
     this.#update(range, () => revision)
   }
 
@@ -294,7 +294,7 @@ function readRanges(reader: Reader, scope: BucketSet): Position {
     next = first + reader.varint() + 1
     const revision = reader.varint()
     if (next > BUCKET_COUNT) throw new DecodeError('too many buckets')
-    position.fill({ first: toBucket(first), last: toBucket(next - 1) }, revision)
+    position.setRange({ first: toBucket(first), last: toBucket(next - 1) }, revision)
   }
   return position
 }

@@ -49,7 +49,7 @@ suite('the positions of watches', ({ test }) => {
             position.lowest(range),
             lowest((at) => at >= first && at <= range.last && list[at] !== -1)
           )
-          position[isFill ? 'fill' : 'raise'](range, revision)
+          position[isFill ? 'setRange' : 'raise'](range, revision)
           for (let at = first; at <= range.last; at++)
             if (isFill || (list[at] !== -1 && list[at]! < revision)) list[at] = revision
           for (const bucket of scope.buckets) {
