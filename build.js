@@ -7,16 +7,7 @@
  *   --only-compile   bundles nothing, so it also works while imports are broken
  */
 import { execFileSync } from 'node:child_process'
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync
-} from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 
 /** The size and time of each source when it was last compiled. */
 const STAMPS = 'dist/sources.json'
@@ -220,7 +211,9 @@ async function finishPackage(folder, [{ metafile }]) {
     for (const { path, external } of metafile.outputs[file].imports) if (!external) library.add(path)
   for (const [file, { inputs }] of Object.entries(metafile.outputs)) {
     // `lineLimit` also wraps string literals, such as the paths of imports.
-    let code = readFileSync(file, 'utf8').replace(/\b(from|import)\s*"[\w./\\\n-]+"/g, (text) => text.replaceAll('\\\n', ''))
+    let code = readFileSync(file, 'utf8').replace(/\b(from|import)\s*"[\w./\\\n-]+"/g, (text) =>
+      text.replaceAll('\\\n', '')
+    )
     if (library.has(file)) {
       // Applications may replace globals, as fake timers do.
       code = code.replace(/\$(Buffer|performance|process)\b/g, 'globalThis.$1')

@@ -40,7 +40,7 @@ suite('the start and end of a shared node', ({ test, afterEach }) => {
     const path = temporaryDirectory()
     const worker = new Promise<Worker>((resolve) => process.once('worker', resolve))
     const users = [await use({ path }), await use({ path })]
-    ;(await worker).postMessage([{ kind: 'kill' }])
+    ;(await worker).postMessage([{ kind: 'kill' }], [])
     for (const user of users) await rejects(user.get('key'), 'crashed')
     const db = await use({ path })
     for (const user of users) await user.close()

@@ -140,7 +140,8 @@ async function runBank(killCount: number): Promise<string> {
       secret: SECRET,
       holdReplicas: false
     })
-    const figures = await audit(db, NAMES, acknowledged).finally(() => db.close())
+    const figures = await audit(db, NAMES, acknowledged)
+    await db.close()
     const { url } = pick(serving())
     const [{ member, score }] = (await json(url, '/leaderboard')) as [{ member: string; score: number }]
     assert.equal(score, Math.max(...NAMES.map((name) => acknowledged.filter(({ from }) => from === name).length)))

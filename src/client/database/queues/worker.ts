@@ -239,6 +239,7 @@ export class QueueWorker implements AsyncDisposable {
 
   #report(error: unknown, job?: Job): void {
     const log = (logged: unknown): void =>
+      // oxlint-disable-next-line no-console -- without `onError`, a failing job must not be silent
       console.error(
         'gokeydb: %s',
         `${this.#prefix} ${job ? `job ${job.id}, attempt ${job.attempt}` : 'worker'}:`,

@@ -1,1 +1,4 @@
-export default ({mode}) => ({ build: { ssr: 'main.mjs', commonjsOptions: { include: [/\.cjs$/] } }, ssr: { noExternal: true, external: mode === 'external' ? ['gokeydb'] : [] } })
+export default ({ mode }) => ({
+  build: { ssr: 'main.mjs', commonjsOptions: { include: [/\.cjs$/] } },
+  ssr: { noExternal: true, external: mode === 'external' ? ['gokeydb'] : [] }
+})

@@ -89,9 +89,17 @@ suite(`${COUNT} watches of one client, with ${LIMIT_MIB} MiB`, ({ test }) => {
             discover: false,
             fetch: balancing(cluster.urls)
           })
-          await checkWatches(balanced, COUNT, 'gradually').finally(() => balanced.close())
+          try {
+            await checkWatches(balanced, COUNT, 'gradually')
+          } finally {
+            await balanced.close()
+          }
           const db = await connect(cluster.urls)
-          await checkWatches(db, COUNT, 'at once', () => cluster.kill(0)).finally(() => db.close())
+          try {
+            await checkWatches(db, COUNT, 'at once', () => cluster.kill(0))
+          } finally {
+            await db.close()
+          }
           expect.ok(peakMib < LIMIT_MIB, `a node took ${peakMib} MiB`)
         } finally {
           clearInterval(sampling)
