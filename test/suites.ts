@@ -51,7 +51,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'test files that take many seconds: real processes, floods, fuzzing'
   ),
   lint: background(row('ci', 45, 'npm run lint --silent', 'the formatter, the types and the linter')),
-  seeds: background(row('ci', 45, simulate('--seeds 120', 150), "combinations of the simulator's profiles")),
+  seeds: background(row('ci', 45, simulate('--seeds 130', 150), "combinations of the simulator's profiles")),
   redis: row(
     'ci',
     15,
