@@ -8,8 +8,6 @@ import { pause, until } from '../../../waiting.js'
 import { range } from '../../database/check.js'
 
 const COUNT = 5000
-/** Watches share their keys, because thousands of simultaneous writes time out on a busy machine. */
-const KEY_COUNT = 251
 const LIMIT_MIB = 256
 const LIMIT = { limitMs: 300_000 }
 
@@ -23,7 +21,7 @@ async function checkWatches(
   how: 'at once' | 'gradually',
   between?: () => Promise<void>
 ): Promise<void> {
-  const keys = range(count).map((at) => `${how}:${at % KEY_COUNT}:`)
+  const keys = range(count).map((at) => `${how}:${at}:`)
   // Few prefixes begin with their state, because each of those scans all buckets.
   const hasState = (at: number): boolean => at % 10 === 0 || at % 500 === 1
   const stateCount = range(count).filter(hasState).length
@@ -56,9 +54,9 @@ async function checkWatches(
   finished.catch(() => {}) // an unhandled rejection would hide the first failure
   await Promise.all(begun)
   await until('the watches have their state', () => currentCount === stateCount, 120_000)
-  await Promise.all(keys.slice(0, KEY_COUNT).map((key) => db.set(key, 'a')))
+  await Promise.all(keys.map((key) => db.set(key, 'a')))
   await between?.()
-  await Promise.all(keys.slice(0, KEY_COUNT).map((key) => db.set(key, 'b')))
+  await Promise.all(keys.map((key) => db.set(key, 'b')))
   await until('all changes have come', () => seen.every((values) => values.endsWith('b')), 120_000)
   ended.abort()
   await finished
