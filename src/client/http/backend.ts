@@ -27,7 +27,7 @@ import { readBytes, bytesJson, parseEntry, readNumber, readObjects, parseObject,
 import type { QueryField } from './json.js'
 import { ServerEventParser } from './server-events.js'
 import type { ServerEvent } from './server-events.js'
-import { Session } from './session.js'
+import { IdempotencySession } from './session.js'
 import { WatchMultiplexer } from './watch-multiplexer.js'
 import { parseStoreEvent } from './watch-stream.js'
 
@@ -80,9 +80,9 @@ export class HttpBackend implements Backend {
   constructor(options: NodePoolOptions) {
     this.nodes = new NodePool(options)
     this.timeoutMs = this.nodes.timeoutMs
-    let session = new Session()
+    let session = new IdempotencySession()
     this.#batcher = scopeToRequest(() => {
-      if (session.isExhausted) session = new Session()
+      if (session.isExhausted) session = new IdempotencySession()
       return new RequestBatcher(this.nodes, session)
     })
     this.#watches = scopeToRequest(

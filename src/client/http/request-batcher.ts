@@ -26,7 +26,7 @@ import {
   stepJson,
   parseTransactionResponse
 } from './json.js'
-import type { Session, SlotPool } from './session.js'
+import type { IdempotencySession, SlotPool } from './session.js'
 
 /**
  * The maximum number of transactions per request. A node accepts 1,000, but smaller requests let it process one while
@@ -103,7 +103,7 @@ interface Lane {
  */
 export class RequestBatcher {
   readonly #nodes: NodePool
-  readonly #session: Session
+  readonly #session: IdempotencySession
   readonly #pending = new Set<Call>()
   readonly #lanes = new Map<number, Lane>()
   #requestCount = 0
@@ -120,7 +120,7 @@ export class RequestBatcher {
   /** Functions that cancel the backoff timers. */
   readonly #pauses = new Set<() => void>()
 
-  constructor(nodes: NodePool, session: Session) {
+  constructor(nodes: NodePool, session: IdempotencySession) {
     this.#nodes = nodes
     this.#session = session
   }

@@ -15,7 +15,7 @@ export interface SlotPool {
 }
 
 /** The idempotency keys of one client. */
-export class Session {
+export class IdempotencySession {
   readonly id = randomId()
   /** The sequence number of the last write. */
   sequence = 0
