@@ -79,7 +79,8 @@ suite('the log in real files', ({ test }) => {
     const [directory, other] = [await written(true), await written(true)]
     damage(other, 'b')
     expect.equal(await lettersOf(await open(other)), ['a', '?', 'c'])
-    writeFileSync(firstSegment(directory), readFileSync(firstSegment(directory)).fill(0, 0, 1))
+    // Zeroes the whole salt: it is random and never 0, but one of its bytes may be.
+    writeFileSync(firstSegment(directory), readFileSync(firstSegment(directory)).fill(0, 0, 4))
     expect.match(
       await rejection(open(directory)),
       /^corrupt: .*0000000001\.segment has no intact record at byte \d+.*move the data directory away/
