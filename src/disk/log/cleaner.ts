@@ -28,6 +28,11 @@ const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 
  */
 const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
 /**
+ * After a pass over all segments that frees none, this many ticks sample no segment, unless the mode changes or the disk
+ * is short of space. Sampling decodes all referrer lists of a segment, which may name tens of thousands of keys.
+ */
+const PAUSE_TICKS = 30
+/**
  * To estimate how much of a segment is live, the cleaner looks up a sample of this many keys. The standard error of the
  * estimate is at most 6 % of the bytes that the segment's keys and values take.
  */
@@ -126,6 +131,9 @@ export class SegmentCleaner {
   /** The segment that the cleaner examined before the present one, in the current pass over all segments. */
   #previous = 0
   #surveysLeft = 0
+  /** How many segments were examined since the last release of one, change of mode, or pause (`PAUSE_TICKS`). */
+  #keptCount = 0
+  #pausedTicks = 0
   #isWorking = false
   /** The total bytes appended to the log (`LogWriter.appendedBytes`) when the cleaner was last idle. */
   #idleAtBytes = 0
@@ -182,6 +190,7 @@ export class SegmentCleaner {
    * @param isFull whether the disk is so full that the node takes no new values
    */
   tick(isShort: boolean, isFull: boolean): void {
+    const previousMode = this.#mode
     if (isFull) this.#fullSurveysLeft = this.#writer.segments.inUse.length + 1
     this.#isShort = isShort
     const { appendedBytes } = this.#writer
@@ -190,7 +199,10 @@ export class SegmentCleaner {
     this.#writer.segments.keepSpares(this.#mode === 'busy')
     if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX)
       this.#continue(this.#move.segment, () => false)
-    this.#allow(SURVEYS.tick[this.#mode])
+    if (isShort || this.#mode === 'full' || this.#mode !== previousMode || this.#pausedTicks === PAUSE_TICKS)
+      this.#keptCount = 0
+    this.#pausedTicks = this.#keptCount >= this.#writer.segments.inUse.length ? this.#pausedTicks + 1 : 0
+    if (this.#pausedTicks === 0) this.#allow(SURVEYS.tick[this.#mode])
   }
 
   onCheckpoint(): void {
@@ -214,6 +226,7 @@ export class SegmentCleaner {
     for (; this.#surveysLeft > 0 && this.#writer.isRunning; this.#surveysLeft--) {
       if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
       const segment = this.#round.pop()!
+      this.#keptCount++
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
       // If segment numbers are missing before this one and few writes arrive, examine it even if it is not fully
       // checkpointed, which the newest segment may never be. This also cleans up the missing segments' referrer lists
@@ -470,6 +483,7 @@ export class SegmentCleaner {
     memtable.add(lists.map(({ key }) => ({ kind: 'delete', key })))
     segments.emptying = undefined
     segments.release(segment)
+    this.#keptCount = 0
     this.#reported.delete(segment)
     if (hasMoved) this.#surveysLeft--
     this.#previous = segment

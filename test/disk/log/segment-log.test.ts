@@ -247,6 +247,22 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.ok(oldCount() < 5, String(oldCount()))
   })
 
+  test('the cleaner pauses after a pass that frees nothing, and still finds later garbage', () => {
+    fill(() => false)
+    pass(20, false)
+    const [beforeBytes, readRanges] = [takenBytes(), log.database.readRanges.bind(log.database)]
+    let surveyCount = 0
+    log.database.readRanges = (...args) => {
+      surveyCount++
+      readRanges(...args)
+    }
+    pass(100, false)
+    expect.ok(surveyCount <= 4 * log.files.list().length, String(surveyCount))
+    write(...Array.from({ length: 320 }, (_, number) => remove(keyOf(number))))
+    pass(45, false)
+    expect.ok(takenBytes() < beforeBytes / 5, `${takenBytes() / beforeBytes}`)
+  })
+
   test('a disk that was full gets back the space of a small partition, and then is idle', () => {
     const entryKey = (partition: number, at: number): Buffer => logKey(toPartitionId(partition), toLogIndex(at))
     for (let at = 1; at <= 400; at++)
