@@ -1,6 +1,6 @@
 import { expect, suite } from '../harness.js'
 import { skipWithout } from '../platform.js'
-import { findLosses } from './ratchet.js'
+import { findLosses, findMeanLosses } from './ratchet.js'
 import { formatDetails, formatSummary } from './report.js'
 import { BenchmarkRunner } from './runner.js'
 import type { Row, Run, Sample, Workload } from './runner.js'
@@ -27,6 +27,13 @@ suite('the ratchet', ({ test }) => {
         [11, 12].map((lostCount) => findLosses([makeRow(15, lostCount, factors)]).length),
         [0, 1]
       )
+  })
+
+  test('fails on a loss that only the mean of all workloads shows', () => {
+    const row = makeRow(15, 2, { perSecond: 0.5 })
+    const rows = Array.from({ length: 9 }, () => row)
+    expect.equal([findLosses(rows), findMeanLosses([row])], [[], []])
+    expect.equal(findMeanLosses(rows), ["all workloads: the rate is 0.91 ± 0.04 of the baseline's"])
   })
 
   test('accepts gains, and losses within the tolerance', () => {

@@ -6,7 +6,7 @@ import { barText, countText } from '../../src/cli/output/text.js'
 import { NotInstalledError } from '../support/programs.js'
 import type { Layout } from '../support/gokeydb-system.js'
 import { UsageError } from '../support/options.js'
-import { findLosses } from './ratchet.js'
+import { findLosses, findMeanLosses, formatMeans } from './ratchet.js'
 import { formatDetails, formatSummary } from './report.js'
 import { BenchmarkRunner } from './runner.js'
 import type { Reporter, SystemLauncher } from './runner.js'
@@ -116,7 +116,9 @@ async function runBenchmark(names: readonly string[], flags: Flags): Promise<str
   terminal.end()
   const titles = launchers.map(({ title }) => title)
   console.log([formatSummary(titles, rows), formatCaption(flags, launchers), formatDetails(titles, rows)].join('\n\n'))
-  if (flags.ratchet && errors.push(...findLosses(rows)) === 0) console.log('\nNo significant loss.')
+  if (!flags.ratchet) return errors
+  console.log(`\n${formatMeans(rows)}`)
+  if (errors.push(...findLosses(rows), ...findMeanLosses(rows)) === 0) console.log('\nNo significant loss.')
   return errors
 }
 

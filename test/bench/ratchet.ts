@@ -1,7 +1,8 @@
 /** The performance regression check: decides whether the working tree is slower than the baseline commit. */
-import { median } from '../support/statistics.js'
-import { pairRatios } from './report.js'
-import type { Row } from './runner.js'
+import { geometricMean, median } from '../support/statistics.js'
+import type { Estimate } from '../support/statistics.js'
+import { formatTable, pairRatios } from './report.js'
+import type { Row, Sample } from './runner.js'
 
 /**
  * The commit that the working tree is compared with. Advance it only after a speedup, so that small regressions
@@ -37,6 +38,35 @@ function signTest(lostCount: number, roundCount: number): number {
   }
   return sum
 }
+
+const meanRatio = (rows: readonly Row[], metric: keyof Sample): Estimate =>
+  geometricMean(rows.flatMap(({ samples: [current = [], baseline = []] }) => pairRatios(current, baseline, metric)))
+
+const formatRatio = ({ value, error }: Estimate): string => `${value.toFixed(2)} ± ${error.toFixed(2)}`
+
+/** A table of mean ratios to the baseline. Their confidence intervals show how large a loss the noise may hide. */
+export function formatMeans(rows: readonly Row[]): string {
+  const cellsOf = (some: readonly Row[]): string[] =>
+    TOLERANCES.map(({ metric }) => formatRatio(meanRatio(some, metric)))
+  return formatTable(
+    ['mean ratio, 95 % confidence', ...TOLERANCES.map(({ name }) => name)],
+    [...rows.map((row) => [row.workload.title, ...cellsOf([row])]), ['all workloads', ...cellsOf(rows)]],
+    1
+  )
+}
+
+/**
+ * Describes each regression in the mean of all rounds of all workloads. That mean shows a general loss which is too
+ * small for the sign test of any one workload.
+ */
+export const findMeanLosses = (rows: readonly Row[]): string[] =>
+  TOLERANCES.flatMap(({ metric, name, isLoss }) => {
+    const mean = meanRatio(rows, metric)
+    const isSignificant = Math.abs(mean.value - 1) > mean.error
+    return isLoss(mean.value) && isSignificant
+      ? `all workloads: the ${name} is ${formatRatio(mean)} of the baseline's`
+      : []
+  })
 
 /**
  * Describes each statistically significant regression of the first system against the second (the baseline), and each

@@ -16,7 +16,7 @@ const valuesOf = (samples: readonly Sample[], metric: Metric): number[] => sampl
 export const pairRatios = (first: readonly Sample[], other: readonly Sample[], metric: Metric): number[] =>
   first.map((each, round) => (each[metric] ?? NaN) / (other[round]?.[metric] ?? NaN)).filter(Number.isFinite)
 
-function formatTable(headings: readonly string[], rows: readonly string[][], textColumnCount: number): string {
+export function formatTable(headings: readonly string[], rows: readonly string[][], textColumnCount: number): string {
   const alignments = headings.map((_, column) => (column < textColumnCount ? '---' : '---:'))
   return [headings, alignments, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }

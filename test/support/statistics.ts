@@ -19,6 +19,14 @@ export interface Estimate {
 export const formatPercent = ({ value, error }: Estimate): string =>
   `${(100 * value).toFixed(1)} ± ${(100 * error).toFixed(1)} %`
 
+/** The geometric mean of positive numbers. Its error assumes a dozen or more independent ones. */
+export function geometricMean(numbers: readonly number[]): Estimate {
+  const logarithms = numbers.map((each) => Math.log(each))
+  const mean = logarithms.reduce((sum, each) => sum + each, 0) / numbers.length
+  const variance = logarithms.reduce((sum, each) => sum + (each - mean) ** 2, 0) / (numbers.length - 1)
+  return { value: Math.exp(mean), error: 2 * Math.exp(mean) * Math.sqrt(variance / numbers.length) }
+}
+
 type Sample = readonly [amount: number, per: number]
 
 /**
