@@ -181,7 +181,7 @@ export class NodeDisk extends SegmentLog {
       this.finish(new DiskError('write_failed', 'the disk is closed'), resolve)
     }) // on failure, the log still has every batch
     await this.startupChecker.close()
-    await this.#acknowledged.close()
+    this.#acknowledged.close()
     await this.#files.close()
     await this.database.close()
   }
