@@ -70,6 +70,13 @@ export function encodeReply(reply: Reply, protocol: Protocol): ByteString {
 export const inPairs = (flat: readonly Reply[]): Reply[] =>
   Array.from({ length: flat.length / 2 }, (_, at) => flat.slice(2 * at, 2 * at + 2))
 
+/** The inverse of `inPairs`. Several times as fast as `Array.flat`, which V8 does not optimize. */
+export function flattenPairs<Item>(pairs: ReadonlyArray<readonly [Item, Item]>): Item[] {
+  const flat: Item[] = []
+  for (const pair of pairs) flat.push(pair[0], pair[1])
+  return flat
+}
+
 function encodeAll(head: string, replies: readonly Reply[], protocol: Protocol): ByteString {
   let text = `${head}\r\n`
   for (const each of replies) {

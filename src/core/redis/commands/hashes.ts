@@ -1,7 +1,7 @@
 /** The Redis hash commands. A hash is stored as one `HashTable`. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
-import { OK } from '../reply.js'
+import { flattenPairs, OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { HashTable } from '../types/hash-table.js'
 import type { Pair } from '../types/hash-table.js'
@@ -44,7 +44,7 @@ function randomFields(key: ByteString, args: Args, context: Context): Reply {
   const hash = hashAt(key, context)
   const pairs = randomRanks(hash.size, count, context).map((rank) => hash.at(rank))
   if (args.length === 1) return pairs[0]?.[0] ?? null
-  return hasOption ? { kind: 'pairs', flat: pairs.flat() } : pairs.map(([field]) => field)
+  return hasOption ? { kind: 'pairs', flat: flattenPairs(pairs) } : pairs.map(([field]) => field)
 }
 
 export const HASH_COMMANDS: readonly Command[] = [
@@ -95,7 +95,7 @@ export const HASH_COMMANDS: readonly Command[] = [
   readCommand('HLEN key', 2, 'Counts the fields of a hash', (key, _args, context) => hashAt(key, context).size),
   readCommand('HGETALL key', 2, 'Returns all fields of a hash with their values', (key, _args, context) => ({
     kind: 'map',
-    flat: pairsAt(key, context).flat()
+    flat: flattenPairs(pairsAt(key, context))
   })),
   readCommand('HKEYS key', 2, 'Returns all fields of a hash', (key, _args, context) =>
     pairsAt(key, context).map(([field]) => field)
@@ -108,6 +108,6 @@ export const HASH_COMMANDS: readonly Command[] = [
     'HSCAN key cursor [MATCH pattern] [COUNT count]',
     -3,
     'Returns the next fields of a hash with their values',
-    (_key, args, context) => scan('hash', args, context, (found) => found.flat())
+    (_key, args, context) => scan('hash', args, context, flattenPairs)
   )
 ]

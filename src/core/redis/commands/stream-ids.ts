@@ -1,7 +1,7 @@
 /** Parsing and other helpers for the ids of stream entries, which clients write as `<ms>-<sequence>`. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
-import { encodeFixedUint } from '../storage/byte-strings.js'
+import { encodeFixedUint, readFixedUint } from '../storage/byte-strings.js'
 import { FIRST_ID, LAST_ID } from '../types/stream.js'
 import type { StreamId } from '../types/stream.js'
 import { untilNul } from './arguments.js'
@@ -31,6 +31,9 @@ export function isStreamId(text: ByteString | undefined): boolean {
 }
 
 export function idText(id: StreamId): ByteString {
+  const timeMs = readFixedUint(id, 0, PART_BYTES)
+  const sequence = readFixedUint(id, PART_BYTES, PART_BYTES)
+  if (Number.isSafeInteger(timeMs) && Number.isSafeInteger(sequence)) return `${timeMs}-${sequence}`
   scratch.write(id, 'latin1')
   return `${scratch.readBigUInt64BE(0)}-${scratch.readBigUInt64BE(PART_BYTES)}`
 }
