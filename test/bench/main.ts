@@ -19,6 +19,7 @@ interface Flags extends Readonly<Record<'nodes' | 'clusters' | 'rounds' | 'secon
   readonly oneMaster?: true
   readonly memory?: string
   readonly ratchet?: true
+  readonly simultaneous?: true
 }
 
 const integer =
@@ -59,6 +60,7 @@ const command = new Command('npm run bench --')
   .option('--rounds <n>', 'of each workload on each cluster', integer(1), 5)
   .option('--seconds <n>', 'of a round', integer(1), 1)
   .option('--warm-up <n>', 'seconds for each workload; several times as many for new nodes', integer(0), 3)
+  .option('--simultaneous', 'loads all systems at once: lower rates, but less noise in the ratios of two builds')
   .option('--clusters <n>', 'repeats everything on new processes', integer(1), 1)
   .addOption(
     new Option('--ratchet', 'compares with the baseline on 3 clusters, and fails on a significant loss').implies({

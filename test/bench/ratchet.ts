@@ -42,7 +42,8 @@ function signTest(lostCount: number, roundCount: number): number {
 const meanRatio = (rows: readonly Row[], metric: keyof Sample): Estimate =>
   geometricMean(rows.flatMap(({ samples: [current = [], baseline = []] }) => pairRatios(current, baseline, metric)))
 
-const formatRatio = ({ value, error }: Estimate): string => `${value.toFixed(2)} ± ${error.toFixed(2)}`
+const formatRatio = ({ value, error }: Estimate): string =>
+  Number.isNaN(value) ? '–' : `${value.toFixed(2)} ± ${error.toFixed(2)}`
 
 /** A table of mean ratios to the baseline. Their confidence intervals show how large a loss the noise may hide. */
 export function formatMeans(rows: readonly Row[]): string {

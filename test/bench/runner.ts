@@ -59,6 +59,11 @@ export interface Schedule {
   readonly rounds: number
   readonly seconds: number
   readonly warmUpSeconds: number
+  /**
+   * Whether all systems are loaded at the same time. Changes in the machine's speed then cancel in the ratios, but the
+   * systems compete for the cores, and the client's CPU time is that of all clients.
+   */
+  readonly simultaneous?: boolean
 }
 
 export interface Reporter {
@@ -161,7 +166,7 @@ export class BenchmarkRunner {
   }
 
   async #measure({ workload, samples }: Row, cluster: number, progress: Reporter['progress']): Promise<void> {
-    const { rounds, seconds } = this.#schedule
+    const { rounds, seconds, simultaneous = false } = this.#schedule
     const samplers: Sampler[] = []
     try {
       for (const launcher of this.#launchers) {
@@ -177,10 +182,13 @@ export class BenchmarkRunner {
         progress(round / (rounds + 1), `round ${round} of ${rounds}`)
         const taken = new Map<number, Sample>()
         const order = [...samplers.entries()]
-        for (const [index, sampler] of (cluster + round) % 2 === 1 ? order : order.reverse()) {
+        if ((cluster + round) % 2 === 0) order.reverse()
+        const take = async ([index, sampler]: [number, Sampler]): Promise<void> => {
           const sample = await sampler.sample(seconds)
           if (sample !== undefined) taken.set(index, sample)
         }
+        if (simultaneous) await Promise.all(order.map(take))
+        else for (const entry of order) await take(entry)
         // Record the samples only once every system has been measured in this round, because systems are compared by
         // pairing the samples with the same index.
         for (const [index, sample] of taken) {
