@@ -79,6 +79,7 @@ const SLOW: readonly string[] = [
   'net/transport/yamux.',
   'node/operations/scans.',
   'node/peers/dead-connection-detector.',
+  'node/peers/overload.',
   'node/replicas/collection-blocks.',
   'node/replicas/disk-rollback.',
   'node/replicas/large-values.',

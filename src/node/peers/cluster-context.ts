@@ -2,6 +2,7 @@ import type { ClusterTime } from '../cluster/cluster-time.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { FitnessMonitor } from './fitness-monitor.js'
 import type { MemberHealth } from './member-health.js'
 import type { PeerHealth } from './peer-health.js'
 import type { RelayManager } from './relay-manager.js'
@@ -13,5 +14,6 @@ export interface ClusterContext extends NodeContext {
   readonly replicas: ReplicaSet
   readonly peerManager: PeerHealth
   readonly health: MemberHealth
+  readonly fitnessMonitor: FitnessMonitor
   readonly routes: RelayManager
 }

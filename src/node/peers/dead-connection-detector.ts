@@ -14,6 +14,11 @@ const CHECKS_MAX = 2
  * connection interrupts a transfer, which then has to begin again.
  */
 const HANG_UP_INTERVAL_MS = 10_000
+/**
+ * An overloaded node closes a connection only after this many ms without a response. Handshakes cost much CPU time, so
+ * redialling slow peers would make more peers time out.
+ */
+const OVERLOADED_TIMEOUT_MS = 10_000
 
 /**
  * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still be running, for example
@@ -27,6 +32,11 @@ export class DeadConnectionDetector {
   readonly #hungUpMs = new Map<PeerId, number>()
   /** Number of checks without a response, for each probed peer. */
   readonly #checks = new Map<PeerId, number>()
+  readonly #isOverloaded: () => boolean
+
+  constructor(isOverloaded = (): boolean => false) {
+    this.#isOverloaded = isOverloaded
+  }
 
   get count(): number {
     return Math.max(this.#sinceMs.size, this.#hungUpMs.size)
@@ -79,8 +89,7 @@ export class DeadConnectionDetector {
    * peer, or if the peer has not responded to `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
    */
   shouldHangUp(peer: PeerId, nowMs: number): boolean {
-    const sinceMs = this.#sinceMs.get(peer)
-    if (sinceMs === undefined || nowMs - sinceMs < PROBE_AFTER_MS) return false
+    if (!this.isUnresponsive(peer, this.#isOverloaded() ? OVERLOADED_TIMEOUT_MS : PROBE_AFTER_MS, nowMs)) return false
     if (nowMs - (this.#hungUpMs.get(peer) ?? -Infinity) < HANG_UP_INTERVAL_MS) return false
     this.#hungUpMs.set(peer, nowMs)
     return true

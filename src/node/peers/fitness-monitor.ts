@@ -22,6 +22,8 @@ const REMEMBERED_TIMEOUTS = 6
  * a master: the node is busy reading its disk and connecting to all peers.
  */
 const START_TIMEOUTS = 5
+/** A node is overloaded if this many turns of its main loop were late within `withinMs`. One is only a pause. */
+const OVERLOAD = { lateCount: 3, withinMs: 10_000 } as const
 
 /**
  * Decides whether this node is fast enough to be a master: its disk flushes and the turns of its main loop must not be
@@ -44,6 +46,8 @@ export class FitnessMonitor {
    */
   #lostAtMs = -Infinity
   #isSound = true
+  /** The times of the last late turns, oldest first. */
+  #lateTurnsMs = Array.from({ length: OVERLOAD.lateCount }, () => -Infinity)
 
   constructor(
     { heartbeatMs, electionTimeoutMsMin }: Pick<NodeTuning, 'heartbeatMs' | 'electionTimeoutMsMin'>,
@@ -54,6 +58,11 @@ export class FitnessMonitor {
     this.#lost = new LeakyCounter(REMEMBERED_TIMEOUTS * electionTimeoutMsMin, PROOF_FACTOR)
     this.#lateCountsFromMs = nowMs + START_TIMEOUTS * electionTimeoutMsMin
     this.#nowMs = nowMs
+  }
+
+  /** Whether the main loop keeps being late, so that timeouts say little about other nodes. */
+  get isOverloaded(): boolean {
+    return this.#nowMs - this.#lateTurnsMs[0]! < OVERLOAD.withinMs
   }
 
   get fitness(): Fitness {
@@ -81,6 +90,7 @@ export class FitnessMonitor {
     const beforeMs = this.#nowMs
     this.#nowMs = nowMs
     const isLate = nowMs > this.#dueMs + this.#toleratedMs
+    if (isLate) this.#lateTurnsMs = [...this.#lateTurnsMs.slice(1), nowMs]
     const lostSinceMs = Math.min(isLate ? this.#dueMs : Infinity, flushDueMs) + this.#toleratedMs
     // Soon after startup, an event loop turn that starts late does not count as a sign of a slow node. Nor does a disk
     // flush that seems late in such a turn: it may have ended on time, with no turn running to notice.

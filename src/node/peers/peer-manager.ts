@@ -32,6 +32,11 @@ const DISCOVER_LATER_MS = 20_000
 const PROVIDE_DELAY_FACTOR = 15
 /** Milliseconds between two searches in the DHT while this node is alone or some members are missing. */
 const DISCOVER_EVERY_MS = 10_000
+/**
+ * Of a group of connected nodes, about this many search the DHT in each `DISCOVER_EVERY_MS`. One success is enough,
+ * because gossip spreads the result.
+ */
+const SEARCHERS_MAX = 5
 /** A member counts as silent if it has not responded to a frame for this many ms. Most responses take a few ms. */
 const SILENT_MS = 200
 /** The maximum number of members that are looked up in the DHT at one time. */
@@ -82,7 +87,7 @@ export class PeerManager implements PeerHealth {
   readonly #random: Prng
   readonly #idle: IdleConnectionDetector
   #idleCheckAtMs: number
-  readonly #deadConnections = new DeadConnectionDetector()
+  readonly #deadConnections = new DeadConnectionDetector(() => this.#node.fitnessMonitor.isOverloaded)
   /**
    * Members that this node is not connected to, but that other nodes have reached since the connection ended: a
    * firewall may separate this node from them.
@@ -493,14 +498,20 @@ export class PeerManager implements PeerHealth {
    * since they may have moved.
    */
   #search(): void {
-    const { cluster, transport, effects } = this.#node
+    const { cluster, transport, effects, fitnessMonitor } = this.#node
     // A member without replicas skips DHT searches. A search also publishes a DHT provider record for it, which other
     // nodes would keep for two days.
     if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
-    if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
+    const searcherCount = cluster.acceptedCount - cluster.membersWithoutReplicas().length
+    const areAllPresent = this.#areAllPresent
+    const isLargeGroup = searcherCount > SEARCHERS_MAX
+    if (isLargeGroup && fitnessMonitor.isOverloaded) return
+    if (isLargeGroup && !areAllPresent && !this.#random.chance(SEARCHERS_MAX, searcherCount)) return
+    if (cluster.acceptedCount === 0 || this.#nowMs >= (areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.emit({ kind: 'discover', rendezvous: cluster.clusterId })
       if (this.#nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity
     }
+    if (areAllPresent) return // any dead peer has been removed from the cluster
     let lookupCount = 0
     for (const { record } of this.#membership.members()) {
       if (lookupCount === FIND_MAX) return
