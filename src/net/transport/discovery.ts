@@ -27,6 +27,11 @@ export interface DiscoveryHost {
 const LOOKUPS_REMEMBERED_MAX = 1024
 /** Maximum number of responses for one `findAddresses`. More would only come from faulty or malicious peers. */
 const RESPONSES_MAX = 8
+/**
+ * With more connected peers than this, failed rounds back off exponentially. Such a round has probably timed out on
+ * overloaded peers, and each retry queries up to 20 of them.
+ */
+const FEW_PEERS_MAX = 5
 
 /**
  * Finds the cluster's nodes in the DHT. All nodes of a cluster publish a provider record under the same key: the hash
@@ -41,6 +46,7 @@ export class DhtDiscovery {
   #lookupsRunning = 0
   #rendezvous: string | undefined
   #roundRunning = false
+  #roundCount = 0
   #lastRoundAtMs = -Infinity
   #roundTimer: NodeJS.Timeout | undefined
   /** The time at which a peer last accepted our provider record, or undefined if no peer has accepted it yet. */
@@ -151,13 +157,17 @@ export class DhtDiscovery {
 
   #scheduleRound(delayMs: number): void {
     if (this.#rendezvous === undefined) return
-    const { lookupSpacingMs } = this.#host.limits
+    const { lookupSpacingMs, discoverySpacingMs, discoveryIntervalMs } = this.#host.limits
+    const backsOff = this.#providedAtMs === undefined && this.#host.node.getPeers().length > FEW_PEERS_MAX
+    const spacingMs = backsOff
+      ? Math.min(discoverySpacingMs * 2 ** this.#roundCount, discoveryIntervalMs)
+      : lookupSpacingMs
     clearTimeout(this.#roundTimer)
     this.#roundTimer = setTimeout(
       () => {
         void this.#round()
       },
-      Math.max(delayMs, this.#lastRoundAtMs + lookupSpacingMs - performance.now(), 0)
+      Math.max(delayMs, this.#lastRoundAtMs + spacingMs - performance.now(), 0)
     )
     this.#roundTimer.unref()
   }
@@ -166,6 +176,7 @@ export class DhtDiscovery {
     const rendezvous = this.#rendezvous
     if (rendezvous === undefined || this.#roundRunning) return
     this.#roundRunning = true
+    this.#roundCount++
     this.#isRoundDue = false
     this.#lastRoundAtMs = performance.now()
     try {

@@ -111,6 +111,33 @@ suite('transport discovery', ({ test, afterEach }) => {
     }
   })
 
+  test('a node with many connections backs off if its record is not accepted, until it loses them', async () => {
+    let [peerCount, roundCount] = [20, 0]
+    const dht = { findProviders: () => [], provide: () => (roundCount++, []) }
+    const discovery = new DhtDiscovery({
+      node: { services: { dht }, getPeers: () => Array.from({ length: peerCount }) } as unknown as Node,
+      limits: { ...transportLimits, discoveryDelayMs: 0, discoveryRetryMs: 0, lookupSpacingMs: 0 },
+      log: silentLogger,
+      self: (await createIdentity()).peer,
+      deliver: () => {},
+      storedAddresses: async () => []
+    })
+    const timers = mock.method(globalThis, 'setTimeout').mock
+    try {
+      discovery.discover(RENDEZVOUS)
+      await until('the first round has failed', () => roundCount > 0)
+      await nextTurn()
+      discovery.onPeerConnected()
+      expect.ok(Number(timers.calls.at(-1)?.arguments[1]) > transportLimits.discoverySpacingMs)
+      peerCount = 1
+      discovery.onPeerConnected()
+      await until('another round has run', () => roundCount > 1)
+    } finally {
+      timers.restore()
+      discovery.stop()
+    }
+  })
+
   test('finished searches leave no data behind, however many there were', async () => {
     const { peer: self } = await createIdentity()
     const { peer } = await createIdentity()
