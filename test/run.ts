@@ -11,7 +11,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { groupOf, runsIn, startsFirst, tierOf } from './tiers.js'
+import { groupOf, runsAlone, runsIn, startsFirst, tierOf } from './tiers.js'
 
 const COMPILED_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 const SOURCE_DIRECTORY = 'test'
@@ -69,7 +69,9 @@ async function main(filters: readonly string[]): Promise<number> {
     spawnSync(process.execPath, ['build.js'], { stdio: 'inherit' })
   for (const file of files.filter((each) => !existsSync(compiledOf(each))))
     reportResult(file, 0, '', [`${compiledOf(file)} is not there: run npm run build`])
-  const queue = batchesOf(files.filter((file) => existsSync(compiledOf(file))))
+  const compiled = files.filter((file) => existsSync(compiledOf(file)))
+  for (const file of compiled.filter(runsAlone)) await runBatch([file])
+  const queue = batchesOf(compiled.filter((file) => !runsAlone(file)))
   await Promise.all(
     Array.from({ length: CONCURRENCY }, async () => {
       for (let batch = queue.shift(); batch !== undefined; batch = queue.shift())

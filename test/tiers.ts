@@ -225,18 +225,20 @@ const APART: readonly string[] = ['runtime/']
 const SHARED: readonly string[] = ['test/node/', 'test/core/']
 
 /** The slowest files of each tier. They start first, so that none runs alone at the end while the other core idles. */
-const FIRST: readonly string[] = [
-  'process/sample-cluster.',
-  'process/cluster-life.',
-  'process/moving-cluster.',
-  'process/two-halves.'
-]
+const FIRST: readonly string[] = ['process/cluster-life.', 'process/moving-cluster.', 'process/two-halves.']
+
+/**
+ * Files that run while no other does. Nodes that another test has delayed are unfit to be masters for up to a minute,
+ * and these files would wait for that several times.
+ */
+const ALONE: readonly string[] = ['process/sample-cluster.']
 
 const has = (list: readonly string[], file: string): boolean => list.some((start) => file.startsWith(`test/${start}`))
 
 export const tierOf = (file: string): Tier => (has(LONG, file) ? 'long' : has(SLOW, file) ? 'slow' : 'quick')
 export const runsIn = (tier: string, file: string): boolean =>
   tierOf(file) === tier || (tier === 'long' && has(SIZED, file))
+export const runsAlone = (file: string): boolean => has(ALONE, file)
 export const startsFirst = (file: string): boolean => has(FIRST, file)
 
 /** Files with the same group may share a process. */
