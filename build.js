@@ -190,6 +190,10 @@ const TRACER_HINT = "if (globalThis.GOKEYDB_NEVER_SET) import('#traced-files');\
 /** The files that are loaded by computed paths, and the ES modules that `require` gets in place of the CommonJS ones. */
 const listTracedFiles = () => [
   ...['app/worker', 'app/program-worker', ...Object.keys(LIBRARY_ENTRIES)].map((name) => `import './${name}.js'`),
+  // The tracer of `next build --webpack` follows these packages' `module-sync` exports, which name missing files.
+  ...['interface-store', 'interface-datastore', 'datastore-core'].map(
+    (name) => `import '../../../${name}/dist/src/index.js'`
+  ),
   "import 'wasmoon-lua5.1/dist/liblua5.1.wasm'",
   ...readdirSync('dist/page').map((name) => `new URL('../page/${name}', import.meta.url)`)
 ]

@@ -98,10 +98,14 @@ async function withServer(cwd: string, args: readonly string[], body: (send: Sen
 }
 
 /** Builds the application with Next.js, and serves its standalone output from another place. */
-async function withStandalone(environment: Record<string, string>, body: (send: Send) => Promise<void>): Promise<void> {
+async function withStandalone(
+  environment: Record<string, string>,
+  body: (send: Send) => Promise<void>,
+  flags: readonly string[] = []
+): Promise<void> {
   const cwd = await installWithNpm()
   rmSync(join(cwd, '.next'), { recursive: true, force: true })
-  await run('node', [NEXT, 'build'], { cwd, environment: { ...createEnvironment(), ...environment } })
+  await run('node', [NEXT, 'build', ...flags], { cwd, environment: { ...createEnvironment(), ...environment } })
   const deployed = join(temporaryDirectory(), 'standalone')
   renameSync(join(cwd, '.next/standalone'), deployed)
   await withoutProject(cwd, () => withServer(deployed, ['server.js'], body))
@@ -156,6 +160,9 @@ const CHECKS = {
     await withStandalone({}, checkPageAndRoute)
     await withServer(await installWithNpm(), [NEXT, 'start'], checkPageAndRoute)
   }),
+  'next-webpack': check('the standalone output of next build --webpack is complete', () =>
+    withStandalone({}, checkPageAndRoute, ['--webpack'])
+  ),
   'next-bundled': check('without serverExternalPackages, open names that setting', () =>
     withStandalone({ BUNDLED: '1' }, async (send) => expect.match(await send('/visit'), 'serverExternalPackages'))
   ),
