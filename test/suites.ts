@@ -116,6 +116,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   overload: row('rest', 10, acceptance('overload/main'), 'ten times too much load, and the recovery from it'),
   scale: row('rest', 45, acceptance('scale/main'), 'nodes and partitions double and halve under a steady load'),
   growth: row('rest', 30, acceptance('growth/main'), 'one node grows to twelve under load, with no command but --join'),
+  capacity: row('rest', 60, acceptance('growth/capacity-main'), '32 nodes join and balance, and eight are lost'),
   moves: row('rest', 120, acceptance('scale/moves-main'), 'nodes come and go in a cluster with a gigabyte of data'),
   endurance: row('rest', 70, acceptance('endurance/main'), 'an hour of full load without growth or stalls (needs wrk)'),
   damage: row(

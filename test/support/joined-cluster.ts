@@ -30,6 +30,11 @@ export class JoinedCluster extends Cluster {
     return [...this.#admitted.keys()].filter((name) => this.node(name).exit === undefined)
   }
 
+  /** The interval of checks that query all nodes. It grows with their number, to bound the checks' CPU time. */
+  get surveyEveryMs(): number {
+    return CHECK_EVERY_MS * Math.ceil(this.names.length / 8)
+  }
+
   /**
    * Starts a node, and waits until the cluster has admitted it. Its `/readyz` succeeds only later, when no partition
    * lacks replicas.
@@ -66,7 +71,7 @@ export class JoinedCluster extends Cluster {
         return true
       },
       limitMs,
-      CHECK_EVERY_MS
+      this.surveyEveryMs
     )
   }
 

@@ -4,38 +4,17 @@ import { TUNING } from '../../../src/ports/index.js'
 import { eventually } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
 import { getStatus } from '../../support/cluster.js'
-import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-cluster.js'
+import { JoinedCluster } from '../../support/joined-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { option, parseOptions } from '../../support/options.js'
 import { SteadyLoad } from '../../support/steady-load.js'
 import { exitWithTotals, reportCheck, runMain } from '../checks.js'
+import { growTo, REPLICA_COUNT, SPREAD_MS_MAX, waitForShares } from './shares.js'
 
 const USAGE = `npm run suite -- growth [--nodes 12] [--keys 20000] [--rate 100] [--split-after-ms 300000]
 
 Real processes with default settings grow from one node to three, and then to --nodes, under sets and gets. The only
 command is --join. Without --split-after-ms, the split comes after the default five minutes.`
-
-const REPLICA_COUNT = 3
-/**
- * The time limit, in ms, for balancing replicas and masters across the nodes. It excludes the delay before an automatic
- * partition split.
- */
-const SPREAD_MS_MAX = 600_000
-
-/** Waits until each node has its share of the replicas and of the masters. @returns the shares, as text */
-async function waitForShares(cluster: JoinedCluster, partitions: number, limitMs: number): Promise<string> {
-  await cluster.settle(partitions, limitMs)
-  let shares = ''
-  const hasShares = async (): Promise<boolean> => {
-    const held = (await Promise.all(cluster.urls.map(getStatus))).map((status) => status.partitions)
-    shares = held.map(({ replicas, masters }) => `${replicas}/${masters}`).join(' ')
-    if (held.every(({ count, masters }) => count === partitions && Math.abs(masters - partitions / held.length) < 1))
-      return true
-    throw new Error(`replicas/masters are ${shares}`)
-  }
-  await eventually('every node has its share of the masters', hasShares, SPREAD_MS_MAX, CHECK_EVERY_MS)
-  return `replicas/masters ${shares}`
-}
 
 await runMain(USAGE, async () => {
   const { nodes, keys, rate, splitAfterMs } = parseOptions({
@@ -46,14 +25,11 @@ await runMain(USAGE, async () => {
   })
   const isDefault = splitAfterMs === TUNING.splitAfterMs.default
   const cluster = new JoinedCluster(undefined, isDefault ? {} : { GOKEYDB_TUNING_SPLIT_AFTER_MS: String(splitAfterMs) })
-  const growTo = async (count: number): Promise<void> => {
-    while (cluster.names.length < count) await cluster.start(`node${cluster.names.length + 1}`)
-  }
   const check = (claim: string, run: () => Promise<string>): Promise<void> =>
     reportCheck(claim, run, () => cluster.describe())
   const ledger = new WriteLedger(keys)
   try {
-    await growTo(1)
+    await growTo(cluster, 1)
     await writeKeys(cluster.urls, ledger)
     const load = new SteadyLoad({
       ledger,
@@ -63,12 +39,12 @@ await runMain(USAGE, async () => {
     })
     load.begin('1 to 3 nodes')
     await check('three nodes share one partition', async () => {
-      await growTo(REPLICA_COUNT)
+      await growTo(cluster, REPLICA_COUNT)
       return await waitForShares(cluster, 1, SPREAD_MS_MAX)
     })
     load.begin(`3 to ${nodes} nodes`)
     await check('a fourth node says when it will get data', async () => {
-      await growTo(REPLICA_COUNT + 1)
+      await growTo(cluster, REPLICA_COUNT + 1)
       let advice = ''
       await eventually('the status of node4 has advice', async () => {
         advice = (await getStatus(cluster.at('node4'))).partitioning.advice ?? ''
@@ -79,7 +55,7 @@ await runMain(USAGE, async () => {
     })
     const partitions = autoPartitionCount(nodes, REPLICA_COUNT)
     await check(`${nodes} nodes share ${partitions} partitions`, async () => {
-      await growTo(nodes)
+      await growTo(cluster, nodes)
       return await waitForShares(cluster, partitions, splitAfterMs + SPREAD_MS_MAX)
     })
     await load.stop()
