@@ -52,7 +52,11 @@ await runMain(USAGE, async () => {
       async () => {
         const load = new SteadyLoad({ ledger, perSecond: rate, targets, retryTargets: targets })
         const phase = load.begin(claim)
-        await work().finally(() => load.stop())
+        try {
+          await work()
+        } finally {
+          await load.stop()
+        }
         assert.equal(phase.wrong, 0, load.listFailures().join())
         return formatLoad(phase)
       },
