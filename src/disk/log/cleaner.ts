@@ -28,8 +28,8 @@ const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 
  */
 const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
 /**
- * After a pass over all segments that frees none, this many ticks sample no segment, unless the mode changes or the disk
- * is short of space. Sampling decodes all referrer lists of a segment, which may name tens of thousands of keys.
+ * How long the cleaner pauses its periodic sampling after a pass that reclaims no segment, in ticks (one per second).
+ * Sampling is expensive: it decodes all referrer lists of a segment. Low disk space or a mode change ends the pause.
  */
 const PAUSE_TICKS = 30
 /**
