@@ -16,7 +16,7 @@ import type { Mutant } from './mutant.js'
 import { buildMutant } from './build-mutant.js'
 import type { Checkout } from './build-mutant.js'
 import { scenarioFile } from './scenario-file.js'
-import { controlRow, formatLine, updateRows } from './table.js'
+import { controlRow, formatLine, parseRecordedRuns, updateRows } from './table.js'
 
 const OK = 0
 const FAILED = 1
@@ -84,6 +84,7 @@ async function run(
     const bar = new MutantProgressBar(mutants.length)
     const outcomes: Outcome[] = []
     const waiting = [...mutants]
+    const recorded = parseRecordedRuns(readFileSync(README, 'utf8'))
     const work = async (): Promise<void> => {
       for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
         bar.trying(mutant.id, 0)
@@ -91,11 +92,13 @@ async function run(
           checkout,
           control,
           seedsMax,
+          recorded: recorded.get(mutant.id),
           survived: ({ id }, seeds) => {
             bar.trying(id, seeds)
           }
         })
         outcomes.push(outcome)
+        if (!isDry) writeTable([outcome], undefined) // at once, so that an interrupted run keeps its results
         bar.done(mutant.id, outcome.result.kind === 'killed', formatLine(outcome))
       }
     }
@@ -106,11 +109,8 @@ async function run(
     process.stdout.write(
       `${killed} of ${mutants.length} mutants killed, ${control.alarms.size} alarms in the unmodified program\n`
     )
-    if (!isDry)
-      writeTable(
-        outcomes,
-        only === undefined ? controlRow(control.alarms.size, controlled.runs, controlled.seconds) : undefined
-      )
+    if (!isDry && only === undefined)
+      writeTable([], controlRow(control.alarms.size, controlled.runs, controlled.seconds))
     return killed === mutants.length && control.alarms.size === 0 ? OK : FAILED
   } finally {
     unmodified.remove()

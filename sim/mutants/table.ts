@@ -1,9 +1,9 @@
-import type { Outcome } from './test-mutant.js'
+import type { Outcome, RecordedRun } from './test-mutant.js'
 import type { Mutant } from './mutant.js'
 
 const BEGIN = '<!-- mutants: written by npm run suite -- mutants -->'
 const END = '<!-- /mutants -->'
-const HEAD = '| mutant | area | first run that shows it | what fired | seconds |\n| --- | --- | ---: | --- | ---: |'
+const HEAD = '| mutant | area | run that detects it | what fired | seconds |\n| --- | --- | ---: | --- | ---: |'
 
 /**
  * Updates the table of mutation test results, which lies between two markers in sim/mutants/README.md. Replaces
@@ -30,6 +30,14 @@ export function updateRows(
   for (const outcome of outcomes) rows.set(outcome.mutant.id, formatRow(outcome))
   const sorted = order.flatMap((id) => rows.get(id) ?? [])
   return `${document.slice(0, begin)}${[BEGIN, '', HEAD, ...sorted, ...(lastRow === undefined ? [] : [lastRow]), ''].join('\n')}\n${document.slice(end)}`
+}
+
+/** Parses the table into the run that last detected each mutant, by id. Rows without a single seed are omitted. */
+export function parseRecordedRuns(document: string): Map<string, RecordedRun> {
+  const rows = document.matchAll(/^\| `([\w-]+)` \| [^|]+ \| (?:[a-z][\w=-]* )*(\(?)(\d+)\)? \|/gm)
+  return new Map(
+    [...rows].map(([, id, parenthesis, seed]) => [id!, { hasScenario: parenthesis === '(', seed: Number(seed) }])
+  )
 }
 
 /** Formats one mutant's result as a row of the Markdown table of results. */

@@ -17,6 +17,13 @@ export interface Outcome {
   readonly seconds: number
 }
 
+/** The run that detected a mutant the last time. */
+export interface RecordedRun {
+  /** Whether it ran the mutant's own scenario, rather than a random one. */
+  readonly hasScenario: boolean
+  readonly seed: number
+}
+
 /** Number of seeds with which a mutant's own scenario is run before random scenarios are tried. */
 const SCENARIO_SEEDS = 10
 /**
@@ -90,11 +97,13 @@ export interface MutantTestOptions {
    * higher.
    */
   readonly seedsMax: number
+  /** Is tried first, because the search for it may have taken hundreds of seeds. */
+  readonly recorded?: RecordedRun | undefined
   /** Called with the number of seeds that a mutant has survived so far. */
   readonly survived: (mutant: Mutant, seeds: number) => void
 }
 
-/** Applies a mutant, and searches for the first run that detects it. */
+/** Applies a mutant, and searches for a run that detects it. */
 export async function testMutant(mutant: Mutant, options: MutantTestOptions): Promise<Outcome> {
   const startMs = performance.now()
   const planted = await buildMutant(options.checkout, editsOf(mutant))
@@ -129,10 +138,16 @@ async function compareTestRuns(checkout: Checkout, file: string, planted: Mutant
 async function search(
   mutant: Mutant,
   simulator: string,
-  { checkout, control, seedsMax, survived }: MutantTestOptions
+  { checkout, control, seedsMax, recorded, survived }: MutantTestOptions
 ): Promise<Outcome['result']> {
   const seeds = Math.min(mutant.seedsMax, seedsMax)
   const scenario = mutant.scenario === undefined ? undefined : scenarioFile(checkout.root, mutant.scenario)
+  const random = { scenario: undefined, scenarioKind: mutant.scenarioKind, segments: mutant.segments }
+  if (recorded !== undefined && recorded.seed > 1 && recorded.seed <= seedsMax) {
+    const run = { ...(recorded.hasScenario ? { scenario } : random), from: recorded.seed, count: 1 }
+    const found = await searchRange(mutant, simulator, control, run)
+    if (found?.kind === 'killed') return found
+  }
   if (scenario !== undefined) {
     const found = await searchRange(mutant, simulator, control, { scenario, from: 1, count: SCENARIO_SEEDS })
     if (found !== undefined) return found
@@ -140,13 +155,7 @@ async function search(
   let group = GROUP_SEEDS_MIN
   for (let from = 1; from <= seeds; group = Math.min(group * 2, GROUP_SEEDS_MAX)) {
     const count = Math.min(group, seeds - from + 1)
-    const found = await searchRange(mutant, simulator, control, {
-      scenario: undefined,
-      scenarioKind: mutant.scenarioKind,
-      segments: mutant.segments,
-      from,
-      count
-    })
+    const found = await searchRange(mutant, simulator, control, { ...random, from, count })
     if (found !== undefined) return found
     from += count
     survived(mutant, from - 1)

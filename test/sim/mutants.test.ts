@@ -19,7 +19,7 @@ import type { Mutant } from '../../sim/mutants/mutant.js'
 import { buildMutant } from '../../sim/mutants/build-mutant.js'
 import { scenarioFile } from '../../sim/mutants/scenario-file.js'
 import { readVerdict } from '../../sim/mutants/simulator.js'
-import { updateRows } from '../../sim/mutants/table.js'
+import { parseRecordedRuns, updateRows } from '../../sim/mutants/table.js'
 import { parseTestResult } from '../../sim/mutants/test-file.js'
 import { expect, suite } from '../harness.js'
 
@@ -240,6 +240,16 @@ suite('the table', ({ test }) => {
     ])
     expect.ok(second.startsWith('before\n') && second.endsWith('after\n'))
     expect.is(updateRows(second, [], ['a-a', 'b-b'], undefined), second)
+  })
+
+  test('yields the seed that detected each mutant', () => {
+    const runs = { a: '374', b: 'figure-8 (2)', c: 'segments store=backups 3', d: '1 … 5', e: 'test/crc32.test.ts' }
+    const outcomes = Object.entries(runs).map(([id, by]) => killed(id, by))
+    expect.equal(Object.fromEntries(parseRecordedRuns(updateRows(document, outcomes, Object.keys(runs), undefined)!)), {
+      a: { hasScenario: false, seed: 374 },
+      b: { hasScenario: true, seed: 2 },
+      c: { hasScenario: false, seed: 3 }
+    })
   })
 
   test('drops mutants that are no longer in the list', () => {
