@@ -80,7 +80,7 @@ async function run(
   const unmodified = await buildMutant(checkout, [])
   try {
     const control = new BaselineRunner(unmodified.simulator)
-    const controlled = await runControl(control, mutants, controlSeeds)
+    const controlled = await runControl(control, controlSeeds > 0 ? mutants : [], controlSeeds)
     const bar = new MutantProgressBar(mutants.length)
     const outcomes: Outcome[] = []
     const waiting = [...mutants]
