@@ -9,6 +9,7 @@ import { relayOfMultiaddr } from './addresses.js'
 import { HOP_PROTOCOL, STOP_PROTOCOL } from './channel-table.js'
 import { toError } from './errors.js'
 import type * as Packages from './libp2p-packages.js'
+import { withLoopTimeout } from './loop-timeout.js'
 import type { TransportLimits } from './options.js'
 
 /** The direct connection to a peer, if the peer is a member and has one. */
@@ -97,13 +98,11 @@ export class CircuitRelay {
     if (this.#memberConnection(relayOfMultiaddr(address) ?? '') === undefined)
       throw new Error('the relay is not a connected member')
     const { upgrader } = this.#components
-    const timeout = new AbortController()
-    const timer = setTimeout(() => timeout.abort(), this.#timeoutMs)
-    try {
-      return await this.#client.dial(address, { signal: AbortSignal.any([signal, timeout.signal]), upgrader })
-    } finally {
-      clearTimeout(timer)
-    }
+    return await withLoopTimeout(
+      this.#timeoutMs,
+      (timeout) => this.#client.dial(address, { signal: timeout, upgrader }),
+      signal
+    )
   }
 
   /**
@@ -220,5 +219,5 @@ function statusOf(response: Uint8Array): number | undefined {
 }
 
 /** A view of an object in which some members are replaced. The object itself stays as it is. */
-const withOverrides = <Target extends object>(original: Target, parts: Partial<Target>): Target =>
+export const withOverrides = <Target extends object>(original: Target, parts: Partial<Target>): Target =>
   new Proxy(original, { get: (_, name) => Reflect.get(Object.hasOwn(parts, name) ? parts : original, name) })

@@ -5,8 +5,13 @@ import { bareText, peerOfMultiaddr, relayOfMultiaddr } from './addresses.js'
 import { AddressProber } from './address-prober.js'
 import type { Counters } from './counters.js'
 import { describeDialError, DialError, isWrongSecret } from './dial-errors.js'
+import { HANDSHAKE_STARTED } from './libp2p-node.js'
 import type { Node } from './libp2p-node.js'
+import { withLoopTimeout } from './loop-timeout.js'
 import type { TransportLimits } from './options.js'
+
+/** Called when TCP has connected to `address`. */
+type OnHandshake = (address: Libp2pMultiaddr) => void
 
 /** A dial in progress. */
 interface PendingDial {
@@ -110,25 +115,25 @@ export class Dialer {
     const controller = new AbortController()
     this.#running.add(controller)
     this.#counters.dials++
-    // without its own signal, a dial may stay in libp2p's queue for ever (js-libp2p #3289)
-    const timer = setTimeout(() => {
-      controller.abort()
-    }, this.#limits.dialTimeoutMs)
+    let timeoutMs = this.#limits.dialTimeoutMs
     try {
-      return await this.#connect(addresses, controller.signal)
+      // without its own signal, a dial may stay in libp2p's queue for ever (js-libp2p #3289)
+      return await withLoopTimeout(timeoutMs, (timeout, restart) => {
+        timeout.addEventListener('abort', () => controller.abort())
+        return this.#connect(addresses, controller.signal, (address) => {
+          // A peer that accepts the connection is probably just slow, and repeated handshakes would keep it so.
+          if (peerOfMultiaddr(address) !== undefined) restart((timeoutMs = this.#limits.handshakeTimeoutMs))
+        })
+      })
     } catch (error) {
       this.#counters.dialsFailed++
       throw new DialError(
         this.#stopped
           ? STOPPING
-          : describeDialError(
-              error,
-              controller.signal.aborted ? this.#limits.dialTimeoutMs : this.#limits.addressDialTimeoutMs
-            ),
+          : describeDialError(error, controller.signal.aborted ? timeoutMs : this.#limits.addressDialTimeoutMs),
         { cause: error }
       )
     } finally {
-      clearTimeout(timer)
       this.#running.delete(controller)
     }
   }
@@ -138,9 +143,13 @@ export class Dialer {
    * (`AddressProber`). When one of them accepts, the dial to the first address is aborted and the reachable
    * address is dialled. The addresses are not passed to libp2p in one call, because libp2p would try them one by one.
    */
-  async #connect([first, ...others]: readonly Libp2pMultiaddr[], signal: AbortSignal): Promise<Connection> {
+  async #connect(
+    [first, ...others]: readonly Libp2pMultiaddr[],
+    signal: AbortSignal,
+    onHandshake: OnHandshake
+  ): Promise<Connection> {
     if (first === undefined) throw new Error('there is no address to dial')
-    if (others.length === 0) return await this.#dialAddress(first, signal)
+    if (others.length === 0) return await this.#dialAddress(first, signal, onHandshake)
     const headStart = new AbortController()
     let reachable: AddressProber | undefined
     const tryOthers = (): AddressProber =>
@@ -154,7 +163,7 @@ export class Dialer {
     signal.addEventListener('abort', stop)
     const errors: unknown[] = []
     const attempt = async (address: Libp2pMultiaddr, until: AbortSignal): Promise<Connection | undefined> =>
-      await this.#dialAddress(address, until).catch((error: unknown) => {
+      await this.#dialAddress(address, until, onHandshake).catch((error: unknown) => {
         errors.push(error)
         return undefined
       })
@@ -185,10 +194,13 @@ export class Dialer {
    * If the peer rejects the cluster secret and this node has a fallback secret, redials immediately. The handshake
    * (`encrypter.ts`) switches to the other secret by itself.
    */
-  async #dialAddress(address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
+  async #dialAddress(address: Libp2pMultiaddr, signal: AbortSignal, onHandshake: OnHandshake): Promise<Connection> {
+    const onProgress = ({ type }: { type: string }): void => {
+      if (type === HANDSHAKE_STARTED) onHandshake(address)
+    }
     const dial = async (): Promise<Connection> =>
       relayOfMultiaddr(address) === undefined
-        ? await this.#node.dial(address, { signal })
+        ? await this.#node.dial(address, { signal, onProgress })
         : await this.#node.services.relay.dial(address, signal)
     try {
       return await dial()

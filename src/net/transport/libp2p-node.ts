@@ -1,18 +1,19 @@
 import '../../runtime/polyfill.js'
 import { randomBytes } from 'node:crypto'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
-import type { Libp2p, PrivateKey } from '@libp2p/interface'
+import type { Libp2p, PrivateKey, Transport } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { messageOf } from '../../base/index.js'
 import { VERSION } from '../../runtime/version.js'
 import type { NetworkIsolator } from './network-isolator.js'
-import { CircuitRelay } from './circuit-relay.js'
+import { CircuitRelay, withOverrides } from './circuit-relay.js'
 import type { MemberConnection, RelayComponents } from './circuit-relay.js'
 import { createDht } from './dht.js'
 import { encrypter } from './encrypter.js'
 import type { Prologues } from './encrypter.js'
 import { TransportError } from './errors.js'
 import { HandshakeGuard } from './handshake-guard.js'
+import { withLoopTimeout } from './loop-timeout.js'
 import { muxer } from './muxer.js'
 import { sharedLookup } from './names.js'
 import type { TransportLimits } from './options.js'
@@ -49,6 +50,28 @@ const CLOSE_TIMEOUT_MS = 500
  */
 const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
 
+/** The type of libp2p's progress event that follows the TCP connection of a dial. */
+export const HANDSHAKE_STARTED = 'upgrader:encrypt-outbound-connection'
+
+/** Limits the time until TCP has connected, also for the DHT's dials. libp2p's timeouts include the handshake. */
+const withConnectTimeout = (transport: Transport, timeoutMs: number): Transport =>
+  withOverrides(transport, {
+    dial: (address, options) =>
+      withLoopTimeout(
+        timeoutMs,
+        (signal, restart) =>
+          transport.dial(address, {
+            ...options,
+            signal,
+            onProgress: (event) => {
+              if (event.type === HANDSHAKE_STARTED) restart(Infinity)
+              options.onProgress?.(event)
+            }
+          }),
+        options.signal
+      )
+  })
+
 /**
  * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The
  * options are rebuilt for each call, because `createLibp2p` changes the object that it gets
@@ -63,7 +86,9 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     privateKey: options.privateKey,
     nodeInfo: { name: 'gokeydb', version: VERSION, userAgent: `gokeydb/${VERSION} ${randomBytes(8).toString('hex')}` }, // `PeerProcessIdentifier` distinguishes processes by the random number
     addresses: { listen: [...options.listen], announceFilter: options.announceFilter },
-    transports: [tcp({ dialOpts: DIAL_OPTIONS })],
+    transports: [
+      (components) => withConnectTimeout(tcp({ dialOpts: DIAL_OPTIONS })(components), limits.addressDialTimeoutMs)
+    ],
     connectionGater: { denyDialMultiaddr: (address) => options.mayDial?.(address) === false },
     connectionProtector: () => new HandshakeGuard(options.isolator),
     connectionEncrypters: [encrypter(packages, prologues)],
@@ -73,18 +98,18 @@ export async function createNode(options: NodeOptions): Promise<Node> {
       inboundConnectionThreshold: limits.inboundPerSecondMax,
       maxIncomingPendingConnections: limits.inboundPendingMax,
       inboundUpgradeTimeout: limits.handshakeTimeoutMs,
-      inboundStreamProtocolNegotiationTimeout: limits.streamOpenTimeoutMs,
+      inboundStreamProtocolNegotiationTimeout: limits.handshakeTimeoutMs,
       outboundStreamProtocolNegotiationTimeout: limits.streamOpenTimeoutMs,
       connectionCloseTimeout: CLOSE_TIMEOUT_MS,
       maxParallelDials: limits.dialsMax * 2, // the DHT dials too
       dialTimeout: limits.dialTimeoutMs,
-      addressDialTimeout: limits.addressDialTimeoutMs,
+      addressDialTimeout: limits.addressDialTimeoutMs + limits.handshakeTimeoutMs,
       reconnectRetries: 0 // the node's main loop decides which peers are redialled
     },
     peerStore: { maxAddressAge: ADDRESS_AGE_MS_MAX },
     connectionMonitor: { enabled: false }, // SWIM decides which peers are alive
     services: {
-      identify: identify(),
+      identify: identify({ timeout: limits.handshakeTimeoutMs }),
       ping: ping(),
       relay: (components: RelayComponents) => new CircuitRelay(packages, components, limits, memberConnection),
       records: ({ datastore }: Pick<KadDHTComponents, 'datastore'>) => limitRecords(datastore),

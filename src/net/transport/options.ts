@@ -57,7 +57,10 @@ export interface TransportLimits {
    * `handshakeTimeoutMs`.
    */
   readonly inboundPendingMax: number
-  /** Timeout of an inbound handshake. A lower value frees silent sockets sooner; a higher one helps slow links. */
+  /**
+   * Timeout of a handshake, of an inbound stream's negotiation, and of identify. A lower value frees silent
+   * sockets sooner; a higher one helps slow links and overloaded nodes.
+   */
   readonly handshakeTimeoutMs: number
   /** Maximum number of known peers, connected or not; further ones are ignored. */
   readonly peersMax: number
@@ -70,9 +73,9 @@ export interface TransportLimits {
   readonly dialsMax: number
   /** Maximum number of dials that wait because `dialsMax` others are in progress. Further dials fail at once. */
   readonly dialsWaitingMax: number
-  /** Timeout of a dial to all addresses of a peer. */
+  /** Timeout of a dial to all addresses of a peer. A handshake with an expected peer id extends it. */
   readonly dialTimeoutMs: number
-  /** Timeout of a dial to a single address. */
+  /** Timeout of a TCP connection attempt, and of a dial through a relay. */
   readonly addressDialTimeoutMs: number
   /** The backoff after the first failed dial, in ms. It doubles with each consecutive failure. */
   readonly backoffMsMin: number
@@ -136,7 +139,7 @@ export const transportLimits: TransportLimits = {
   connectionsMax: 1024,
   inboundPerSecondMax: 512,
   inboundPendingMax: 256,
-  handshakeTimeoutMs: 3000,
+  handshakeTimeoutMs: 20_000,
   peersMax: 4096,
   addressesPerPeerMax: 16,
   dialsMax: 32,
@@ -148,7 +151,7 @@ export const transportLimits: TransportLimits = {
   reservationMs: 3_600_000,
   relayCheckMs: 1000,
   directRetryMs: 10_000,
-  streamOpenTimeoutMs: 3000,
+  streamOpenTimeoutMs: 10_000,
   drainTimeoutMs: 10_000,
   snapshotStallMs: snapshotLimits.stallMs,
   snapshotsPerPeerMax: snapshotLimits.perPeerMax,

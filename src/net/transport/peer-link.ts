@@ -16,6 +16,7 @@ import type { NonMemberQueueLimiter } from './non-member-queue-limiter.js'
 import type { PeerProcessIdentifier } from './peer-process-identifier.js'
 import { OutboundChannel } from './outbound-channel.js'
 import type { ChannelHost } from './outbound-channel.js'
+import { withLoopTimeout } from './loop-timeout.js'
 import type { TransportLimits } from './options.js'
 import { closeConnection, hasOwnStreams, waitAtMost } from './stop-node.js'
 import { WriteScheduler } from './write-scheduler.js'
@@ -255,7 +256,7 @@ export class PeerLink implements ChannelHost {
     }
     const others = [...this.#connections]
     this.#admit(connection)
-    if (relation === 'same') await Promise.all(others.map((other) => this.#dropIfSilent(other)))
+    if (relation === 'same') await Promise.all(others.map((other) => this.#dropIfSilent(other, connection)))
     for (const each of this.#connections) if (!each.direct && !this.#leaving.has(each)) void this.#leaveRelay(each)
   }
 
@@ -282,9 +283,9 @@ export class PeerLink implements ChannelHost {
    * Removes an older connection if it no longer responds. The peer might have dialled again because that connection is
    * broken, for example after a firewall dropped it.
    */
-  async #dropIfSilent(connection: Connection): Promise<void> {
+  async #dropIfSilent(connection: Connection, newer: Connection): Promise<void> {
     if (
-      (await this.#host.processIdentifier.isResponsive(connection)) ||
+      !(await this.#host.processIdentifier.isDead(connection, newer)) ||
       !this.#connections.has(connection) ||
       this.#connections.size === 1
     )
@@ -351,9 +352,9 @@ export class PeerLink implements ChannelHost {
     if (this.#moved !== undefined) await this.#moved
     const connection = this.#directConnection ?? [...this.#connections].find(({ status }) => status === 'open')
     if (connection === undefined) throw new Error('no open connection')
-    const stream = await connection.newStream(protocol, {
-      signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs)
-    })
+    const stream = await withLoopTimeout(this.limits.streamOpenTimeoutMs, (signal) =>
+      connection.newStream(protocol, { signal })
+    )
     // If the peer is at its stream limit, it just resets the new stream, and `newStream` does not throw. So check the
     // stream's status (docs/internals/measurements.md, "Streams beyond a limit").
     if (stream.status !== 'open') throw new Error('the other side takes no more streams of this kind')

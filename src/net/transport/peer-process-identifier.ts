@@ -65,12 +65,19 @@ export class PeerProcessIdentifier {
     const agent = await this.#agentOf(candidate)
     if (agent === undefined) return 'silent'
     if (agent === this.#identities.get(incumbent)?.agent) return 'same'
-    const isAlive = await this.isResponsive(incumbent)
-    if (!isAlive) return 'successor'
+    if (await this.isDead(incumbent, candidate)) return 'successor'
     // Wait for the result of libp2p's identify protocol on the existing connection. It runs only once per connection,
     // and a busy process can respond late.
     const known = await this.#agentOf(incumbent)
     return known === undefined ? 'silent' : agent === known ? 'same' : 'rival'
+  }
+
+  /**
+   * Whether `older` does not respond to a ping. The timeout starts when `newer` has responded, so that a slow process
+   * keeps both connections.
+   */
+  async isDead(older: Connection, newer: Connection): Promise<boolean> {
+    return !(await respondsWithin(older, INCUMBENT_RESPONSE_MS, respondsWithin(newer, this.#limits.handshakeTimeoutMs)))
   }
 
   /** Whether the process at the other end of a connection still responds to a ping. */
@@ -114,7 +121,7 @@ export class PeerProcessIdentifier {
           this.#waiting.delete(over)
           resolve()
         }
-        const timer = setTimeout(over, this.#limits.streamOpenTimeoutMs, connection)
+        const timer = setTimeout(over, this.#limits.handshakeTimeoutMs, connection)
         this.#waiting.add(over)
         connection.addEventListener('close', () => {
           over(connection)

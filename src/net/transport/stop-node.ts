@@ -46,8 +46,13 @@ export async function awaitPeersRead(connections: readonly Connection[], timeout
 /**
  * Whether the other end responds to a ping in time. Time in which this process was blocked does not count, because a
  * response may already be waiting to be read.
+ * @param start the timeout starts when this has resolved
  */
-export async function respondsWithin(connection: Connection, timeoutMs: number): Promise<boolean> {
+export async function respondsWithin(
+  connection: Connection,
+  timeoutMs: number,
+  start?: Promise<unknown>
+): Promise<boolean> {
   let outcome: 'responded' | 'failed' | undefined
   const ping = roundTrip(connection, RESPONSE_MS_MAX).then(
     () => {
@@ -57,16 +62,27 @@ export async function respondsWithin(connection: Connection, timeoutMs: number):
       outcome = 'failed'
     }
   )
+  await Promise.race([start, ping])
   for (let waitedMs = 0; waitedMs < timeoutMs && outcome === undefined; waitedMs += RESPONSE_CHECK_INTERVAL_MS)
     await waitAtMost(RESPONSE_CHECK_INTERVAL_MS, ping)
   return outcome === 'responded'
 }
 
+/** The latest ping of each connection. libp2p allows one at a time, and a rejected one would look like a dead peer. */
+const latestPings = new WeakMap<Connection, Promise<void>>()
+
 /**
  * Pings the peer and waits for the response. A connection's bytes are read in order, so the peer has then read all
  * earlier bytes.
  */
-async function roundTrip(connection: Connection, timeoutMs: number): Promise<void> {
+function roundTrip(connection: Connection, timeoutMs: number): Promise<void> {
+  const send = (): Promise<void> => sendPing(connection, timeoutMs)
+  const ping = latestPings.get(connection)?.then(send, send) ?? send()
+  latestPings.set(connection, ping)
+  return ping
+}
+
+async function sendPing(connection: Connection, timeoutMs: number): Promise<void> {
   const stream = await connection.newStream(PING_PROTOCOL, { signal: AbortSignal.timeout(timeoutMs) })
   await new Promise<void>((resolve) => {
     stream.addEventListener('message', () => {

@@ -1,5 +1,6 @@
-import { createServer } from 'node:net'
+import { connect as connectTcp, createServer } from 'node:net'
 import type { AddressInfo, Server } from 'node:net'
+import { pipeline } from 'node:stream'
 import { createIdentity, TransportError } from '../../../src/net/transport/index.js'
 import { toBatchNumber, toEpoch, toGeneration, toNodeName } from '../../../src/base/index.js'
 import type { Multiaddr } from '../../../src/base/index.js'
@@ -236,12 +237,38 @@ suite('transport dialling', ({ test, afterEach }) => {
 
   test('a dial to a host that accepts but sends nothing fails within its timeout', async () => {
     const silent = await listen()
-    const a = await startTestNode({ limits: { dialTimeoutMs: 5000, addressDialTimeoutMs: 400 } })
+    const a = await startTestNode({ limits: { dialTimeoutMs: 400 } })
     a.transport.dial(`/ip4/127.0.0.1/tcp/${silent.port}` as Multiaddr)
     await until('a result', () => a.of('dial-failed').length === 1, 1500 * slowness())
     expect.match(a.of('dial-failed')[0]?.reason ?? '', /no response within 400 ms/)
     expect.is(a.of('dial-failed')[0]?.refused, false)
     silent.server.close()
+  })
+
+  test('a node with a delayed event loop needs only one dial', async () => {
+    const limits = { dialTimeoutMs: 2000, addressDialTimeoutMs: 2000, handshakeTimeoutMs: 60_000 }
+    const [a, b] = await Promise.all([startTestNode({ limits }), startTestNode({ limits })])
+    a.transport.dial(addressOf(b))
+    await new Promise(setImmediate)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, limits.dialTimeoutMs + 100)
+    await until('a result', () => a.of('dial-failed').length + a.of('peer-connected').length > 0)
+    expect.equal(a.of('dial-failed'), [])
+  })
+
+  test('a handshake with a slow peer may exceed the timeouts for connecting', async () => {
+    const limits = { dialTimeoutMs: 500, addressDialTimeoutMs: 500 }
+    const [a, b] = await Promise.all([startTestNode({ limits }), startTestNode()])
+    const proxy = await listen()
+    proxy.server.on('connection', (socket) =>
+      setTimeout(() => {
+        const upstream = connectTcp(Number(addressOf(b).split('/')[4]), '127.0.0.1')
+        pipeline(socket, upstream, socket, () => {})
+      }, 2 * limits.dialTimeoutMs)
+    )
+    a.transport.dial(`/ip4/127.0.0.1/tcp/${proxy.port}/p2p/${b.peer}` as Multiaddr)
+    await until('a result', () => a.of('dial-failed').length + a.of('peer-connected').length > 0)
+    proxy.server.close()
+    expect.equal(a.of('dial-failed'), [])
   })
 
   test('a node stops within 1.5 s even while it is dialling and a peer does not respond, and delivers no inputs afterwards', async () => {

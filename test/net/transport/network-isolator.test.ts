@@ -11,7 +11,7 @@ import {
   until
 } from './transport-helpers.js'
 
-const limits = { dialTimeoutMs: 1500, addressDialTimeoutMs: 1500 }
+const limits = { dialTimeoutMs: 1500, handshakeTimeoutMs: 1500 }
 
 /** Connects two nodes. It keeps dialling, because a slow machine may exceed the short dial timeouts. */
 async function connect(from: TestNode, to: TestNode): Promise<void> {

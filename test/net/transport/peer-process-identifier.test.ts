@@ -12,17 +12,18 @@ import { peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { until } from './transport-helpers.js'
 
-/** A fake connection that responds to every ping. */
+/** A fake connection that responds to every ping after `delayMs`. As in libp2p, it allows one ping at a time. */
 class ResponsiveConnection extends EventTarget {
   readonly status = 'open'
+  delayMs = 0
+  #hasStream = false
+
   newStream(): Promise<EventTarget> {
+    if (this.#hasStream) return Promise.reject(new Error('too many outbound streams'))
+    this.#hasStream = true
     const stream = Object.assign(new EventTarget(), {
-      abort: () => {},
-      send: () => {
-        queueMicrotask(() => {
-          stream.dispatchEvent(new Event('message'))
-        })
-      }
+      abort: () => (this.#hasStream = false),
+      send: () => setTimeout(() => stream.dispatchEvent(new Event('message')), this.delayMs)
     })
     return Promise.resolve(stream)
   }
@@ -33,7 +34,7 @@ const identified = (connection: Connection, agentVersion: string): Event =>
 
 suite("the process at the other end of a peer's second connection", ({ test }) => {
   const node = new EventTarget()
-  const processes = new PeerProcessIdentifier(node as Node, { ...transportLimits, streamOpenTimeoutMs: 20 })
+  const processes = new PeerProcessIdentifier(node as Node, { ...transportLimits, handshakeTimeoutMs: 20 })
   const connected = (agentVersion?: string): Connection => {
     const connection = new ResponsiveConnection() as unknown as Connection
     if (agentVersion !== undefined) node.dispatchEvent(identified(connection, agentVersion))
@@ -51,10 +52,22 @@ suite("the process at the other end of a peer's second connection", ({ test }) =
     })
   }
 
+  test('is not considered dead if both connections are slow, or are checked concurrently', async () => {
+    const withDefaults = new PeerProcessIdentifier(node as Node, transportLimits)
+    const slow = (): Connection => Object.assign(connected(), { delayMs: 1700 })
+    const [older, newer] = [connected(), connected()]
+    const checks = [
+      withDefaults.isDead(slow(), slow()),
+      withDefaults.isDead(older, newer),
+      withDefaults.isDead(older, newer)
+    ]
+    expect.equal(await Promise.all(checks), [false, false, false])
+  })
+
   test('ends all comparisons that wait for it as soon as it identifies itself', async () => {
     const withLongTimeout = new PeerProcessIdentifier(node as Node, {
       ...transportLimits,
-      streamOpenTimeoutMs: 1_000_000
+      handshakeTimeoutMs: 1_000_000
     })
     const [incumbent, newer] = [connected('one'), connected()]
     const compared = [withLongTimeout.compare(incumbent, newer), withLongTimeout.compare(incumbent, newer)]
