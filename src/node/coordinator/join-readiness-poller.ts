@@ -5,6 +5,12 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 /** How often to poll the coordinator for the number of partitions that lack replicas, in ms. */
 const REQUEST_EVERY_MS = 300
 /**
+ * Each request may make the coordinator poll all members. So beyond `FEW_MEMBERS_MAX` members, the interval
+ * grows. It stays below the checker's `POLL_GAP_MS_MAX`.
+ */
+const EXTRA_MS = { perMember: 100, max: 2500 } as const
+const FEW_MEMBERS_MAX = 7
+/**
  * How long to wait for the coordinator's response, in ms. Before it responds, the coordinator may have to poll the
  * members twice, which takes up to a second each time.
  */
@@ -44,7 +50,8 @@ export class JoinReadinessPoller {
 
   tick(nowMs: number): void {
     if (nowMs < this.#requestAtMs || this.#isRequesting || !this.#cluster.isJoining) return
-    this.#requestAtMs = nowMs + REQUEST_EVERY_MS
+    const extraCount = Math.max(0, (this.#cluster.memberCount ?? 0) - FEW_MEMBERS_MAX)
+    this.#requestAtMs = nowMs + REQUEST_EVERY_MS + Math.min(EXTRA_MS.max, extraCount * EXTRA_MS.perMember)
     this.#isRequesting = true
     this.#rpc.request({ partitionCount: undefined, isJoining: true }, RESPONSE_TIMEOUT_MS, nowMs, (found) => {
       this.#isRequesting = false
