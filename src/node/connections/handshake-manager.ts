@@ -15,6 +15,7 @@ import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/in
 import type { Hello, KnownBefore, Link, MemberWithoutReplicas } from './link.js'
 import type { Outbox } from './outbox.js'
 import { describeStaleDisk } from '../persistence/stale-disk.js'
+import { hangUpGraceMs } from './hang-up-grace.js'
 
 /**
  * How often this node repeats its handshake to a peer that has not sent one, in ms. A handshake is lost if its stream
@@ -335,6 +336,7 @@ export class HandshakeManager {
     this.#checkAtMs = Infinity
     const { clusterId } = this.#parts.cluster.introduction
     const { isWelcome } = this
+    const graceMs = hangUpGraceMs(this.#parts.cluster.memberCount ?? 0)
     for (const [peer, link] of this.#links) {
       const { hello, sinceMs, accepted } = link
       if (accepted ? isWelcome || link.hasWelcomed : hello !== undefined && clusterId === undefined) continue
@@ -344,7 +346,7 @@ export class HandshakeManager {
         continue
       }
       const isForeign = hello?.clusterId !== undefined
-      if (nowMs - sinceMs >= (isForeign ? FOREIGN_MS_MAX : HANDSHAKE_MS_MAX))
+      if (nowMs - sinceMs >= (isForeign ? FOREIGN_MS_MAX : HANDSHAKE_MS_MAX + graceMs))
         this.#parts.effects.emit({ kind: 'hang-up', peer })
       else if (!isForeign) this.#introduce(peer, link, nowMs)
     }

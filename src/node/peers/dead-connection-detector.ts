@@ -14,11 +14,6 @@ const CHECKS_MAX = 2
  * connection interrupts a transfer, which then has to begin again.
  */
 const HANG_UP_INTERVAL_MS = 10_000
-/**
- * An overloaded node closes a connection only after this many ms without a response. Handshakes cost much CPU time, so
- * redialling slow peers would make more peers time out.
- */
-const OVERLOADED_TIMEOUT_MS = 10_000
 
 /**
  * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still be running, for example
@@ -32,10 +27,11 @@ export class DeadConnectionDetector {
   readonly #hungUpMs = new Map<PeerId, number>()
   /** Number of checks without a response, for each probed peer. */
   readonly #checks = new Map<PeerId, number>()
-  readonly #isOverloaded: () => boolean
+  readonly #graceMs: () => number
 
-  constructor(isOverloaded = (): boolean => false) {
-    this.#isOverloaded = isOverloaded
+  /** @param graceMs returns how much longer a silent connection currently stays open (`hangUpGraceMs`) */
+  constructor(graceMs = (): number => 0) {
+    this.#graceMs = graceMs
   }
 
   get count(): number {
@@ -89,7 +85,7 @@ export class DeadConnectionDetector {
    * peer, or if the peer has not responded to `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
    */
   shouldHangUp(peer: PeerId, nowMs: number): boolean {
-    if (!this.isUnresponsive(peer, this.#isOverloaded() ? OVERLOADED_TIMEOUT_MS : PROBE_AFTER_MS, nowMs)) return false
+    if (!this.isUnresponsive(peer, PROBE_AFTER_MS + this.#graceMs(), nowMs)) return false
     if (nowMs - (this.#hungUpMs.get(peer) ?? -Infinity) < HANG_UP_INTERVAL_MS) return false
     this.#hungUpMs.set(peer, nowMs)
     return true

@@ -11,6 +11,7 @@ import { buildMembershipOptions } from './membership-options.js'
 import { IDLE_CHECK_EVERY_MS, IdleConnectionDetector } from './idle-connection-detector.js'
 import { PeerDiscovery, isAliveOrSuspect } from './peer-discovery.js'
 import type { PeerHealth } from './peer-health.js'
+import { hangUpGraceMs } from '../connections/hang-up-grace.js'
 import { DeadConnectionDetector } from './dead-connection-detector.js'
 import { DialFailureTracker } from './dial-failure-tracker.js'
 
@@ -87,7 +88,9 @@ export class PeerManager implements PeerHealth {
   readonly #random: Prng
   readonly #idle: IdleConnectionDetector
   #idleCheckAtMs: number
-  readonly #deadConnections = new DeadConnectionDetector(() => this.#node.fitnessMonitor.isOverloaded)
+  readonly #deadConnections = new DeadConnectionDetector(() =>
+    hangUpGraceMs(this.#node.cluster.memberCount ?? 0, this.#node.fitnessMonitor.isOverloaded)
+  )
   /**
    * Members that this node is not connected to, but that other nodes have reached since the connection ended: a
    * firewall may separate this node from them.

@@ -26,6 +26,18 @@ suite('failure handling does not add to an overload', ({ test }) => {
     expect.ok(hangUps.callCount() > 0)
   })
 
+  test('a large cluster keeps its connections to a node that pauses, but still closes dead ones', async () => {
+    const world = await startGrownCluster('pauses', 'abcdefghijkmnopq', 1)
+    const spies = world.running().map(({ transport }) => mock.method(transport!, 'hangUp').mock)
+    const countHangUps = (): number => spies.reduce((sum, spy) => sum + spy.callCount(), 0)
+    world.pause('q', 4_000_000)
+    await world.run(10_000)
+    expect.is(countHangUps(), 0)
+
+    world.network.forgetFlows(world.node('a').address, world.node('b').address)
+    expect.ok(await world.until(() => countHangUps() > 0, 30_000))
+  })
+
   test('only a few nodes at a time search the DHT for a dead member', async () => {
     const world = await startGrownCluster('lookups', 'abcdefghijkmnopq', 1)
     world.crash('q')
