@@ -69,8 +69,8 @@ export const getStatus = (url: string): Promise<Status> => json(url, '/status') 
 export const getPartitions = async (url: string): Promise<Partition[]> =>
   ((await json(url, '/v1/partitions')) as { partitions: Partition[] }).partitions
 
-export const waitUntilReady = (url: string, limitMs?: number): Promise<void> =>
-  retryUntilOk(`${url} is ready`, () => sendHttp(url, 'GET', '/readyz'), limitMs)
+export const waitUntilReady = (url: string, limitMs?: number, everyMs?: number): Promise<void> =>
+  retryUntilOk(`${url} is ready`, () => sendHttp(url, 'GET', '/readyz'), limitMs, everyMs)
 
 /** Waits until the key `probe` has been set to `x` through a node. */
 export const waitUntilWritable = (url: string): Promise<void> =>

@@ -2,7 +2,8 @@ import { strict as assert } from 'node:assert'
 import { readdirSync } from 'node:fs'
 import { autoPartitionCount } from '../../../src/core/cluster-map/index.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
-import { JoinedCluster } from '../../support/joined-cluster.js'
+import { waitUntilReady } from '../../support/cluster.js'
+import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { option, parseOptions } from '../../support/options.js'
 import { median } from '../../support/statistics.js'
@@ -15,8 +16,9 @@ import { growTo, REPLICA_COUNT, SPREAD_MS_MAX, waitForShares } from './shares.js
 
 const USAGE = `npm run suite -- capacity [--nodes 32] [--lose 8] [--keys 10000] [--rate 20]
 
-Real processes join by multiaddr under sets and gets, and are measured at several sizes. Then the oldest nodes are killed
-and declared lost, one after the other. Settings are the defaults, except that splits do not wait five minutes.`
+Real processes join by multiaddr under sets and gets, each when the previous one is ready, and are measured at several
+sizes. Then the oldest nodes are killed and declared lost, one after the other.
+Settings are the defaults, except that splits do not wait five minutes.`
 
 const SIZES = [3, 8, 16, 32]
 const SPLIT_AFTER_MS = 10_000
@@ -69,7 +71,10 @@ await runMain(USAGE, async () => {
     for (const count of [...SIZES.filter((size) => size < nodes), nodes]) {
       const partitions = autoPartitionCount(count, REPLICA_COUNT)
       await checkUnderLoad(`${count} nodes balance the replicas and masters of ${partitions} partitions`, async () => {
-        await growTo(cluster, count)
+        while (cluster.names.length < count) {
+          await growTo(cluster, cluster.names.length + 1)
+          await waitUntilReady(cluster.urls.at(-1)!, SPREAD_MS_MAX, CHECK_EVERY_MS)
+        }
         await waitForShares(cluster, partitions, SPREAD_MS_MAX)
       })
       await checkUnderLoad(`${cluster.names.length} nodes serve a steady load`, () => pause(MEASURED_MS))
