@@ -10,6 +10,12 @@ import type * as Packages from './libp2p-packages.js'
 export const withJitter = (intervalMs: number): number => intervalMs * (1 + Math.random() / 2)
 
 /**
+ * Kademlia's k: how many peers a search queries, each response lists, and store a record. libp2p merges every listed
+ * peer into its peer store, so a search costs k² merges: seconds of CPU time with the default of 20.
+ */
+const BUCKET_SIZE = 5
+
+/**
  * Creates the private DHT.
  * @param intervalMs the minimum time between two self-queries, in which the DHT searches for this node's id to maintain
  * its routing table. They can be rare, because every peer that connects is offered to that table anyway
@@ -22,6 +28,8 @@ export function createDht(
   return kadDHT({
     protocol: DHT_PROTOCOL,
     clientMode: false,
+    kBucketSize: BUCKET_SIZE,
+    disjointPaths: 1, // each path queries k peers of its own
     peerInfoMapper: passthroughMapper,
     allowQueryWithZeroPeers: true,
     querySelfInterval: withJitter(intervalMs)

@@ -29,7 +29,7 @@ const LOOKUPS_REMEMBERED_MAX = 1024
 const RESPONSES_MAX = 8
 /**
  * With more connected peers than this, failed rounds back off exponentially. Such a round has probably timed out on
- * overloaded peers, and each retry queries up to 20 of them.
+ * overloaded peers, to whose load each retry adds.
  */
 const FEW_PEERS_MAX = 5
 

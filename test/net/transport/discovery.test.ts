@@ -1,7 +1,9 @@
 import { mock } from 'node:test'
+import { multiaddr } from '@multiformats/multiaddr'
 import { silentLogger } from '../../../src/base/index.js'
 import { DhtDiscovery } from '../../../src/net/transport/discovery.js'
 import { createIdentity, transportLimits } from '../../../src/net/transport/index.js'
+import { createNode } from '../../../src/net/transport/libp2p-node.js'
 import type { Node } from '../../../src/net/transport/libp2p-node.js'
 import { expect, suite } from '../../harness.js'
 import { heldMb } from '../../memory.js'
@@ -94,6 +96,30 @@ suite('transport discovery', ({ test, afterEach }) => {
     a.transport.findAddresses(peer)
     await pause(300)
     expect.is(a.of('peer-found').filter((input) => input.peer === peer).length, 0)
+  })
+
+  test('a search does not receive the addresses of all nodes from all nodes', async () => {
+    const nodes = await Promise.all(Array.from({ length: 11 }, () => startTestNode()))
+    const searcher = await createNode({
+      privateKey: (await createIdentity()).privateKey,
+      listen: [],
+      prologues: { own: new Uint8Array(0), fallback: undefined },
+      limits: transportLimits,
+      announceFilter: () => []
+    })
+    await searcher.start()
+    try {
+      for (const [at, node] of nodes.entries()) {
+        await searcher.dial(multiaddr(addressOf(node)))
+        for (const other of nodes.slice(0, at)) await connect(node, other)
+      }
+      let count = 0
+      for await (const event of searcher.services.dht.getClosestPeers(bytes(RENDEZVOUS)))
+        if (event.name === 'PEER_RESPONSE') count += event.closer.length
+      expect.ok(count > 0 && count <= 5 * nodes.length, `${count} peers in the responses`)
+    } finally {
+      await searcher.stop()
+    }
   })
 
   test('nodes that start together plan their periodic searches for different moments', async () => {
