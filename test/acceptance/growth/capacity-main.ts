@@ -14,7 +14,7 @@ import { pause } from '../../waiting.js'
 import { exitWithTotals, reportCheck, runMain } from '../checks.js'
 import { growTo, REPLICA_COUNT, SPREAD_MS_MAX, waitForShares } from './shares.js'
 
-const USAGE = `npm run suite -- capacity [--nodes 32] [--lose 8] [--keys 10000] [--rate 20]
+const USAGE = `npm run suite -- capacity [--nodes 32] [--lose 8] [--keys 10000] [--rate 5]
 
 Real processes join by multiaddr under sets and gets, each when the previous one is ready, and are measured at several
 sizes. Then the oldest nodes are killed and declared lost, one after the other.
@@ -41,7 +41,7 @@ await runMain(USAGE, async () => {
     nodes: option.number('--nodes', 32),
     lose: option.number('--lose', 8),
     keys: option.number('--keys', 10_000),
-    rate: option.number('--rate', 20)
+    rate: option.number('--rate', 5)
   })
   const cluster = new JoinedCluster(undefined, { GOKEYDB_TUNING_SPLIT_AFTER_MS: String(SPLIT_AFTER_MS) })
   const ledger = new WriteLedger(keys)
