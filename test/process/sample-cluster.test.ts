@@ -123,6 +123,31 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     await allThere(NAMES)
   })
 
+  test('on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election', async () => {
+    if (skipWithout('signals')) return
+    await waitForPreferredMasters()
+    const node1 = cluster.node('node1')
+    let longestMs = 0
+    let stop = false
+    const writer = (async () => {
+      for (let i = 0; !stop; i++) {
+        const begunMs = performance.now()
+        const key = KEYS[i % 50]!
+        const response = await setKey(at('node2'), key, `fourth value ${i}`)
+        expect.is(response.status, 200, response.body)
+        written.set(key, `fourth value ${i}`)
+        longestMs = Math.max(longestMs, performance.now() - begunMs)
+      }
+    })()
+    node1.signal('SIGTERM')
+    expect.equal(await node1.exited, { code: 0, signal: null })
+    stop = true
+    await writer
+    expect.ok(longestMs < 1500 * slowness(), `the slowest write took ${Math.round(longestMs)} ms`)
+    await allThere(['node2', 'node5'])
+    await cluster.startNodes('node1')
+  })
+
   test('all six nodes are killed at the same time and restarted: no key is missing', async () => {
     await cluster.killAll()
     await cluster.startNodes(...NAMES)
@@ -171,32 +196,6 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     if (skipWithout('signals')) return await again.kill()
     again.signal('SIGTERM')
     expect.equal(await again.exited, { code: 0, signal: null })
-  })
-
-  test('on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election', async () => {
-    if (skipWithout('signals')) return
-    await waitForPreferredMasters()
-    const node1 = cluster.node('node1')
-    let longestMs = 0
-    let stop = false
-    const writer = (async () => {
-      for (let i = 0; !stop; i++) {
-        const begunMs = performance.now()
-        const key = KEYS[i % 50]!
-        const response = await setKey(at('node2'), key, `fourth value ${i}`)
-        expect.is(response.status, 200, response.body)
-        written.set(key, `fourth value ${i}`)
-        longestMs = Math.max(longestMs, performance.now() - begunMs)
-      }
-    })()
-    node1.signal('SIGTERM')
-    expect.equal(await node1.exited, { code: 0, signal: null })
-    stop = true
-    await writer
-    expect.ok(longestMs < 1500 * slowness(), `the slowest write took ${Math.round(longestMs)} ms`)
-    await allThere(['node2', 'node5'])
-    await cluster.startNodes('node1')
-    await waitForPreferredMasters()
   })
 
   after(async () => {
