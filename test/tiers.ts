@@ -106,7 +106,25 @@ const SLOW: readonly string[] = [
   'net/transport/dialing.',
   'net/transport/duplicate-identity.',
   'net/transport/relays.',
-  'net/transport/non-members.'
+  'net/transport/non-members.',
+  'disk/log/segment-log.',
+  'node/cluster/closed-cluster.',
+  'node/cluster/tokens.',
+  'embedded/shared-nodes.',
+  'net/sockets/tls/client-certificates.',
+  'net/transport/conformance/virtual.',
+  'net/transport/greedy-peers.',
+  'health/locks.',
+  'node/coordinator/script-replicator.',
+  'sim/segments.',
+  'sim/scenario-files.',
+  'core/placement/optimal-balance.',
+  'client/transfer/sources.',
+  'node/replayed-inputs.',
+  'server/metrics/failures.',
+  'node/replicas/long-programs.',
+  'disk/level/reclaim.',
+  'sim/membership-world.'
 ]
 
 /** The files of `npm run suite -- long`, which is part of the tier `rest`. */
