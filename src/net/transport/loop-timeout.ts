@@ -19,7 +19,8 @@ export async function withLoopTimeout<Result>(
   const timer = setInterval(() => {
     remainingMs -= TICK_MS
     if (remainingMs <= 0) controller.abort(new DOMException('the operation timed out', 'TimeoutError'))
-  }, TICK_MS)
+    if (controller.signal.aborted) clearInterval(timer)
+  }, TICK_MS).unref()
   try {
     return await work(controller.signal, (ms) => (remainingMs = ms))
   } finally {
