@@ -14,6 +14,8 @@ const CHECKS_MAX = 2
  * connection interrupts a transfer, which then has to begin again.
  */
 const HANG_UP_INTERVAL_MS = 10_000
+/** A peer that responds through another node has this many ms to respond directly. It may just have ended a pause. */
+const REACHED_GRACE_MS = 1000
 
 /**
  * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still be running, for example
@@ -27,10 +29,12 @@ export class DeadConnectionDetector {
   readonly #hungUpMs = new Map<PeerId, number>()
   /** Number of checks without a response, for each probed peer. */
   readonly #checks = new Map<PeerId, number>()
-  readonly #graceMs: () => number
+  /** For each unresponsive peer that has responded through another node, the time at which its grace period ends. */
+  readonly #graceEndsMs = new Map<PeerId, number>()
+  readonly #graceMs: (peer: PeerId) => number
 
   /** @param graceMs returns how much longer a silent connection currently stays open (`hangUpGraceMs`) */
-  constructor(graceMs = (): number => 0) {
+  constructor(graceMs: (peer: PeerId) => number = () => 0) {
     this.#graceMs = graceMs
   }
 
@@ -45,17 +49,25 @@ export class DeadConnectionDetector {
   recordReceived(from: PeerId): void {
     this.#sinceMs.delete(from)
     this.#checks.delete(from)
+    this.#graceEndsMs.delete(from)
+  }
+
+  /** Shortens the grace period of a peer that has responded through another node: the connection is at fault. */
+  recordReachedIndirectly(peer: PeerId, nowMs: number): void {
+    if (this.#sinceMs.has(peer) && !this.#graceEndsMs.has(peer)) this.#graceEndsMs.set(peer, nowMs + REACHED_GRACE_MS)
   }
 
   onDisconnected(peer: PeerId): void {
     this.#sinceMs.delete(peer)
     this.#checks.delete(peer)
+    this.#graceEndsMs.delete(peer)
   }
 
   /** Drops all state of the peer. */
   forget(peer: PeerId): void {
     this.#sinceMs.delete(peer)
     this.#checks.delete(peer)
+    this.#graceEndsMs.delete(peer)
     this.#hungUpMs.delete(peer)
   }
 
@@ -85,7 +97,8 @@ export class DeadConnectionDetector {
    * peer, or if the peer has not responded to `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
    */
   shouldHangUp(peer: PeerId, nowMs: number): boolean {
-    if (!this.isUnresponsive(peer, PROBE_AFTER_MS + this.#graceMs(), nowMs)) return false
+    const graceMs = nowMs >= (this.#graceEndsMs.get(peer) ?? Infinity) ? 0 : this.#graceMs(peer)
+    if (!this.isUnresponsive(peer, PROBE_AFTER_MS + graceMs, nowMs)) return false
     if (nowMs - (this.#hungUpMs.get(peer) ?? -Infinity) < HANG_UP_INTERVAL_MS) return false
     this.#hungUpMs.set(peer, nowMs)
     return true

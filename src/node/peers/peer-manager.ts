@@ -88,9 +88,12 @@ export class PeerManager implements PeerHealth {
   readonly #random: Prng
   readonly #idle: IdleConnectionDetector
   #idleCheckAtMs: number
-  readonly #deadConnections = new DeadConnectionDetector(() =>
-    hangUpGraceMs(this.#node.cluster.memberCount ?? 0, this.#node.fitnessMonitor.isOverloaded)
-  )
+  readonly #deadConnections = new DeadConnectionDetector((peer) => {
+    const { cluster, fitnessMonitor } = this.#node
+    // Only neighbours are probed indirectly, which ends the grace period of a dead connection early.
+    const memberCount = this.#membership.isNeighbour(peer) ? (cluster.memberCount ?? 0) : 0
+    return hangUpGraceMs(memberCount, fitnessMonitor.isOverloaded)
+  })
   /**
    * Members that this node is not connected to, but that other nodes have reached since the connection ended: a
    * firewall may separate this node from them.
@@ -627,6 +630,7 @@ export class PeerManager implements PeerHealth {
     for (const peer of output.reachedIndirectly) {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
       this.#onReachedIndirectly(peer)
+      if (!this.#node.fitnessMonitor.isOverloaded) this.#deadConnections.recordReachedIndirectly(peer, this.#nowMs)
       if (!this.#deadConnections.shouldHangUp(peer, this.#nowMs)) continue
       log.warn('a member that is alive does not respond on its connection: closing the connection and dialling again', {
         name: this.#membership.get(peer)?.record.name,
