@@ -11,6 +11,7 @@ import { toError } from './errors.js'
 import type * as Packages from './libp2p-packages.js'
 import { withLoopTimeout } from './loop-timeout.js'
 import type { TransportLimits } from './options.js'
+import { withOverrides } from './with-overrides.js'
 
 /** The direct connection to a peer, if the peer is a member and has one. */
 export type MemberConnection = (peer: string) => Connection | undefined
@@ -217,7 +218,3 @@ function statusOf(response: Uint8Array): number | undefined {
   }
   return undefined
 }
-
-/** A view of an object in which some members are replaced. The object itself stays as it is. */
-export const withOverrides = <Target extends object>(original: Target, parts: Partial<Target>): Target =>
-  new Proxy(original, { get: (_, name) => Reflect.get(Object.hasOwn(parts, name) ? parts : original, name) })

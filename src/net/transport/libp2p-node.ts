@@ -6,7 +6,7 @@ import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { messageOf } from '../../base/index.js'
 import { VERSION } from '../../runtime/version.js'
 import type { NetworkIsolator } from './network-isolator.js'
-import { CircuitRelay, withOverrides } from './circuit-relay.js'
+import { CircuitRelay } from './circuit-relay.js'
 import type { MemberConnection, RelayComponents } from './circuit-relay.js'
 import { createDht } from './dht.js'
 import { encrypter } from './encrypter.js'
@@ -19,6 +19,7 @@ import { sharedLookup } from './names.js'
 import type { TransportLimits } from './options.js'
 import { limitRecords } from './stored-records.js'
 import type { StoredRecords } from './stored-records.js'
+import { withOverrides } from './with-overrides.js'
 
 /** The libp2p node underneath a transport. */
 export type Node = Libp2p<{ dht: KadDHT; relay: CircuitRelay; records: StoredRecords }>
