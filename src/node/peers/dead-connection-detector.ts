@@ -17,20 +17,25 @@ const HANG_UP_INTERVAL_MS = 10_000
 /** A peer that responds through another node has this many ms to respond directly. It may just have ended a pause. */
 const REACHED_GRACE_MS = 1000
 
+/** The state of a peer that has sent nothing since a frame was sent to it. */
+interface PendingResponse {
+  /** The time at which this node sent the first such frame. */
+  readonly sinceMs: number
+  /** Number of checks since the peer was probed. */
+  checkCount: number
+  /** Infinity until the peer has responded through another node. */
+  graceEndsMs: number
+}
+
 /**
  * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still be running, for example
  * if a firewall has dropped the connection's state or an address has moved to another machine. TCP takes a quarter of
  * an hour to notice this. The membership protocol never notices, because other nodes still reach the peer.
  */
 export class DeadConnectionDetector {
-  /** For each peer that has not responded, the time at which this node sent the first of the unacknowledged frames. */
-  readonly #sinceMs = new Map<PeerId, number>()
+  readonly #pending = new Map<PeerId, PendingResponse>()
   /** The time at which a connection to each peer was last closed because it was dead. */
   readonly #hungUpMs = new Map<PeerId, number>()
-  /** Number of checks without a response, for each probed peer. */
-  readonly #checks = new Map<PeerId, number>()
-  /** For each unresponsive peer that has responded through another node, the time at which its grace period ends. */
-  readonly #graceEndsMs = new Map<PeerId, number>()
   readonly #graceMs: (peer: PeerId) => number
 
   /** @param graceMs returns how much longer a silent connection currently stays open (`hangUpGraceMs`) */
@@ -39,47 +44,42 @@ export class DeadConnectionDetector {
   }
 
   get count(): number {
-    return Math.max(this.#sinceMs.size, this.#hungUpMs.size)
+    return Math.max(this.#pending.size, this.#hungUpMs.size)
   }
 
   recordSent(to: PeerId, nowMs: number): void {
-    if (!this.#sinceMs.has(to)) this.#sinceMs.set(to, nowMs)
+    if (!this.#pending.has(to)) this.#pending.set(to, { sinceMs: nowMs, checkCount: 0, graceEndsMs: Infinity })
   }
 
   recordReceived(from: PeerId): void {
-    this.#sinceMs.delete(from)
-    this.#checks.delete(from)
-    this.#graceEndsMs.delete(from)
+    this.#pending.delete(from)
   }
 
   /** Shortens the grace period of a peer that has responded through another node: the connection is at fault. */
   recordReachedIndirectly(peer: PeerId, nowMs: number): void {
-    if (this.#sinceMs.has(peer) && !this.#graceEndsMs.has(peer)) this.#graceEndsMs.set(peer, nowMs + REACHED_GRACE_MS)
+    const pending = this.#pending.get(peer)
+    if (pending?.graceEndsMs === Infinity) pending.graceEndsMs = nowMs + REACHED_GRACE_MS
   }
 
   onDisconnected(peer: PeerId): void {
-    this.#sinceMs.delete(peer)
-    this.#checks.delete(peer)
-    this.#graceEndsMs.delete(peer)
+    this.#pending.delete(peer)
   }
 
   /** Drops all state of the peer. */
   forget(peer: PeerId): void {
-    this.#sinceMs.delete(peer)
-    this.#checks.delete(peer)
-    this.#graceEndsMs.delete(peer)
+    this.#pending.delete(peer)
     this.#hungUpMs.delete(peer)
   }
 
   /** Peers that should be probed because they do not respond. */
   unresponsivePeers(nowMs: number): PeerId[] {
-    return [...this.#sinceMs].flatMap(([peer, sinceMs]) => (nowMs - sinceMs >= PROBE_AFTER_MS ? [peer] : []))
+    return [...this.#pending.keys()].filter((peer) => this.isUnresponsive(peer, PROBE_AFTER_MS, nowMs))
   }
 
   /** Whether a peer has sent nothing for at least `forMs` after a frame was sent to it. */
   isUnresponsive(peer: PeerId, forMs: number, nowMs: number): boolean {
-    const sinceMs = this.#sinceMs.get(peer)
-    return sinceMs !== undefined && nowMs - sinceMs >= forMs
+    const pending = this.#pending.get(peer)
+    return pending !== undefined && nowMs - pending.sinceMs >= forMs
   }
 
   /**
@@ -87,9 +87,8 @@ export class DeadConnectionDetector {
    * @returns whether to close the connection, because it is dead
    */
   countCheck(peer: PeerId, nowMs: number): boolean {
-    const checks = (this.#checks.get(peer) ?? 0) + 1
-    this.#checks.set(peer, checks)
-    return checks >= CHECKS_MAX && this.shouldHangUp(peer, nowMs)
+    const pending = this.#pending.get(peer)
+    return pending !== undefined && ++pending.checkCount >= CHECKS_MAX && this.shouldHangUp(peer, nowMs)
   }
 
   /**
@@ -97,7 +96,7 @@ export class DeadConnectionDetector {
    * peer, or if the peer has not responded to `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
    */
   shouldHangUp(peer: PeerId, nowMs: number): boolean {
-    const graceMs = nowMs >= (this.#graceEndsMs.get(peer) ?? Infinity) ? 0 : this.#graceMs(peer)
+    const graceMs = nowMs >= (this.#pending.get(peer)?.graceEndsMs ?? Infinity) ? 0 : this.#graceMs(peer)
     if (!this.isUnresponsive(peer, PROBE_AFTER_MS + graceMs, nowMs)) return false
     if (nowMs - (this.#hungUpMs.get(peer) ?? -Infinity) < HANG_UP_INTERVAL_MS) return false
     this.#hungUpMs.set(peer, nowMs)

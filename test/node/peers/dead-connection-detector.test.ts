@@ -28,6 +28,17 @@ suite('a connected peer that does not respond', ({ test }) => {
     )
   })
 
+  test('has a grace period, which ends a second after it first responds through another node', () => {
+    const detector = new DeadConnectionDetector(() => 9000)
+    detector.recordSent(PEER, 0)
+    expect.not(detector.shouldHangUp(PEER, 2000))
+    for (const nowMs of [2000, 2500]) detector.recordReachedIndirectly(PEER, nowMs)
+    expect.equal(
+      [2999, 3000].map((nowMs) => detector.shouldHangUp(PEER, nowMs)),
+      [false, true]
+    )
+  })
+
   for (const [what, happens] of [
     ['it responds', 'recordReceived'],
     ['it is connected again', 'onDisconnected']
