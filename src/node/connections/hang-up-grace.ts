@@ -1,5 +1,5 @@
-/** Up to this many members, a node reconnects to all of them at little cost. */
-const FEW_MEMBERS_MAX = 7
+/** Up to this many members, a node polls or reconnects to all of them at little cost. */
+export const FEW_MEMBERS_MAX = 7
 const GRACE_MS_PER_MEMBER = 500
 const GRACE_MS_MAX = 9000
 

@@ -1,5 +1,6 @@
 import type { CoordinatorRpc } from '../calls/coordinator-rpc.js'
 import type { Cluster } from '../cluster/cluster.js'
+import { FEW_MEMBERS_MAX } from '../connections/hang-up-grace.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 
 /** How often to poll the coordinator for the number of partitions that lack replicas, in ms. */
@@ -9,7 +10,6 @@ const REQUEST_EVERY_MS = 300
  * grows. It stays below the checker's `POLL_GAP_MS_MAX`.
  */
 const EXTRA_MS = { perMember: 100, max: 2500 } as const
-const FEW_MEMBERS_MAX = 7
 /**
  * How long to wait for the coordinator's response, in ms. Before it responds, the coordinator may have to poll the
  * members twice, which takes up to a second each time.
