@@ -33,6 +33,8 @@ export class SnapshotThrottle {
   readonly #idleWaiter: Pick<EventLoopIdleWaiter, 'wait'>
   readonly #disk: ReceivingDisk | undefined
   #bytes = 0
+  /** The latest wait for an idle event loop. All streams queue behind it, not only the one that began it. */
+  #latestWait: Promise<void> = Promise.resolve()
 
   /** @param disk the disk that incoming snapshots are written to. Undefined for outgoing snapshots */
   constructor(idleWaiter: Pick<EventLoopIdleWaiter, 'wait'>, disk?: ReceivingDisk) {
@@ -43,9 +45,12 @@ export class SnapshotThrottle {
   /** To be called after each snapshot frame. Counts the frame's bytes, and resolves when the stream may continue. */
   async #after(frameBytes: number): Promise<void> {
     this.#bytes += frameBytes
-    if (this.#bytes < BYTES_PER_WAIT) return
+    if (this.#bytes < BYTES_PER_WAIT) {
+      await this.#latestWait
+      return
+    }
     this.#bytes = 0
-    await this.#idleWaiter.wait()
+    await (this.#latestWait = this.#idleWaiter.wait())
     const disk = this.#disk
     if (disk === undefined) return
     for (const endMs = performance.now() + disk.waitMsMax; disk.isBehind() && performance.now() < endMs;)
