@@ -15,6 +15,11 @@ export interface MoveLimits {
    */
   readonly bytesMax?: number
   readonly bytesPerMemberMax?: number
+  /**
+   * A move that is not urgent begins only while fewer partitions than this are moving. Small partitions neither count
+   * nor wait. By default there is no limit.
+   */
+  readonly balancingMovesMax?: number
 }
 
 /** The number and total size of moving partitions, cluster-wide or for one destination. */
@@ -32,13 +37,21 @@ export class MoveBudget<Member> {
   readonly #limits: Required<MoveLimits>
   readonly #all: Load = { count: 0, bytes: 0 }
   readonly #arrivals = new Map<Member, Load>()
+  /** Number of moving partitions that are not small. */
+  #largeCount = 0
 
-  constructor({ movesMax, perMemberMax, bytesMax = Infinity, bytesPerMemberMax = bytesMax }: MoveLimits) {
+  constructor({
+    movesMax,
+    perMemberMax,
+    bytesMax = Infinity,
+    bytesPerMemberMax = bytesMax,
+    balancingMovesMax = Infinity
+  }: MoveLimits) {
     assert(
       movesMax > 0 && perMemberMax > 0 && bytesPerMemberMax > 0 && bytesMax >= bytesPerMemberMax,
       'move limits must be above 0, and bytesMax must be at least bytesPerMemberMax'
     )
-    this.#limits = { movesMax, perMemberMax, bytesMax, bytesPerMemberMax }
+    this.#limits = { movesMax, perMemberMax, bytesMax, bytesPerMemberMax, balancingMovesMax }
   }
 
   /**
@@ -47,6 +60,7 @@ export class MoveBudget<Member> {
    */
   begin(sizeBytes: number): void {
     this.#all.count++
+    if (sizeBytes > 0) this.#largeCount++
     this.#all.bytes += this.#bytesOf(sizeBytes)
   }
 
@@ -62,6 +76,11 @@ export class MoveBudget<Member> {
   mayBegin(sizeBytes: number): boolean {
     const { movesMax, bytesMax } = this.#limits
     return this.#all.count < movesMax && fits(this.#all.bytes, this.#bytesOf(sizeBytes), bytesMax)
+  }
+
+  /** The additional condition for a move that only improves the balance. */
+  mayBalance(sizeBytes: number): boolean {
+    return sizeBytes === 0 || this.#largeCount < this.#limits.balancingMovesMax
   }
 
   /** Whether another partition may start to move to this member. */

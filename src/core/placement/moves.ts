@@ -68,14 +68,14 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
         a.move.partition - b.move.partition
     )
   const moves: Array<Move<Member>> = []
-  for (const { move, addedMembers } of candidates) {
+  for (const { move, addedMembers, isUrgent } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
     // A move is exempt from the cluster-wide limits if its partition already counts as moving, or if it only drops a
     // replica that no other member can take over (the caller may ignore such a move).
     const isFree =
       (addedMembers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) ||
       (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)
-    if (!isFree && !budget.mayBegin(sizeBytes)) continue
+    if (!isFree && !(budget.mayBegin(sizeBytes) && (isUrgent || budget.mayBalance(sizeBytes)))) continue
     if (addedMembers.some((member) => !budget.mayArrive(sizeBytes, member))) continue
     if (!isFree) budget.begin(sizeBytes)
     for (const member of addedMembers) budget.arrive(sizeBytes, member)

@@ -22,6 +22,11 @@ const BYTES_PER_MEMBER_FACTOR = 512
  */
 const MEMBERS_PER_RECEIVER = 8
 const RECEIVERS_MAX = 8
+/**
+ * The share of the partitions that may move for balance at once, and its minimum as a count. After a split, one node is
+ * the master of all parts, and sending them all at once would delay its clients for seconds.
+ */
+const BALANCING = { share: 1 / 8, countMin: 2 } as const
 
 /**
  * No limits on concurrent replica moves. Used to find all missing replicas, including those whose creation the normal
@@ -30,9 +35,10 @@ const RECEIVERS_MAX = 8
 export const NO_LIMITS: MoveLimits = { movesMax: Infinity, perMemberMax: Infinity }
 
 /** The limits on moves in progress, for a cluster of this size. */
-export const computeMoveLimits = ({ members }: ClusterMap, smallPartitionBytes: number): MoveLimits => ({
+export const computeMoveLimits = ({ members, partitions }: ClusterMap, smallPartitionBytes: number): MoveLimits => ({
   movesMax: MOVES_MAX,
   perMemberMax: MOVES_PER_MEMBER_MAX,
+  balancingMovesMax: Math.max(BALANCING.countMin, BALANCING.share * partitions.length),
   bytesMax:
     BYTES_PER_MEMBER_FACTOR *
     smallPartitionBytes *

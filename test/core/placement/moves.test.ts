@@ -183,6 +183,24 @@ suite('moves', ({ test }) => {
     )
   })
 
+  test('wait for `balancingMovesMax` unless they are small or replace a replica', () => {
+    const input = {
+      partitions: [[1], [1], [1], [1], [1], [1]],
+      members: [1, 2, 3, 4, 5, 6],
+      replicaCount: 1,
+      movesMax: 9,
+      perMemberMax: 9,
+      balancingMovesMax: 2,
+      sizesBytes: [1, 1, 1, 1, 1, 1],
+      busy: new Set<number>()
+    }
+    const countMoves = (more = {}): number => nextMoves({ ...input, ...more }).length
+    expect.is(countMoves(), 2)
+    expect.is(countMoves({ partitions: [[2], [1], [1], [1], [1], [1]], busy: new Set([0]) }), 1)
+    expect.is(countMoves({ sizesBytes: [] }), 5)
+    expect.is(countMoves({ members: [2, 3, 4] }), 6, 'member 1 is removed')
+  })
+
   test('do not change a move in progress, unless its receiver is no longer a member', () => {
     const input = {
       partitions: [

@@ -1,6 +1,7 @@
 import { namedOrigin } from '../../../sim/world/identities.js'
 import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
+import { requestScaling, startGrownCluster } from '../scaling-world.js'
 
 const NAMES = ['a', 'b', 'c']
 const PARTITIONS = 64
@@ -39,5 +40,26 @@ suite('a node that needs a snapshot of every partition', ({ test }) => {
     const keyCount = (): number =>
       (world.node('c').driver?.partitions() ?? []).reduce((sum, partition) => sum + (partition.keyCount ?? 0), 0)
     expect.ok(await world.until(() => keyCount() === KEYS, RESYNCED_WITHIN_MS), `${keyCount()} of ${KEYS} keys`)
+  })
+})
+
+suite('a partition that splits into 16 on a cluster with idle members', ({ test }) => {
+  test('is spread two partitions at a time, so that their only master is not overloaded', async () => {
+    const world = await startGrownCluster('many receivers', 'abcdef', 1)
+    for (let key = 0; key < 200; key++) await world.set('a', `key ${key}`, 'x'.repeat(20_000))
+    await requestScaling(world, 'a', 16)
+    const nodes = world.running()
+    let streamsMax = 0
+    const isBalanced = (): boolean => nodes.every(({ driver }) => driver!.status().partitions.replicas === 8)
+    const ends = nodes.flatMap(({ transport }) => nodes.flatMap(({ peer }) => transport!.peer(peer).ends))
+    const recordStreams = (): boolean => {
+      let count = 0
+      for (const end of ends) for (const { receiver } of end.streams) if (receiver === end) count++
+      streamsMax = Math.max(streamsMax, count)
+      return false
+    }
+    for (let seconds = 0; seconds < 30 && !isBalanced(); seconds++) await world.until(recordStreams, 1000)
+    expect.ok(isBalanced())
+    expect.ok(streamsMax >= 2 && streamsMax <= 2 * 3, `${streamsMax} snapshots at once`)
   })
 })
