@@ -101,7 +101,7 @@ suite('the coordinator', ({ test }) => {
 
   test('moves fewer partitions at a time if the same bytes are many small keys', () => {
     const firstMoves = (keyCount: number): number => {
-      const fixture = new CoordinatorFixture(3, 32)
+      const fixture = new CoordinatorFixture(3, 128) // so many that the limit on bytes applies before `balancingMovesMax`
       const nowMs = fixture.settle(0)
       fixture.partitionBytes = 3_000_000
       fixture.keyCount = keyCount
