@@ -5,6 +5,7 @@
  */
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { Cluster } from '../../support/cluster.js'
+import { pause } from '../../waiting.js'
 import { exitWithTotals, reportCheck, runMain } from '../checks.js'
 import type { Check, Target } from './checks.js'
 import { CLIENT_CHECKS } from './clients.js'
@@ -82,33 +83,41 @@ async function startCluster(usesDefaults: boolean): Promise<Target> {
   return { cluster, addresses: urls.map((url) => new URL(url).host) as [string, string, string] }
 }
 
-/** Runs a check with a time limit, because Redis clients wait for ever. */
-function runWithTimeout({ run }: Check, target: Target): Promise<string> {
-  const late = new Promise<never>((_, reject) => {
-    setTimeout(() => {
-      reject(new Error(`not over after ${CHECK_LIMIT_MS} ms`))
-    }, CHECK_LIMIT_MS)
-  })
-  return Promise.race([run(target), late])
+/** Runs a check with a time limit, because Redis clients wait for ever. @returns whether the check has ended */
+async function reportWithTimeout({ claim, run }: Check, target: Target): Promise<boolean> {
+  let hasEnded = false
+  const timeOut = async (): Promise<never> => {
+    await pause(CHECK_LIMIT_MS)
+    throw new Error(`timed out after ${CHECK_LIMIT_MS} ms`)
+  }
+  await reportCheck(
+    claim,
+    () => Promise.race([run(target).finally(() => (hasEnded = true)), timeOut()]),
+    () => target.cluster?.describe() ?? ''
+  )
+  return hasEnded
 }
 
 await runMain(USAGE, async () => {
   const { address, checks } = readChecks()
   const runOnOneCluster = async (usesDefaults: boolean): Promise<void> => {
-    const own = checks.filter((check) => (check.usesDefaults ?? false) === usesDefaults)
-    if (own.length === 0) return
-    const target: Target =
-      address === undefined
-        ? await startCluster(usesDefaults)
-        : { cluster: undefined, addresses: [address, address, address] }
-    const { cluster } = target
-    if (cluster !== undefined)
-      own.push({
-        claim: 'no node has ended by itself',
-        run: () => cluster.stop().then(() => 'all three ran to the end')
-      })
-    const describe = (): string => cluster?.describe() ?? ''
-    for (const check of own) await reportCheck(check.claim, () => runWithTimeout(check, target), describe)
+    const remaining = checks.filter((check) => (check.usesDefaults ?? false) === usesDefaults)
+    while (remaining.length > 0) {
+      const target: Target =
+        address === undefined
+          ? await startCluster(usesDefaults)
+          : { cluster: undefined, addresses: [address, address, address] }
+      // A check that timed out goes on writing, so the remaining checks get a new cluster.
+      for (let check = remaining.shift(); check !== undefined; check = remaining.shift())
+        if (!(await reportWithTimeout(check, target))) break
+      const { cluster } = target
+      if (cluster !== undefined)
+        await reportCheck(
+          'no node has ended by itself',
+          () => cluster.stop(),
+          () => cluster.describe()
+        )
+    }
   }
   await runOnOneCluster(true)
   await runOnOneCluster(false)
