@@ -179,20 +179,28 @@ suite('a pipeline on one partition', ({ test }) => {
       expect.is(node.callCount - callCount, 1)
     }))
 
-  test('waits for the commands that it sent before the partitions were merged', () =>
-    withRedis({}, async (fixture) => {
-      const client = fixture.connect()
-      await client.call('GET a')
-      fixture.node.hold()
-      client.send('INCR a')
-      const first = await fixture.node.nextHeld()
-      scale(fixture, 1)
-      client.send('INCRBY a 10')
-      await fixture.connect().call('PING')
-      fixture.node.release()
-      first.pass()
-      expect.equal(await client.replies(2), ['1', '11'])
-    }))
+  for (const [change, before, after] of [
+    ['a merge', 4, 1],
+    ['a split', 1, 4]
+  ] as const)
+    test(`waits for the commands that it sent before ${change}`, () =>
+      withRedis(
+        {},
+        async (fixture) => {
+          const client = fixture.connect()
+          await client.call('GET a')
+          fixture.node.hold()
+          client.send('INCR a')
+          const first = await fixture.node.nextHeld()
+          scale(fixture, after)
+          client.send('INCRBY a 10')
+          await fixture.connect().call('PING')
+          fixture.node.release()
+          first.pass()
+          expect.equal(await client.replies(2), ['1', '11'])
+        },
+        before
+      ))
 
   test('completes in order if the partition splits under it', () =>
     withOnePartition(async (fixture) => {
