@@ -79,7 +79,7 @@ function createCommand(): Command {
     .option('--report <FILE.html>', 'writes the run (or the first failure) as a web page')
     .option('--shrink <FILE.yaml>', 'reduces the first failure and writes it as a scenario file')
     .option('--keep', 'writes failures to sim/seeds')
-    .option('--first-failure', 'stops at the first failing seed')
+    .option('--first-failure', 'stops at the first violation')
     .option('--jobs <N>', 'runs N processes in parallel', integerParser(1, 64), 1)
     .option('--progress', 'shows a progress bar (default: on a terminal)')
     .option('--no-progress', 'shows none')

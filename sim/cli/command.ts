@@ -66,7 +66,8 @@ export function createJobs(
     operationsPerSecond: args.operationsPerSecond,
     nodes: args.nodes,
     workload: args.workload,
-    profiles: args.profiles
+    profiles: args.profiles,
+    stopAtFirst: args.firstFailure
   }
   const drawJob = (seed: string): Job => ({
     ...options,

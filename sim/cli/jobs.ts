@@ -23,6 +23,8 @@ export interface Job {
   readonly timeUs: number | undefined
   readonly operationsPerSecond: number | undefined
   readonly nodes: number | undefined
+  /** Whether the run ends at its first violation. */
+  readonly stopAtFirst?: boolean
 }
 
 /** The result of a job, as plain data that a worker process can send. */
@@ -64,8 +66,8 @@ function countProfiles({ file, profiles }: Job, { segments }: Scenario): JobResu
 
 export async function runJob(job: Job, { trace }: { readonly trace: boolean }): Promise<JobResult> {
   const scenario = buildScenario(job)
-  const sink = trace ? new TraceSink(process.stdout) : undefined
-  const result = await runOnce(job, scenario, sink === undefined ? {} : { sink })
+  const options = { stopAtFirst: job.stopAtFirst === true }
+  const result = await runOnce(job, scenario, trace ? { ...options, sink: new TraceSink(process.stdout) } : options)
   return {
     seed: job.seed,
     violations: result.violations.map(formatViolation),

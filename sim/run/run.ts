@@ -31,7 +31,7 @@ import { hasZones, ZoneSpreadChecker } from './zones.js'
 
 export interface RunOptions {
   readonly seed: string
-  /** Ends the run at the first violation of an invariant, which speeds up a search for failing runs. */
+  /** Ends the run at the first unexpected violation, which speeds up a search for failing runs. */
   readonly stopAtFirst?: boolean
   /** Receives everything that happens, for a trace or a report. */
   readonly sink?: RunSink
@@ -342,7 +342,11 @@ class ScenarioRun {
    * their replicas again and again until every time limit has passed.
    */
   get #isOver(): boolean {
-    return this.#violations.some(({ invariant }) => this.#options.stopAtFirst === true || invariant === 'disk-contract')
+    const { stopAtFirst = false } = this.#options
+    const expected = this.#scenario.expect.violated
+    return this.#violations.some(
+      ({ invariant }) => invariant === 'disk-contract' || (stopAtFirst && !expected.includes(invariant))
+    )
   }
 
   /**

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { loadScenario } from '../../sim/cli/files.js'
 import { drawScenario } from '../../sim/nemesis/index.js'
 import { runScenario } from '../../sim/run/index.js'
 import { expect, suite } from '../harness.js'
@@ -40,5 +41,18 @@ suite('a run depends only on its seed', ({ test }) => {
     }
     expect.ok(acknowledged > 100, `${acknowledged} acknowledged writes in six lives`)
     expect.ok(faults.size >= 5, `only ${[...faults].join(', ')} happened`)
+  })
+})
+
+suite('a run that stops at the first violation', ({ test }) => {
+  test('continues after those that its scenario expects', async () => {
+    const loaded = loadScenario('sim/scenarios/lying-disks-everywhere.yaml')
+    if ('errors' in loaded) throw new Error(loaded.errors.join('\n'))
+    const { scenario } = loaded
+    const options = { seed: scenario.seed ?? '1', stopAtFirst: true }
+    const expected = await runScenario(scenario, options)
+    const unexpected = await runScenario({ ...scenario, expect: { ...scenario.expect, violated: [] } }, options)
+    expect.equal(expected.violations, [])
+    expect.ok(unexpected.virtualUs < expected.virtualUs)
   })
 })
