@@ -1,0 +1,27 @@
+import { Buffer } from 'node:buffer'
+import { runCommand } from './cli/index.js'
+import { runMembershipCommand } from './membership/index.js'
+import { runLogCommand } from './segment-log/index.js'
+
+// The production code allocates many small buffers. With a larger pool, Node.js reserves memory for them far less
+// often.
+Buffer.poolSize = 1024 * 1024
+
+const output = {
+  out: (text: string) => {
+    process.stdout.write(text)
+  },
+  log: (text: string) => {
+    process.stderr.write(text)
+  }
+}
+
+/**
+ * Simulates whole clusters; with `membership` only that protocol, and with `segment-log` only one node's disk.
+ * @returns the exit code
+ */
+export async function runSimulator(args: readonly string[]): Promise<number> {
+  if (args[0] === 'membership') return runMembershipCommand(args.slice(1), output)
+  if (args[0] === 'segment-log') return runLogCommand(args.slice(1), output)
+  return await runCommand(args)
+}
