@@ -85,7 +85,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   ),
   'ui-long': row('rest', 15, `${acceptance('ui/main')} --long`, 'the slower tests of the web UI (needs chromium)'),
   'many-seeds': row('rest', 90, simulate('--fresh 1820', 1500), 'thousands of fresh seeds'),
-  mutants: row('rest', 240, 'node dist/sim/mutants/main.js', 'planted bugs, which the simulator must find'),
+  mutants: row('rest', 240, 'node dist/sim/mutants/main.js --jobs 2', 'planted bugs, which the simulator must find'),
   soak: row('rest', 105, acceptance('soak/main'), '90 minutes of mixed load with a fault every minute'),
   upgrade: row('rest', 15, acceptance('upgrade/main'), 'a rolling upgrade under load from an earlier commit'),
   network: row(

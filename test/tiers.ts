@@ -215,6 +215,7 @@ const LONG: readonly string[] = [
   'server/access/process/peers.',
   'sim/store.',
   'sim/kept-seeds.',
+  'sim/mutant-switching.',
   'sim/lying-membership.',
   'sim/membership-interval.',
   'sim/membership-threshold.',

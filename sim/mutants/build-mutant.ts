@@ -2,8 +2,6 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { compileFiles } from './compile.js'
-import { applyEdits } from './edits.js'
-import type { Edit } from './mutant.js'
 
 /** The directories of the program's sources and of the compiled program. */
 export interface Checkout {
@@ -20,6 +18,7 @@ export interface MutantBuild {
    * but no sources.
    */
   readonly root: string
+  /** The file that a `SimulatorProcess` runs. */
   readonly simulator: string
   /**
    * Deletes the mutant's copy of the compiled program. If this is never called, the copy is deleted when the process
@@ -38,9 +37,12 @@ process.on('exit', () => {
 /**
  * Copies the compiled program and recompiles only the edited files, which takes one second instead of three for a full
  * build.
+ * @param files the new texts of the edited files, by path
  */
-export async function buildMutant({ root, compiled }: Checkout, edits: readonly Edit[]): Promise<MutantBuild> {
-  const files = applyEdits(root, edits)
+export async function buildMutant(
+  { root, compiled }: Checkout,
+  files: ReadonlyMap<string, string>
+): Promise<MutantBuild> {
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-mutant-'))
   standing.add(directory)
   const remove = (): void => {
@@ -65,7 +67,7 @@ export async function buildMutant({ root, compiled }: Checkout, edits: readonly 
       }
       await compileFiles({ root, from: sources, files: [...files.keys()], to: dist })
     }
-    return { root: directory, simulator: join(dist, 'sim', 'main.js'), remove }
+    return { root: directory, simulator: join(dist, 'sim', 'mutants', 'worker.js'), remove }
   } catch (error) {
     remove()
     throw error

@@ -15,7 +15,8 @@ import { editsOf } from './mutant.js'
 import type { Mutant } from './mutant.js'
 import { buildMutant } from './build-mutant.js'
 import type { Checkout } from './build-mutant.js'
-import { scenarioFile } from './scenario-file.js'
+import { SimulatorProcess } from './simulator.js'
+import { combineMutants } from './switching.js'
 import { controlRow, formatLine, parseRecordedRuns, updateRows } from './table.js'
 
 const OK = 0
@@ -77,20 +78,26 @@ async function run(
   mutants: readonly Mutant[],
   { seedsMax, control: controlSeeds, jobs, only, isDry }: MutantArguments
 ): Promise<number> {
-  const unmodified = await buildMutant(checkout, [])
+  const { files, ids } = combineMutants(
+    checkout.root,
+    mutants.filter(({ testFile, twice }) => testFile === undefined && twice !== true)
+  )
+  const build = await buildMutant(checkout, files)
+  const simulators = Array.from({ length: jobs }, () => new SimulatorProcess(build.simulator))
+  const alarms = new Map<string, string>()
   try {
-    const control = new BaselineRunner(unmodified.simulator)
-    const controlled = await runControl(control, controlSeeds > 0 ? mutants : [], controlSeeds)
+    const controlSeconds = await runControl(new BaselineRunner(simulators[0]!, alarms), controlSeeds)
     const bar = new MutantProgressBar(mutants.length)
     const outcomes: Outcome[] = []
     const waiting = [...mutants]
     const recorded = parseRecordedRuns(readFileSync(README, 'utf8'))
-    const work = async (): Promise<void> => {
+    const work = async (simulator: SimulatorProcess): Promise<void> => {
       for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
         bar.trying(mutant.id, 0)
         const outcome = await testMutant(mutant, {
           checkout,
-          control,
+          control: new BaselineRunner(simulator, alarms),
+          combined: ids.has(mutant.id) ? simulator : undefined,
           seedsMax,
           recorded: recorded.get(mutant.id),
           survived: ({ id }, seeds) => {
@@ -102,37 +109,32 @@ async function run(
         bar.done(mutant.id, outcome.result.kind === 'killed', formatLine(outcome))
       }
     }
-    await Promise.all(Array.from({ length: jobs }, work))
+    await Promise.all(simulators.map(work))
     bar.clear()
-    for (const [name, text] of control.alarms) process.stdout.write(`ALARM without any mutant, ${name}: ${text}\n`)
+    for (const [name, text] of alarms) process.stdout.write(`ALARM without any mutant, ${name}: ${text}\n`)
     const killed = outcomes.filter(({ result }) => result.kind === 'killed').length
     process.stdout.write(
-      `${killed} of ${mutants.length} mutants killed, ${control.alarms.size} alarms in the unmodified program\n`
+      `${killed} of ${mutants.length} mutants killed, ${alarms.size} alarms in the unmodified program\n`
     )
-    if (!isDry && only === undefined)
-      writeTable([], controlRow(control.alarms.size, controlled.runs, controlled.seconds))
-    return killed === mutants.length && control.alarms.size === 0 ? OK : FAILED
+    if (!isDry && only === undefined) writeTable([], controlRow(alarms.size, controlSeeds, controlSeconds))
+    return killed === mutants.length && alarms.size === 0 ? OK : FAILED
   } finally {
-    unmodified.remove()
+    for (const simulator of simulators) simulator.stop()
+    build.remove()
   }
 }
 
-/** Runs the unmodified program with the scenarios of all mutants, and with random scenarios. */
-async function runControl(
-  control: BaselineRunner,
-  mutants: readonly Mutant[],
-  seeds: number
-): Promise<{ readonly runs: number; readonly seconds: number }> {
+/** Runs the unmodified program with random scenarios. @returns the duration in seconds */
+async function runControl(control: BaselineRunner, seeds: number): Promise<number> {
   const startMs = performance.now()
-  const scenarios = [...new Set(mutants.flatMap(({ scenario }) => scenario ?? []))]
-  for (const scenario of scenarios)
-    await control.passes({ scenario: scenarioFile(checkout.root, scenario), from: 1, count: 1 })
-  await control.runSeeds(seeds)
+  let alarmCount = 0
+  for (let from = 1; from <= seeds; from++)
+    if (!(await control.passes({ scenario: undefined, from, count: 1 }))) alarmCount++
   const seconds = (performance.now() - startMs) / 1000
   process.stdout.write(
-    `${'unmodified'.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${control.alarms.size} alarms in ${seeds} random scenarios and ${scenarios.length} scenario files\n`
+    `${'unmodified'.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${alarmCount} alarms in ${seeds} random scenarios\n`
   )
-  return { runs: seeds + scenarios.length, seconds }
+  return seconds
 }
 
 function writeTable(outcomes: readonly Outcome[], control: string | undefined): void {

@@ -1,4 +1,5 @@
-import { spawn } from 'node:child_process'
+import { fork } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import type { Mutant } from './mutant.js'
 
 /** A range of runs: random scenarios, or a scenario file with different seeds. */
@@ -12,7 +13,13 @@ export interface RunRange {
   readonly count: number
 }
 
-/** The outcome of one simulator process, which ran one or more seeds. */
+/** A command line of the simulator, and the mutant to switch on for it (`switching.ts`). */
+export interface WorkerRequest {
+  readonly args: readonly string[]
+  readonly mutantId: string | undefined
+}
+
+/** The outcome of a range of runs. */
 export type Verdict =
   | { readonly kind: 'passed'; readonly traceHash: string }
   | {
@@ -31,54 +38,70 @@ const RUN_MS_MAX = 60_000
 const OUTPUT_SIZE_MAX = 256 * 1024
 const REASON_SIZE = 600
 
-const children = new Set<{ kill(signal: 'SIGKILL'): unknown }>()
+const children = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of children) child.kill('SIGKILL')
 })
 
-/**
- * Runs a compiled simulator in a separate process until the first failure. Only this function depends on the
- * simulator's command line.
- */
-export async function simulate(
-  simulator: string,
-  { scenario, scenarioKind, segments, from, count }: RunRange
-): Promise<Verdict> {
+function buildArguments({ scenario, scenarioKind, segments, from, count }: RunRange): string[] {
   const seeds = ['--seeds', String(count), '--from', String(from)]
+  if (scenarioKind === 'segment-log') return [scenarioKind, ...seeds]
   const kind = scenario !== undefined ? ['--scenario', scenario] : ['--only', `--${scenarioKind ?? 'faults'}`]
   if (segments === true) kind.push('--segments')
-  const args =
-    scenarioKind === 'segment-log'
-      ? [simulator, scenarioKind, ...seeds]
-      : [simulator, ...seeds, '--first-failure', '--no-progress', '--jobs', '1', ...kind]
-  const child = spawn(process.execPath, ['--max-semi-space-size=32', ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
-  children.add(child)
-  let output = ''
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8')
-    stream.on('data', (chunk: string) => {
-      output = (output + chunk).slice(-OUTPUT_SIZE_MAX)
-    })
+  return [...seeds, '--first-failure', '--no-progress', '--jobs', '1', ...kind]
+}
+
+/** A compiled simulator in a child process, which starts on demand and serves one request at a time. */
+export class SimulatorProcess {
+  readonly #file: string
+  #child: ChildProcess | undefined
+
+  /** @param file the compiled `worker.ts` of a build */
+  constructor(file: string) {
+    this.#file = file
   }
-  let isLate = false
-  const timer = setTimeout(
-    () => {
-      isLate = true
-      child.kill('SIGKILL')
-    },
-    RUN_MS_MAX * Math.max(2, count)
-  )
-  try {
-    const code = await new Promise<number | null>((resolve, reject) => {
-      child.on('error', reject).on('close', resolve)
+
+  /** Runs seeds until the first violation. After a crash or a timeout, the next call starts a new process. */
+  async run(runs: RunRange, mutantId?: string): Promise<Verdict> {
+    const child = (this.#child ??= fork(this.#file, { execArgv: ['--max-semi-space-size=32'], silent: true }))
+    children.add(child)
+    const streams = [child.stdout!, child.stderr!]
+    let timer: NodeJS.Timeout | undefined
+    let output = ''
+    const verdict = await new Promise<Verdict>((resolve) => {
+      const abort = (reason: string): void => {
+        this.stop()
+        resolve({ kind: 'unfinished', reason })
+      }
+      timer = setTimeout(abort, RUN_MS_MAX * Math.max(2, runs.count), `seeds ${rangeOf(runs)} did not finish in time`)
+      child.on('close', (code) => abort(describeExit(output, code)))
+      for (const stream of streams)
+        stream.setEncoding('utf8').on('data', (chunk: string) => {
+          output = (output + chunk).slice(-OUTPUT_SIZE_MAX)
+          const [, code] = /^exit code (\d+)\n/m.exec(output) ?? []
+          if (code !== undefined) resolve(readVerdict(output, Number(code)))
+        })
+      child.send({ args: buildArguments(runs), mutantId } satisfies WorkerRequest)
     })
-    if (isLate) return { kind: 'unfinished', reason: `seeds ${from} … ${from + count - 1} did not finish in time` }
-    return readVerdict(output, code)
-  } finally {
     clearTimeout(timer)
-    children.delete(child)
+    child.removeAllListeners('close')
+    for (const stream of streams) stream.removeAllListeners('data')
+    return verdict
+  }
+
+  stop(): void {
+    if (this.#child === undefined) return
+    this.#child.kill('SIGKILL')
+    children.delete(this.#child)
+    this.#child = undefined
   }
 }
+
+/** A range of seeds as text. */
+export const rangeOf = ({ from, count }: RunRange): string => `${from} … ${from + count - 1}`
+
+const describeExit = (output: string, code: number | null): string =>
+  `the simulator ended with ${code ?? 'a signal'}: ${output.trim().slice(-REASON_SIZE)}`
 
 /**
  * Determines from a simulator process's output and exit code whether its runs passed, violated an invariant, or did not
@@ -92,8 +115,5 @@ export function readVerdict(output: string, code: number | null): Verdict {
   if (code === 1 && seed !== undefined && invariant !== undefined) {
     return { kind: 'failed', seed: Number(seed), after: Number(after), invariant, text: text ?? '' }
   }
-  return {
-    kind: 'unfinished',
-    reason: `the simulator ended with ${code ?? 'a signal'}: ${output.trim().slice(-REASON_SIZE)}`
-  }
+  return { kind: 'unfinished', reason: describeExit(output, code) }
 }

@@ -2,7 +2,8 @@ import { editsOf } from './mutant.js'
 import type { Mutant } from './mutant.js'
 import { buildMutant } from './build-mutant.js'
 import type { Checkout, MutantBuild } from './build-mutant.js'
-import { simulate } from './simulator.js'
+import { applyEdits } from './edits.js'
+import { rangeOf, SimulatorProcess } from './simulator.js'
 import type { RunRange, Verdict } from './simulator.js'
 import { scenarioFile } from './scenario-file.js'
 import { runTestFile, type TestResult } from './test-file.js'
@@ -26,72 +27,55 @@ export interface RecordedRun {
 
 /** Number of seeds with which a mutant's own scenario is run before random scenarios are tried. */
 const SCENARIO_SEEDS = 10
-/**
- * Seeds are run in groups, because starting a process takes half a second. The group size doubles from the minimum up
- * to the maximum.
- */
-const GROUP_SEEDS_MIN = 5
-const GROUP_SEEDS_MAX = 80
+/** Seeds per request. Each group has one timeout, and updates the progress bar. */
+const GROUP_SEEDS = 5
+
+/** Runs seeds with the mutant under test. */
+type Simulate = (runs: RunRange) => Promise<Verdict>
 
 /**
  * The unmodified program, for comparison. If it fails the same run, then that failure is no evidence that the mutant
  * was detected.
  */
 export class BaselineRunner {
-  readonly #simulator: string
-  readonly #verdicts = new Map<string, Promise<Verdict>>()
-  /** The simulator runs that fail even without a planted bug (false alarms): the failure, by seed or scenario. */
-  readonly alarms = new Map<string, string>()
+  readonly #simulator: SimulatorProcess
+  readonly #alarms: Map<string, string>
 
-  constructor(simulator: string) {
+  /** @param alarms receives the runs that fail without a mutant: the failure, by seed or scenario */
+  constructor(simulator: SimulatorProcess, alarms: Map<string, string>) {
     this.#simulator = simulator
+    this.#alarms = alarms
   }
 
-  /** Whether a simulation run passes on the unmodified code, without any planted bug (mutant). */
+  /**
+   * Whether the seed `run.from` passes without a mutant. The result is not cached: it also checks that earlier mutants
+   * have left no state in the process that would fail the run.
+   */
   async passes(run: RunRange): Promise<boolean> {
-    const name = nameOf(run, run.from)
-    let verdict = this.#verdicts.get(name)
-    if (verdict === undefined) {
-      verdict = simulate(this.#simulator, { ...run, count: 1 })
-      this.#verdicts.set(name, verdict)
-    }
-    const said = await verdict
-    if (said.kind === 'failed') this.alarms.set(name, `${said.invariant}: ${said.text}`)
-    else if (said.kind === 'unfinished') this.alarms.set(name, said.reason)
-    return said.kind === 'passed'
+    const verdict = await this.#simulator.run({ ...run, count: 1 })
+    if (verdict.kind === 'passed') return true
+    const failure = verdict.kind === 'failed' ? `${verdict.invariant}: ${verdict.text}` : verdict.reason
+    this.#alarms.set(nameOf(run, run.from), failure)
+    this.#simulator.stop()
+    return false
   }
 
-  /**
-   * Whether two simulator processes produce identical runs for the same seeds, on the code without any planted bug
-   * (mutant).
-   */
+  /** Whether two processes produce identical runs for the same seeds, without a mutant. */
   async isDeterministic(runs: RunRange): Promise<boolean> {
-    const first = await simulate(this.#simulator, runs)
-    const second = await simulate(this.#simulator, runs)
+    const first = await this.#simulator.run(runs)
+    this.#simulator.stop()
+    const second = await this.#simulator.run(runs)
     const isSame = first.kind === 'passed' && second.kind === 'passed' && first.traceHash === second.traceHash
-    if (!isSame) this.alarms.set(rangeOf(runs), 'two processes ran these seeds differently, or did not finish')
+    if (!isSame) this.#alarms.set(rangeOf(runs), 'two processes ran these seeds differently, or did not finish')
     return isSame
-  }
-
-  /**
-   * Runs the simulator with seeds 1 … `count` on the code without any mutant (planted bug), and records every failure
-   * in `alarms`.
-   */
-  async runSeeds(count: number): Promise<void> {
-    for (let from = 1; from <= count;) {
-      const group = Math.min(GROUP_SEEDS_MAX, count - from + 1)
-      const verdict = await simulate(this.#simulator, { scenario: undefined, from, count: group })
-      if (verdict.kind === 'unfinished')
-        this.alarms.set(rangeOf({ scenario: undefined, from, count: group }), verdict.reason)
-      if (verdict.kind === 'failed') this.alarms.set(String(verdict.seed), `${verdict.invariant}: ${verdict.text}`)
-      from = verdict.kind === 'failed' ? verdict.seed + 1 : from + group
-    }
   }
 }
 
 export interface MutantTestOptions {
   readonly checkout: Checkout
   readonly control: BaselineRunner
+  /** A process in which the mutant can be switched on (`switching.ts`), if there is one. */
+  readonly combined: SimulatorProcess | undefined
   /**
    * The maximum number of simulation seeds to try on each mutant (planted bug), even if the mutant's own limit is
    * higher.
@@ -106,14 +90,27 @@ export interface MutantTestOptions {
 /** Applies a mutant, and searches for a run that detects it. */
 export async function testMutant(mutant: Mutant, options: MutantTestOptions): Promise<Outcome> {
   const startMs = performance.now()
-  const planted = await buildMutant(options.checkout, editsOf(mutant))
+  const { combined } = options
+  const switched = combined && (await search(mutant, (runs) => combined.run(runs, mutant.id), options))
+  // The switch does not affect values that were computed earlier, so only a separate build can show a survivor.
+  const result = switched?.kind === 'killed' ? switched : await testSeparateBuild(mutant, options)
+  return { mutant, result, seconds: (performance.now() - startMs) / 1000 }
+}
+
+async function testSeparateBuild(mutant: Mutant, options: MutantTestOptions): Promise<Outcome['result']> {
+  const { checkout } = options
+  const planted = await buildMutant(checkout, applyEdits(checkout.root, editsOf(mutant)))
+  const simulator = new SimulatorProcess(planted.simulator)
+  const simulate: Simulate = (runs) => {
+    if (mutant.twice === true) simulator.stop() // traces are compared between processes
+    return simulator.run(runs)
+  }
   try {
-    const result =
-      mutant.testFile === undefined
-        ? await search(mutant, planted.simulator, options)
-        : await compareTestRuns(options.checkout, mutant.testFile, planted)
-    return { mutant, result, seconds: (performance.now() - startMs) / 1000 }
+    return mutant.testFile === undefined
+      ? await search(mutant, simulate, options)
+      : await compareTestRuns(checkout, mutant.testFile, planted)
   } finally {
+    simulator.stop()
     planted.remove()
   }
 }
@@ -137,7 +134,7 @@ async function compareTestRuns(checkout: Checkout, file: string, planted: Mutant
 
 async function search(
   mutant: Mutant,
-  simulator: string,
+  simulate: Simulate,
   { checkout, control, seedsMax, recorded, survived }: MutantTestOptions
 ): Promise<Outcome['result']> {
   const seeds = Math.min(mutant.seedsMax, seedsMax)
@@ -145,17 +142,16 @@ async function search(
   const random = { scenario: undefined, scenarioKind: mutant.scenarioKind, segments: mutant.segments }
   if (recorded !== undefined && recorded.seed > 1 && recorded.seed <= seedsMax) {
     const run = { ...(recorded.hasScenario ? { scenario } : random), from: recorded.seed, count: 1 }
-    const found = await searchRange(mutant, simulator, control, run)
+    const found = await searchRange(mutant, simulate, control, run)
     if (found?.kind === 'killed') return found
   }
   if (scenario !== undefined) {
-    const found = await searchRange(mutant, simulator, control, { scenario, from: 1, count: SCENARIO_SEEDS })
+    const found = await searchRange(mutant, simulate, control, { scenario, from: 1, count: SCENARIO_SEEDS })
     if (found !== undefined) return found
   }
-  let group = GROUP_SEEDS_MIN
-  for (let from = 1; from <= seeds; group = Math.min(group * 2, GROUP_SEEDS_MAX)) {
-    const count = Math.min(group, seeds - from + 1)
-    const found = await searchRange(mutant, simulator, control, { ...random, from, count })
+  for (let from = 1; from <= seeds;) {
+    const count = Math.min(GROUP_SEEDS, seeds - from + 1)
+    const found = await searchRange(mutant, simulate, control, { ...random, from, count })
     if (found !== undefined) return found
     from += count
     survived(mutant, from - 1)
@@ -169,17 +165,17 @@ async function search(
  */
 async function searchRange(
   mutant: Mutant,
-  simulator: string,
+  simulate: Simulate,
   control: BaselineRunner,
   runs: RunRange
 ): Promise<Outcome['result'] | undefined> {
   const end = runs.from + runs.count
   for (let from = runs.from; from < end;) {
     const rest = { ...runs, from, count: end - from }
-    const verdict = await simulate(simulator, rest)
+    const verdict = await simulate(rest)
     if (verdict.kind === 'unfinished') return { kind: 'unclear', reason: verdict.reason }
     if (verdict.kind === 'passed')
-      return mutant.twice === true ? await compareTraces(simulator, control, rest, verdict.traceHash) : undefined
+      return mutant.twice === true ? await compareTraces(simulate, control, rest, verdict.traceHash) : undefined
     if (await control.passes({ ...runs, from: verdict.seed })) {
       return { kind: 'killed', by: nameOf(runs, verdict.seed), invariant: verdict.invariant, text: verdict.text }
     }
@@ -193,12 +189,12 @@ async function searchRange(
  * detected if the trace hash differs from `traceHash`, while the unmodified program is deterministic.
  */
 async function compareTraces(
-  simulator: string,
+  simulate: Simulate,
   control: BaselineRunner,
   runs: RunRange,
   traceHash: string
 ): Promise<Outcome['result'] | undefined> {
-  const again = await simulate(simulator, runs)
+  const again = await simulate(runs)
   if (again.kind === 'unfinished') return { kind: 'unclear', reason: again.reason }
   if (again.kind === 'passed' && again.traceHash === traceHash) return undefined
   if (!(await control.isDeterministic(runs))) return undefined
@@ -209,8 +205,6 @@ async function compareTraces(
     text: 'two processes ran these seeds differently'
   }
 }
-
-const rangeOf = ({ from, count }: RunRange): string => `${from} … ${from + count - 1}`
 
 /** A run's name in the table of results: its seed, or its scenario and seed. */
 function nameOf({ scenario, scenarioKind, segments }: RunRange, seed: number): string {

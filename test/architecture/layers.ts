@@ -233,7 +233,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   sim: {
     modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'lua', 'disk/log', 'health'],
     files: ['src/config/document.ts'],
-    packages: ['node:', 'cli-progress', 'commander', 'yaml'],
+    packages: ['node:', 'cli-progress', 'commander', 'oxc-parser', 'yaml'],
     pure: false
   }
 }

@@ -131,9 +131,12 @@ suite('planting', ({ test, after }) => {
     write('out/src/base/other.js', 'export const other = 1\n')
     write('out/src/base/other.d.ts', 'export declare const other = 1\n')
     write('out/protocols/index.js', 'export {}\n')
-    write('out/sim/main.js', 'console.log(1)\n')
+    write('out/sim/mutants/worker.js', 'console.log(1)\n')
     symlinkSync(join(process.cwd(), 'node_modules'), join(root, 'node_modules'), 'junction') // lets the build use this checkout's compiler
-    const planted = await buildMutant({ root, compiled }, [{ file: 'src/base/limit.ts', find: '> 1', replace: '>= 1' }])
+    const planted = await buildMutant(
+      { root, compiled },
+      applyEdits(root, [{ file: 'src/base/limit.ts', find: '> 1', replace: '>= 1' }])
+    )
     try {
       const text = readFileSync(join(planted.root, 'dist/src/base/limit.js'), 'utf8')
       expect.match(text, 'x >= 1')
@@ -152,7 +155,10 @@ suite('planting', ({ test, after }) => {
     const before = leftovers().length
     let failure = ''
     try {
-      await buildMutant({ root, compiled }, [{ file: 'src/base/limit.ts', find: '> 1', replace: '> (' }])
+      await buildMutant(
+        { root, compiled },
+        applyEdits(root, [{ file: 'src/base/limit.ts', find: '> 1', replace: '> (' }])
+      )
     } catch (error) {
       failure = String(error)
     }
