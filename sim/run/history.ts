@@ -153,6 +153,29 @@ export class OperationHistory {
     return undefined
   }
 
+  /**
+   * Finds a value that one request has set, but that responses give with two revisions. Linearizability misses a set
+   * that was applied twice, unless a client has read another value in between.
+   */
+  findRepeatedSet(): string | undefined {
+    const byValue = new Map<string, Entry[]>()
+    for (const entry of this.#entries) {
+      if (entry.value === undefined || entry.request.consistency === 'local') continue
+      const pair = `${entry.request.key}=${entry.value}`
+      const entries = byValue.get(pair)
+      if (entries === undefined) byValue.set(pair, [entry])
+      else entries.push(entry)
+    }
+    for (const entries of byValue.values()) {
+      if (entries.filter(({ request }) => request.kind === 'set').length !== 1) continue
+      const [first, ...others] = entries.filter(({ revision }) => revision !== undefined)
+      const second = others.find(({ revision }) => revision !== first?.revision)
+      if (first !== undefined && second !== undefined)
+        return `${this.text(first.number)} with revision ${first.revision}, but ${this.text(second.number)} with revision ${second.revision}`
+    }
+    return undefined
+  }
+
   /** All keys that occur in any request, successful or not. */
   keys(): ReadonlySet<string> {
     return new Set(this.#entries.map(({ request }) => request.key))

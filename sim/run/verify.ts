@@ -166,6 +166,8 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
   }
   const outOfOrder = clients.history.findRevisionViolation()
   if (outOfOrder !== undefined) context.violate('revision-order', outOfOrder)
+  const repeated = clients.history.findRepeatedSet()
+  if (repeated !== undefined) context.violate('applied-once', repeated)
   const tooOld = clients.history.findAgeViolation()
   if (tooOld !== undefined && !hasExcessiveDrift(scenario) && !replaysReplication(scenario))
     context.violate('stated-age', tooOld)

@@ -11,5 +11,5 @@ steps:
     crash-all: {loses: everything, restart: 300ms}
 duration: 12s
 expect:
-  violated: [linearizability, commit-monotonic, committed-kept, committed-prefix, leader-completeness, log-matching, revision-order, stated-age, state-hash, term-monotonic, vote-once]
+  violated: [applied-once, linearizability, commit-monotonic, committed-kept, committed-prefix, leader-completeness, log-matching, revision-order, stated-age, state-hash, term-monotonic, vote-once]
   lost: [node1, node2, node3]

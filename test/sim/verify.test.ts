@@ -38,3 +38,22 @@ suite('the description of a linearizability violation', ({ test }) => {
     )
   })
 })
+
+suite('a value with two revisions', ({ test }) => {
+  test('was applied twice, unless two requests have set it', () => {
+    const history = new OperationHistory()
+    const request = { key: 'k', value: 'v', through: 'node1', timeoutUs: 1000, consistency: 'linearizable' } as const
+    const read = (revision: number): void => {
+      const response = { kind: 'value', value: Buffer.from('v'), revision: revision as never, ageMsMax: 0 } as const
+      history.recordResponse(history.call({ ...request, kind: 'get' }, 0), response, 1)
+    }
+    history.call({ ...request, kind: 'set' }, 0)
+    read(1)
+    read(1)
+    expect.is(history.findRepeatedSet(), undefined)
+    read(2)
+    expect.match(history.findRepeatedSet() ?? '', /^#1 .* revision 1, but #3 .* revision 2$/)
+    history.call({ ...request, kind: 'set' }, 0)
+    expect.is(history.findRepeatedSet(), undefined)
+  })
+})
