@@ -84,6 +84,7 @@ export const leaseMutants: readonly Mutant[] = [
     find: 'nowMs < voters.quorumValue(this.#promiseOf)',
     replace: 'nowMs < Math.max(...voters.others.map(this.#promiseOf))',
     scenarioKind: 'leases',
+    scenario: 'lease-with-one-slave',
     seedsMax: 2000
   }
 ]

@@ -19,6 +19,7 @@ export const logMutants: readonly Mutant[] = [
         replace: 'assert(this.#matchedIndex >= 0, '
       }
     ],
+    scenario: 'late-duplicate-appends',
     seedsMax: 200
   },
   {
@@ -46,7 +47,7 @@ export const logMutants: readonly Mutant[] = [
       "if (message.kind === 'vote-request') roles.rejectVote(from, message)",
       "    if (message.kind !== 'append') return"
     ),
-    scenario: 'stale-messages',
+    scenario: 'stale-appends-after-a-vote',
     seedsMax: 1000
   },
   {

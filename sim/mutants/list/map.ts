@@ -52,6 +52,7 @@ export const mapMutants: readonly Mutant[] = [
     file: 'src/node/cluster/cluster.ts',
     find: 'if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return',
     replace: 'if (map.clusterId !== this.#clusterId || map.epoch >= this.epoch) return',
+    scenario: 'late-node-snapshot',
     seedsMax: 200,
     liveness: true
   },
@@ -98,6 +99,7 @@ export const mapMutants: readonly Mutant[] = [
     file: 'src/node/cluster/admission-requester.ts',
     find: 'if (this.#cluster.isAccepted(peer))',
     replace: 'if (this.#cluster.isAccepted(peer) && nowMs < 0)',
+    scenario: 'late-node-snapshot',
     seedsMax: 200,
     liveness: true
   }

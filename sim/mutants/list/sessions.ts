@@ -20,6 +20,7 @@ export const sessionMutants: readonly Mutant[] = [
       "    if (before !== undefined && write.op === 'set' && bucket !== undefined && this.owns(bucket)) entry.run(write, bucket)",
       '    if (before !== undefined) return before'
     ),
+    scenario: 'writes-logged-twice',
     seedsMax: 200
   },
   {
@@ -41,7 +42,7 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/core/kv/session.ts',
     find: 'this.#outcomes.dropBelow(floor)',
     replace: 'this.#outcomes.dropBelow(floor + 16)',
-    scenario: 'retry-across-master-change',
+    scenario: 'writes-logged-twice',
     seedsMax: 500
   },
   {

@@ -142,6 +142,7 @@ export const snapshotMutants: readonly Mutant[] = [
     file: 'src/core/replication/replica-state.ts',
     find: 'if (this.log.has(lastIndex, lastTerm)) {',
     replace: 'if (this.log.termAt(lastIndex) !== undefined) {',
+    scenario: 'snapshot-over-a-longer-log',
     seedsMax: 3000
   },
   {

@@ -1,15 +1,16 @@
 about: |-
-  Given a master whose slow clock sends one heartbeat a second, and slaves that have all acknowledged its last heartbeat,
-  when its connections break, the others elect another master and write before its next heartbeat, and a client reads through it,
-  then that old heartbeat round confirms nothing: it does not respond with its old value.
-tuning: {heartbeat: 100ms, election-timeout-min: 1s, election-timeout-max: 2s}
-network: {cut-noticed: 20ms}
-clocks: {node1: {drift: -900000ppm}}
+  Given a master whose slaves have acknowledged its last round, and whose clock then runs a hundred times slower than theirs,
+  when it is isolated, the others elect another master and write, and a client reads through it,
+  then that old round confirms nothing: it does not respond with its old value.
+tuning: {heartbeat: 1s, election-timeout-min: 3s, election-timeout-max: 3500ms}
+network: {cut-noticed: 30s}
 steps:
-  - {at: 10s, set: {key: k, value: one, through: node1, answer: ok}}
-  - {at: 10050ms, isolate: node1}
-  - {at: 10050ms, set: {key: k, value: two, through: node2, timeout: 3s}}
-  - {at: 10600ms, get: {key: k, through: node1, timeout: 300ms, answer: unavailable}}
-  - {at: 20s, heal: }
-  - {at: 40s, get: {key: k, through: node1, timeout: 20s}}
-duration: 70s
+  - {at: 1s, set: {key: k, value: one, through: node1, answer: ok}}
+  - {at: 1020ms, clock-drift: {node: node1, drift: -900000ppm}}
+  - {at: 1030ms, isolate: node1}
+  - {at: 1030ms, clock-drift: {node: node2, drift: 9000000ppm}}
+  - {at: 1030ms, clock-drift: {node: node3, drift: 9000000ppm}}
+  - {at: 2s, set: {key: k, value: two, through: node2, timeout: 3s, answer: ok}}
+  - {at: 2500ms, get: {key: k, through: node1, timeout: 300ms, answer: unavailable}}
+  - {at: 2510ms, clock-drift: {node: node1, drift: 0ppm}}
+duration: 4s
