@@ -25,16 +25,13 @@ async function send(
   world: World,
   at: string,
   words: string[],
-  timeoutMs = 5000,
-  database = 1
+  { timeoutMs = 5000, database = 1, hasUntaggedKeys = false } = {}
 ): Promise<{ reply?: Reply }> {
   const call: { reply?: Reply } = {}
   const steps = [{ ...stepOf(words), tag: database === 0 ? words[1] : undefined }]
-  world
-    .node(at)
-    .driver!.store.run({ database, protocol: 2, steps, hasUntaggedKeys: database === 0 }, { timeoutMs }, (response) => {
-      call.reply = response.kind === 'ran' && response.stop !== undefined ? response.stop.kind : replyOf(response)
-    })
+  world.node(at).driver!.store.run({ database, protocol: 2, steps, hasUntaggedKeys }, { timeoutMs }, (response) => {
+    call.reply = response.kind === 'ran' && response.stop !== undefined ? response.stop.kind : replyOf(response)
+  })
   await world.run(100)
   return call
 }
@@ -58,7 +55,7 @@ suite('a long program', ({ test }) => {
     const terms = termsOf(world, master)
     await run(world, master, 'set', 'expiring', 'x', 'px', '2000')
     const calls = [await send(world, others[0]!, LONG_PUSH), await send(world, master, LONG_PUSH)]
-    const impatient = await send(world, others[0]!, ['incr', 'other'], 1000)
+    const impatient = await send(world, others[0]!, ['incr', 'other'], { timeoutMs: 1000 })
     for (const at of 'abcd') calls.push(await send(world, at, ['incr', at]))
     expect.is(await run(world, others[1]!, 'llen', 'q'), 0)
     expect.is((await world.set(others[1]!, 'plain', 'x')).kind, 'set')
@@ -104,7 +101,8 @@ suite('a long program', ({ test }) => {
   test('runs again after a split, which may have separated its keys', async () => {
     const { world } = await start('a')
     const keys = ELEMENTS.slice(0, 50).sort((a, b) => bucketOf(Buffer.from(a)) - bucketOf(Buffer.from(b)))
-    const write = await send(world, 'a', ['mset', ...keys.flatMap((key) => [key, 'x'])], 5000, 0)
+    const words = ['mset', ...keys.flatMap((key) => [key, 'x'])]
+    const write = await send(world, 'a', words, { database: 0, hasUntaggedKeys: true })
     expect.is(await requestScaling(world, 'a', 2, { isConfirmed: true }), undefined)
     expect.equal(await awaitReplies(world, write), [OK])
     for (const key of [keys[0]!, keys.at(-1)!]) expect.is((await world.get('a', key)).kind, 'value')
@@ -114,9 +112,10 @@ suite('a long program', ({ test }) => {
     const { world } = await start('a', 2)
     const findKey = (half: number): string => ELEMENTS.find((key) => bucketOf(Buffer.from(key)) >> 9 === half)!
     for (let count = 0; count < 10; count++) await world.set('a', findKey(1), 'x')
-    const write = await send(world, 'a', ['append', findKey(0), 'x'.repeat(20_000)], 5000, 0)
+    const write = await send(world, 'a', ['append', findKey(0), 'x'.repeat(20_000)], { database: 0 })
     expect.is(await requestScaling(world, 'a', 1), undefined)
     expect.equal(await awaitReplies(world, write), [20_000])
+    expect.is(countRuns(world), 2)
     const found = await world.get('a', findKey(0))
     expect.ok(found.kind === 'value' && found.revision > 10)
   })
