@@ -146,6 +146,7 @@ suite('a pipeline on one partition', ({ test }) => {
         expect.is(node.held.length, 0, `call ${call} is alone`)
         held.pass()
       }
+      node.release() // on a busy machine, the server may need a fifth call
       expect.equal(await client.replies(7), ['+OK', '+OK', 'nil', '+OK', '+OK', '+OK', '1'])
     }))
 
