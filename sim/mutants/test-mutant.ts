@@ -128,7 +128,10 @@ async function compareTestRuns(checkout: Checkout, file: string, planted: Mutant
   if (result.kind === 'unfinished') return { kind: 'unclear', reason: result.reason }
   if (!baselineResults.has(file)) baselineResults.set(file, runTestFile(checkout, file))
   const control = await baselineResults.get(file)!
-  if (control.kind !== 'passed') return { kind: 'unclear', reason: `${file} also fails without the mutant` }
+  if (control.kind !== 'passed') {
+    const failure = control.kind === 'failed' ? control.testName : control.reason
+    return { kind: 'unclear', reason: `${file} also fails without the mutant: ${failure}` }
+  }
   return { kind: 'killed', by: file, invariant: 'test', text: result.testName }
 }
 
