@@ -12,6 +12,7 @@ export const FILE_DAMAGES = [
   'misdirected-write',
   'stray-write',
   'flipped-bit',
+  'lost-segment-end',
   'cut-file',
   'missing-file'
 ] as const
@@ -76,6 +77,8 @@ export class VirtualFiles implements SegmentFiles {
   #unsynced: Array<() => void> = []
   #nextDamage: FileDamage | undefined
   #lastWrite: { readonly segment: number; readonly offset: number; readonly bytes: Buffer } | undefined
+  /** The position of the last write to the segment before that of `#lastWrite`. */
+  #segmentEnd: { readonly segment: number; readonly offset: number } | undefined
   #bytesBefore: Buffer = Buffer.alloc(0)
   #isWriting = false
   /** Copies the write in progress to the page cache. Undefined once that has happened. */
@@ -146,6 +149,7 @@ export class VirtualFiles implements SegmentFiles {
           if (damage === undefined) file?.put(offset, bytes, true)
           if (damage === 'misdirected-write') this.#misdirect(bytes)
           this.#bytesBefore = this.#lastWrite?.bytes ?? bytes
+          if (this.#lastWrite?.segment !== segment) this.#segmentEnd = this.#lastWrite
           this.#lastWrite = { segment, offset, bytes }
           this.counts.writes++
           this.counts.writtenBytes += bytes.length
@@ -234,6 +238,7 @@ export class VirtualFiles implements SegmentFiles {
     else if (damage === 'flipped-bit')
       file.put(at, Buffer.of((file.cached[at] ?? 0) ^ (1 << this.#random.below(8))), true)
     else if (damage === 'stray-write') this.#writeStrayRecord()
+    else if (damage === 'lost-segment-end') this.#loseSegmentEnd()
     else this.#nextDamage = damage
   }
 
@@ -256,6 +261,12 @@ export class VirtualFiles implements SegmentFiles {
     return () => {
       fill(before)
     }
+  }
+
+  /** Removes the previous segment's last record. Only the next file then shows that the log did not end there. */
+  #loseSegmentEnd(): void {
+    const end = this.#segmentEnd
+    if (end !== undefined) this.#files.get(end.segment)?.cut(end.offset)
   }
 
   /** Simulates a stray write: an earlier record is written again at the position of the next one. */
