@@ -104,7 +104,10 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
     return
   }
   const cluster = new TwoMachineCluster(machines)
-  after(() => cluster.killAll())
+  after(async () => {
+    await cluster.killAll()
+    for (const machine of machines) machine.end()
+  })
   /**
    * While the halves are isolated from each other, only the left one accepts writes to `leftKey`, and only the right
    * one to `rightKey`.
