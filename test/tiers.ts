@@ -246,11 +246,15 @@ const SHARED: readonly string[] = ['test/node/', 'test/core/']
 /** The slowest files of each tier. They start first, so that none runs alone at the end while the other core idles. */
 const FIRST: readonly string[] = ['process/cluster-life.', 'process/moving-cluster.', 'process/two-halves.']
 
-/**
- * Files that run while no other does. Nodes that another test has delayed are unfit to be masters for up to a minute,
- * and these files would wait for that several times.
- */
-const ALONE: readonly string[] = ['process/sample-cluster.']
+/** Files that run while no other does. */
+const ALONE: readonly string[] = [
+  // Nodes that another test has delayed are unfit to be masters for up to a minute.
+  'process/sample-cluster.',
+  // These need both cores to stay within the product's default timeouts.
+  'process/machine-lost-page.',
+  'server/redis/process/large-steps.',
+  'client/http/process/many-watches.'
+]
 
 const has = (list: readonly string[], file: string): boolean => list.some((start) => file.startsWith(`test/${start}`))
 
