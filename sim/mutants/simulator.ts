@@ -63,6 +63,7 @@ export class SimulatorProcess {
 
   /** Runs seeds until the first violation. After a crash or a timeout, the next call starts a new process. */
   async run(runs: RunRange, mutantId?: string): Promise<Verdict> {
+    if (this.#child?.connected === false) this.stop()
     const child = (this.#child ??= fork(this.#file, { execArgv: ['--max-semi-space-size=32'], silent: true }))
     children.add(child)
     const streams = [child.stdout!, child.stderr!]
