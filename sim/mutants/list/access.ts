@@ -41,6 +41,31 @@ export const accessMutants: readonly Mutant[] = [
     scenarioKind: 'access'
   },
   {
+    id: 'revocation-ignores-two-voters',
+    area: 'access',
+    about:
+      'A revocation is checked against the current and the desired voters, but not against the steps between them.',
+    breaks: 'liveness: a revocation without --force leaves every group its quorum',
+    file: 'src/node/coordinator/map-change-validator.ts',
+    find: 'groups.find(({ passesTwo }) => passesTwo)',
+    replace: 'groups.find(() => false)',
+    scenario: 'revoke-during-promotion',
+    seedsMax: 20,
+    scenarioKind: 'access'
+  },
+  {
+    id: 'revocation-ignores-uncommitted-changes',
+    area: 'access',
+    about: 'A revocation is checked against the committed map, although an uncommitted change precedes it in the log.',
+    breaks: 'liveness: a revocation without --force leaves every group its quorum',
+    file: 'src/node/coordinator/coordinator-service.ts',
+    find: '(this.#node.replicas.isMapChanging || this.#coordinator.validator.awaitsReport(map))',
+    replace: 'this.#coordinator.validator.awaitsReport(map)',
+    scenario: 'revoke-during-demotion',
+    seedsMax: 20,
+    scenarioKind: 'access'
+  },
+  {
     id: 'late-request-adds-token-again',
     area: 'access',
     about: 'A late duplicate of the request that added a token adds it again after its revocation.',

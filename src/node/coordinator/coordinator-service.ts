@@ -48,8 +48,10 @@ export class CoordinatorService implements ChangeReview {
     const { health } = this.#node
     if (command.kind === 'recover') return this.#recovery.isUndecided(map, command, nowMs)
     // Whether a revocation would break a quorum depends on the current voters, so wait until the masters report them. A
-    // Raft group that is replacing a voter may have fewer than the map lists.
-    if (command.kind === 'revoke-node') return !command.force && this.#coordinator.validator.awaitsReport(map)
+    // Raft group that is replacing a voter may have fewer than the map lists. An uncommitted change of the map may
+    // assign other voters, or revoke one.
+    if (command.kind === 'revoke-node')
+      return !command.force && (this.#node.replicas.isMapChanging || this.#coordinator.validator.awaitsReport(map))
     if (command.kind !== 'leave') return false
     if (!health.isPresent(command.member))
       return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)

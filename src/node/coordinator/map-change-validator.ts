@@ -203,17 +203,26 @@ export class MapChangeValidator {
         const isAbsent = (voter: MemberId): boolean =>
           voter !== member.id && (!isRunning(voter, id) || report?.unavailable?.includes(voter) === true)
         const present = at === 0 ? (report?.voters ?? []) : this.#reports.votersOf(map.partitions[at - 1]!)
-        return [present, rolesOf(replicas).voters].map((voters) => ({ at, voters, absent: voters.filter(isAbsent) }))
+        const configurations = [present, rolesOf(replicas).voters]
+        // Between one voter and several, a group has two and needs both. Only a running member can become one of them.
+        const passesTwo = configurations.some(({ length }) => length === 1) && isRunning(member.id, id)
+        return configurations
+          .filter((voters) => voters.includes(member.id))
+          .map((voters) => ({ at, voters, absent: voters.filter(isAbsent), passesTwo }))
       }
     )
-    const stuck = groups.find(
-      ({ voters, absent }) => voters.includes(member.id) && 2 * (voters.length - 1 - absent.length) <= voters.length
-    )
-    if (stuck === undefined) return undefined
-    const { at } = stuck
+    const nameOf = (at: number): string => (at === 0 ? 'the cluster map' : `partition ${at - 1}`)
+    const stuck = groups.find(({ voters, absent }) => 2 * (voters.length - 1 - absent.length) <= voters.length)
+    if (stuck === undefined) {
+      const changing = groups.find(({ passesTwo }) => passesTwo)
+      return (
+        changing &&
+        `the voters of ${nameOf(changing.at)} are changing, and its quorum may need ${member.name} meanwhile. Retry when the replicas have moved, or revoke it with --force`
+      )
+    }
     const absent = absentNames(map, stuck.absent, () => false)
     return (
-      `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? `move its replicas to other nodes: gokeydb leave HOST:PORT -node=${member.name}` : `start ${absent.join(', ')}, or wait until its replicas work again`}. ` +
+      `without ${member.name}, ${nameOf(stuck.at)} has no quorum. First ${absent.length === 0 ? `move its replicas to other nodes: gokeydb leave HOST:PORT -node=${member.name}` : `start ${absent.join(', ')}, or wait until its replicas work again`}. ` +
       `Or revoke it with --force, and if the quorum cannot come back: gokeydb recover HOST:PORT --lost ${[member.name, ...absent].join(',')}`
     )
   }

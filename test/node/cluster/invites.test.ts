@@ -222,6 +222,20 @@ suite('a revoked node', ({ test }) => {
     await expectAllKeys(world, 'c', 10)
   })
 
+  test('does not count for the quorum that a concurrent revocation must leave', async () => {
+    const world = await startGrownCluster('concurrent', 'abc', 2)
+    const outcomes: string[] = []
+    for (const node of 'bc')
+      world
+        .node('a')
+        .driver?.changeAdmission({ kind: 'revoke-node', node, force: false }, { timeoutMs: 5000 }, (failure) => {
+          outcomes.push(failure?.code ?? 'done')
+        })
+    await world.until(() => outcomes.length === 2, 15_000)
+    expect.equal(outcomes.sort(), ['change_rejected', 'done'])
+    await writeKeys(world, 10)
+  })
+
   test('that a quorum needs takes --force, and the cluster continues when the other voter is back', async () => {
     const world = await startGrownCluster('force', 'abc', 2)
     await writeKeys(world, 10)
