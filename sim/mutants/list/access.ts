@@ -73,7 +73,7 @@ export const accessMutants: readonly Mutant[] = [
     file: 'src/core/cluster-map/token-commands.ts',
     find: 'if (epoch < revokedEpoch)',
     replace: 'if (epoch + revokedEpoch < 0)',
-    scenario: 'token-request-replayed',
+    scenario: 'token-request-retried',
     seedsMax: 200,
     scenarioKind: 'access'
   },
