@@ -65,6 +65,9 @@ export const hasDamage = ({ steps }: Scenario): boolean => steps.some(({ action 
 const mayMove = ({ replicas, late, steps }: Scenario): boolean =>
   replicas > 0 || late.length > 0 || steps.some(({ action }) => action.do === 'scale')
 
+/** Whether nodes restart with edited configuration files, which may assign them new replicas. */
+const editsFiles = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'edit')
+
 /**
  * Whether Raft logs must not be damaged, because the scenario plants well-formed but wrong values. A shortened log
  * causes snapshot transfers, which could spread such a value to a majority before replicas are compared.
@@ -345,7 +348,8 @@ export class DamageInjector {
     const { scenario, observer, world } = this.#context
     if (!this.#isUsed || partition === SYSTEM_PARTITION) return
     this.totals.add('damage: snapshots installed')
-    if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedResync.has(name)) return
+    if (mayMove(scenario) || editsFiles(scenario)) return
+    if (this.#outvoted.has(name) || this.#mayNeedResync.has(name)) return
     // Do not report a snapshot installation as needless if it quickly follows another one: a master resends a snapshot
     // whose response was lost in a crash (seed 10050).
     const replica = `${name} ${partition}`
