@@ -155,6 +155,8 @@ export class ZoneSpreadChecker {
     const steady = [...this.#steady.keys()]
     for (const [id, names] of desiredIn(map)) {
       const [before, voters] = [this.#voters.get(id), votersAmong(this.#context, id, steady)]
+      // Two voters are a step of a move, not a placement, and tolerate the failure of no zone.
+      if (voters?.length === 2) continue
       this.#voters.set(id, voters)
       if (
         before === undefined ||

@@ -26,6 +26,18 @@ export const zoneMutants: readonly Mutant[] = [
     seedsMax: 30
   },
   {
+    id: 'vote-removed-before-promotion',
+    area: 'zones',
+    about: 'During a move, one of three voters loses its vote before the next learner, of any zone, is promoted.',
+    breaks: 'no step of a move gives one zone a majority of the voters',
+    file: 'src/node/coordinator/replica-steps.ts',
+    find: 'mayLeave && !isPresent(leaver) &&',
+    replace: 'mayLeave && (!isPresent(leaver) || voters.length === 3) &&',
+    scenario: 'zone-voters-move',
+    scenarioKind: 'zones',
+    seedsMax: 30
+  },
+  {
     id: 'new-zone-not-recorded',
     area: 'zones',
     about: 'The map keeps the old zone of a node that is restarted in another.',
