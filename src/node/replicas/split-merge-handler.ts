@@ -91,6 +91,11 @@ export class SplitMergeHandler implements Neighbours {
    * which that partition's replica stores its merged state.
    */
   readonly #absorbed = new Map<PartitionId, Replica>()
+  /**
+   * The absorbed partitions whose term and vote this process has deleted. An outdated map may still list them, but they
+   * must not get a new replica. Partition ids have 16 bits, and are never reused.
+   */
+  readonly #deleted = new Set<PartitionId>()
 
   constructor(parts: SplitAndMergeParts) {
     this.#parts = parts
@@ -196,6 +201,7 @@ export class SplitMergeHandler implements Neighbours {
     const { partition } = machine
     this.#absorbed.get(partition)?.deleteRecords()
     this.#absorbed.delete(partition)
+    this.#deleted.add(partition)
     forgetState(commit, partition)
     commit.delete(retiredKey(partition)) // an earlier replica of the partition may have left this record
     for (const peer of machine.origins) commit.delete(sessionKey(partition, peer))
@@ -267,7 +273,7 @@ export class SplitMergeHandler implements Neighbours {
 
   /** Whether a replica of this partition can be started now. */
   readonly #isVacant = ({ id }: MapPartition): boolean =>
-    this.#parts.replicas.get(id) === undefined && this.#parts.retired.isClear(id)
+    this.#parts.replicas.get(id) === undefined && this.#parts.retired.isClear(id) && !this.#deleted.has(id)
 
   /**
    * Called before a replica is retired (deleted), because its group has removed it or its partition was merged away. If
