@@ -475,7 +475,11 @@ class ScenarioRun {
       else this.#masterChanges++
     }
     if (fact.kind === 'installing') this.#actions.damage.installing(fact.node, fact.partition)
-    if (fact.kind === 'started' && this.#departed.delete(fact.node)) this.#actions.lost.delete(fact.node)
+    if (fact.kind === 'started' && this.#departed.delete(fact.node)) {
+      const { isStolen, isGone } = this.#world.node(fact.node)
+      const isRevoked = isStolen && isGone
+      if (!isRevoked) this.#actions.lost.delete(fact.node)
+    }
     switch (fact.kind) {
       case 'crashed':
       case 'term':
