@@ -195,6 +195,13 @@ export class ClusterChecker implements ClusterHistory {
         partition,
         `it has deleted term and vote, but still has ${leftovers.join(', ')}`
       )
+    if (node.map?.partitions.some(({ id }) => id === partition) === true)
+      this.#reporter.report(
+        'term-monotonic',
+        node.name,
+        partition,
+        'it has deleted term and vote while its map lists the partition, so it may re-create the replica with term 0'
+      )
     node.lostLogs.set(partition, log.runs) // the log as it was before this batch
     node.drop(partition)
   }

@@ -170,6 +170,18 @@ export const scalingMutants: readonly Mutant[] = [
     seedsMax: 100
   },
   {
+    id: 'absorbed-term-deleted-early',
+    area: 'scaling',
+    about: 'A node deletes its term and vote of an absorbed partition while its map still lists that partition.',
+    breaks: "a node's term never decreases",
+    file: 'src/node/replicas/split-merge-handler.ts',
+    find: 'replicas.startAgain()',
+    replace: 'retired.forget(partition)',
+    scenario: 'absorbed-under-an-old-map',
+    scenarioKind: 'scaling',
+    seedsMax: 3
+  },
+  {
     id: 'old-map-splits-again',
     area: 'scaling',
     about: "A new master whose map is older than its partition's last change reverts that change.",

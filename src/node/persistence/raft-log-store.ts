@@ -212,17 +212,13 @@ export class RaftLogStore {
     return this.#spans.findLast((span) => (bytes += costOf(span)) > bytesMax)?.last
   }
 
-  /**
-   * Deletes all records of the log, and replaces the record of term, vote and commit index by `hardState`. If
-   * `hardState` is undefined, that record is deleted too.
-   */
-  deleteLog(hardState: HardState | undefined): void {
+  /** Deletes all records of the log, and replaces the record of term, vote and commit index by `hardState`. */
+  deleteLog(hardState: HardState): void {
     for (const span of this.#spans) this.#forget(span)
     this.#spans = []
     this.#commit.delete(logStartKey(this.#partition))
     const key = hardStateKey(this.#partition)
-    if (hardState === undefined) this.#commit.delete(key)
-    else this.#commit.put(key, withChecksum(key, encodeHardState(hardState)))
+    this.#commit.put(key, withChecksum(key, encodeHardState(hardState)))
   }
 
   /**

@@ -65,15 +65,20 @@ export class RetiredReplicaCleaner {
    */
   retire(partition: PartitionId, index: LogIndex, hardState: HardState, buckets: BucketRange | undefined): void {
     const { commit } = this.#node
-    commit.put(retiredKey(partition), encodeRetired(partition, { index, range: buckets }))
+    this.record(partition, index, hardState, buckets)
+    this.#beginClearing(partition)
+    commit.afterUrgentFlush(() => {
+      this.#clear(partition, buckets)
+    })
+  }
+
+  /** Adds a retirement record to the next disk batch. This suffices for an absorbed replica, which has no data left. */
+  record(partition: PartitionId, index: LogIndex, hardState: HardState, buckets: BucketRange | undefined): void {
+    this.#node.commit.put(retiredKey(partition), encodeRetired(partition, { index, range: buckets }))
     this.#kept.set(partition, {
       ...emptyPartition,
       group: { ...emptyPartition.group, hardState, voteFloor: index },
       isRetired: true
-    })
-    this.#beginClearing(partition)
-    commit.afterUrgentFlush(() => {
-      this.#clear(partition, buckets)
     })
   }
 

@@ -10,7 +10,6 @@ import {
   installingKey,
   logStartKey,
   replicaStateKey,
-  retiredKey,
   sessionKey,
   withChecksum
 } from '../../core/disk-format/index.js'
@@ -91,11 +90,6 @@ export class SplitMergeHandler implements Neighbours {
    * which that partition's replica stores its merged state.
    */
   readonly #absorbed = new Map<PartitionId, Replica>()
-  /**
-   * The absorbed partitions whose term and vote this process has deleted. An outdated map may still list them, but they
-   * must not get a new replica. Partition ids have 16 bits, and are never reused.
-   */
-  readonly #deleted = new Set<PartitionId>()
 
   constructor(parts: SplitAndMergeParts) {
     this.#parts = parts
@@ -197,14 +191,16 @@ export class SplitMergeHandler implements Neighbours {
   }
 
   forget(machine: KvMachine): void {
-    const { commit } = this.#parts
+    const { commit, retired, replicas } = this.#parts
     const { partition } = machine
-    this.#absorbed.get(partition)?.deleteRecords()
+    const replica = this.#absorbed.get(partition)
+    assert(replica !== undefined, '`takeOver` was called before')
     this.#absorbed.delete(partition)
-    this.#deleted.add(partition)
     forgetState(commit, partition)
-    commit.delete(retiredKey(partition)) // an earlier replica of the partition may have left this record
     for (const peer of machine.origins) commit.delete(sessionKey(partition, peer))
+    // Term and vote stay until the stored map shows the merge, because an older map can re-create the replica.
+    retired.record(partition, replica.group.lastIndex, replica.deleteLog(), undefined)
+    replicas.startAgain()
   }
 
   /**
@@ -273,7 +269,7 @@ export class SplitMergeHandler implements Neighbours {
 
   /** Whether a replica of this partition can be started now. */
   readonly #isVacant = ({ id }: MapPartition): boolean =>
-    this.#parts.replicas.get(id) === undefined && this.#parts.retired.isClear(id) && !this.#deleted.has(id)
+    this.#parts.replicas.get(id) === undefined && this.#parts.retired.isClear(id)
 
   /**
    * Called before a replica is retired (deleted), because its group has removed it or its partition was merged away. If

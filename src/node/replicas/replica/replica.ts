@@ -516,14 +516,8 @@ export class Replica {
    * @returns the term and vote, which are kept
    */
   retire(): HardState {
-    const hardState = this.#damaged?.hardState ?? {
-      term: this.#group.term,
-      vote: this.#group.vote,
-      commitIndex: toLogIndex(0)
-    }
     this.#end('its group has removed it')
-    this.#records.deleteLog(hardState)
-    return hardState
+    return this.deleteLog()
   }
 
   /**
@@ -535,10 +529,17 @@ export class Replica {
   }
 
   /**
-   * Deletes the log, the term and the vote in the next disk batch. The caller deletes the data of the state machine.
+   * Deletes the log of a replica that has ended, in the next disk batch.
+   * @returns the term and vote, which are kept
    */
-  deleteRecords(): void {
-    this.#records.deleteLog(undefined)
+  deleteLog(): HardState {
+    const hardState = this.#damaged?.hardState ?? {
+      term: this.#group.term,
+      vote: this.#group.vote,
+      commitIndex: toLogIndex(0)
+    }
+    this.#records.deleteLog(hardState)
+    return hardState
   }
 
   #end(reason: string): void {
