@@ -23,6 +23,23 @@ function outcomeOf(map: ClusterMap, command: MapCommand): string {
   return typeof outcome === 'object' ? outcome.rejected : outcome
 }
 
+/** The coordinator's reason to reject a revocation of member b, if all members run and the masters report `reportOf`. */
+function validateRevocationOfB(
+  map: ClusterMap,
+  reportOf: (partition: number) => Partial<GroupPlacement>
+): string | undefined {
+  const reports = new MasterReportStore(1)
+  for (const partition of [SYSTEM_PARTITION, ...map.partitions.map(({ id }) => id)])
+    reports.take({ partition, ...reportOf(partition) } as GroupPlacement, map.members[0]!.id, 0)
+  const validator = new MapChangeValidator(
+    reports,
+    fake({ isPresent: () => true, isAwaited: () => true }),
+    { current: [] },
+    fake({ isFull: () => false, staysFull: () => false })
+  )
+  return validator.validateRevocation(map, map.members.find(({ name }) => name === 'b')?.peer ?? B, () => true)
+}
+
 suite('the rules of a closed cluster', ({ test, before }) => {
   let map: ClusterMap
   let proof: InviteProof
@@ -100,26 +117,8 @@ suite('the rules of a closed cluster', ({ test, before }) => {
     const three = mapOn(await startGrownCluster('unavailable', 'abc', 2), 'a')
     const voters = three.members.map(({ id }) => id)
     const errorIfUnavailable = (name: string, group: number | undefined): string | undefined => {
-      const reports = new MasterReportStore(1)
       const unavailable = three.members.filter((member) => member.name === name).map(({ id }) => id)
-      for (const partition of [SYSTEM_PARTITION, ...three.partitions.map(({ id }) => id)]) {
-        reports.take(
-          { partition, voters, ...(partition === group ? { unavailable } : {}) } as unknown as GroupPlacement,
-          voters[0]!,
-          0
-        )
-      }
-      const errors = new MapChangeValidator(
-        reports,
-        fake({ isPresent: () => true, isAwaited: () => true }),
-        { current: [] },
-        fake({ isFull: () => false, staysFull: () => false })
-      )
-      return errors.validateRevocation(
-        three,
-        three.members.find((member) => member.name === 'b')?.peer ?? B,
-        () => true
-      )
+      return validateRevocationOfB(three, (partition) => (partition === group ? { voters, unavailable } : { voters }))
     }
     expect.match(
       errorIfUnavailable('c', SYSTEM_PARTITION) ?? '',
@@ -132,6 +131,14 @@ suite('the rules of a closed cluster', ({ test, before }) => {
     expect.equal(
       [errorIfUnavailable('c', undefined), errorIfUnavailable('b', SYSTEM_PARTITION)],
       [undefined, undefined]
+    )
+  })
+
+  test('a revocation needs --force while a group grows from one voter to three', async () => {
+    const three = mapOn(await startGrownCluster('growing', 'abc', 2), 'a')
+    expect.match(
+      validateRevocationOfB(three, () => ({ voters: [three.members[0]!.id] })) ?? '',
+      /^the voters of the cluster map are changing, and its quorum may need b meanwhile. Retry .*--force$/
     )
   })
 
