@@ -16,6 +16,8 @@ interface TrackedFailure<Subject> {
   readonly reportedMs: number
   /** The failure is assumed to persist for `backoff.delayMs` after it was reported. */
   readonly backoff: Backoff
+  /** Set if the failure has probably ended since it was last reported. */
+  readonly isResolved?: true
 }
 
 /**
@@ -55,13 +57,11 @@ export class FailureBackoffTracker<Subject> {
 
   /**
    * Called when the failure of `subject` has probably ended. Removes it from the `current` failures until it is
-   * reported again.
+   * reported again. The time of the report stays, so that a report in flight does not count as a failed retry.
    */
   markResolved(subject: Subject): void {
     this.#known = this.#known.map((each) =>
-      this.#isSame(each.subject, subject)
-        ? { ...each, reportedMs: Math.min(each.reportedMs, this.#nowMs - each.backoff.delayMs) }
-        : each
+      this.#isSame(each.subject, subject) ? { ...each, isResolved: true } : each
     )
   }
 
@@ -70,7 +70,9 @@ export class FailureBackoffTracker<Subject> {
     return this.#known.length === 0
       ? []
       : this.#known
-          .filter(({ reportedMs, backoff }) => this.#nowMs - reportedMs < backoff.delayMs)
+          .filter(
+            ({ reportedMs, backoff, isResolved }) => isResolved !== true && this.#nowMs - reportedMs < backoff.delayMs
+          )
           .map(({ subject }) => subject)
   }
 }

@@ -49,4 +49,16 @@ suite('broken links between members', ({ test }) => {
     links.tick(6 * MINUTE_MS)
     expect.equal(links.unreachableFrom(B), [A])
   })
+
+  test('keep their backoff if reconnects and reports alternate within it', () => {
+    const links = new BrokenLinkTracker(5 * MINUTE_MS)
+    for (let nowMs = 0; nowMs <= 1000; nowMs += 100) {
+      links.tick(nowMs)
+      links.onConnected(A, B)
+      links.report(A, B, nowMs)
+    }
+    expect.equal(links.unreachableFrom(A), [B])
+    links.tick(MINUTE_MS + 1000)
+    expect.equal(links.unreachableFrom(A), [])
+  })
 })
