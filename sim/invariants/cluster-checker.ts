@@ -187,7 +187,7 @@ export class ClusterChecker implements ClusterHistory {
 
   /** A replica's term and vote were deleted, because its partition no longer exists. */
   #checkDeleted(node: NodeModel, replica: ReplicaModel): void {
-    const { partition, leftovers, log } = replica
+    const { partition, leftovers } = replica
     if (leftovers.length > 0)
       this.#reporter.report(
         'nothing-left',
@@ -202,7 +202,7 @@ export class ClusterChecker implements ClusterHistory {
         partition,
         'it has deleted term and vote while its map lists the partition, so it may re-create the replica with term 0'
       )
-    node.lostLogs.set(partition, log.runs) // the log as it was before this batch
+    node.rememberLog(replica) // the log as it was before this batch
     node.drop(partition)
   }
 

@@ -60,6 +60,11 @@ export class NodeModel {
     this.name = name
   }
 
+  /** Adds a replica's log to `lostLogs`. The empty log of a retired replica must not replace the one that it had. */
+  rememberLog({ partition, log: { runs } }: ReplicaModel): void {
+    if (runs.last > 0) this.lostLogs.set(partition, runs)
+  }
+
   /**
    * The model of a partition's replica, created if missing. The last result is cached, because consecutive calls nearly
    * always need the same one.

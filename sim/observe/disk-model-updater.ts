@@ -119,7 +119,7 @@ export class DiskModelUpdater implements RecordVisitor {
     replica.voteFloor = index
     replica.hasRetiredRecord = true
     if (this.#isLoading && replica.hasStart) return // the disk already has a new replica in place of the retired one
-    this.node.lostLogs.set(partition, replica.log.runs)
+    this.node.rememberLog(replica)
     replica.retire()
     this.node.data.hold(replica, undefined)
   }

@@ -115,7 +115,7 @@ export class ClusterObserver implements Watcher {
     for (const [partition, log] of before.lostLogs) found.lostLogs.set(partition, log)
     for (const [partition, known] of before.replicas) {
       if (!onDisk.has(found.replica(partition)) && this.#checks.isOver(found, known)) {
-        found.lostLogs.set(partition, known.log.runs)
+        found.rememberLog(known)
         found.drop(partition)
         continue
       }
@@ -292,7 +292,7 @@ export class ClusterObserver implements Watcher {
     const found = loadDisk(node, entries, undefined)
     found.process = before.process
     for (const [partition, log] of before.lostLogs) found.lostLogs.set(partition, log)
-    for (const [partition, { log }] of before.replicas) found.lostLogs.set(partition, log.runs)
+    for (const replica of before.replicas.values()) found.rememberLog(replica)
     this.#replace(found)
     this.#submitted.delete(node)
   }
