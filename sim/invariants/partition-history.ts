@@ -297,6 +297,17 @@ export class PartitionHistory {
     return this.configurations.at(log, index, this.committed) ?? this.#splitVoters ?? map.initial(this.partition)
   }
 
+  /** The member ids of the voters before the last committed change of the voters. Empty if there was none. */
+  previousMembers(map: MapView): readonly number[] {
+    const { committed } = this
+    const current = this.membersAt(committed, committed.last, map).join()
+    for (let index = committed.last - 1; index >= 0; index--) {
+      const voters = this.membersAt(committed, index, map)
+      if (voters.join() !== current) return voters
+    }
+    return []
+  }
+
   /** Whether a committed entry is durable on a majority of the voters that were in force at that entry. */
   isOnMajority(index: number, term: number, map: MapView | undefined, nodes: ReadonlyMap<string, NodeModel>): boolean {
     if (map === undefined) return false

@@ -349,6 +349,13 @@ export class ClusterObserver implements Watcher {
       .map((voters) => voters.map((member) => this.#checks.memberNames.peerOf(member)))
   }
 
+  /** The peer ids of a group's voters before the last committed change of its voters. Empty if there was none. */
+  previousVotersOf(partition: number, node: string): ReadonlyArray<PeerId | undefined> {
+    const map = this.#checks.nodes.get(node)?.map
+    const voters = map === undefined ? [] : this.#checks.history(partition).previousMembers(map)
+    return voters.map((member) => this.#checks.memberNames.peerOf(member))
+  }
+
   /** The term of a partition's committed entry at an index, or undefined if no node has reported one as committed. */
   committedTerm(partition: number, index: number): number | undefined {
     const term = this.#checks.history(partition).committed.termAt(index)

@@ -214,7 +214,10 @@ export class RollingDeployRunner {
       const stored = latest.filter(
         (voters) => 2 * latest.filter((other) => other.join() === voters.join()).length > voters.length
       )
-      return [committed, ...stored].some(
+      // A running voter that its master does not reach is removed just before its successor is promoted. That is another
+      // failure, which may occur at any time after the readiness check.
+      const previous = committed.length === 2 ? this.#context.observer.previousVotersOf(id, node.name) : []
+      return [committed, previous, ...stored].some(
         (voters) => 2 * (machines.filter(({ peer }) => voters.includes(peer)).length - 1) > voters.length
       )
     }
