@@ -143,7 +143,7 @@ export class QuorumLossRecovery {
   /**
    * Whether this node still has to recover a partition from quorum loss, that is, its replica's term is below the
    * recovery's. Always false once the partition is sealed for a merge (`sealedAt`): the recovery has finished by then,
-   * but the merge deletes the replica whose term shows that.
+   * but the term that shows it is in neither `replicas` nor `retired` while the replica is being absorbed.
    */
   isPending({ id, recovery, merge }: MapPartition, self: MemberId): boolean {
     const { replicas, retired } = this.#parts
