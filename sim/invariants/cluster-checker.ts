@@ -235,14 +235,12 @@ export class ClusterChecker implements ClusterHistory {
   }
 
   /**
-   * Whether the replica's partition no longer exists. Called for a replica that is missing from the disk after a
+   * Whether the stored map lacks the replica's partition. Called for a replica that is missing from the disk after a
    * restart. If the partition is gone, that is no violation: the node deleted the replica, but crashed before the disk
    * confirmed the deletion, so this checker never saw it.
    */
-  isOver(found: NodeModel, { partition, range }: ReplicaModel): boolean {
-    if (partition === SYSTEM_PARTITION) return false
-    const isMerged = range !== undefined && found.data.holder(range.first) !== undefined
-    return isMerged || found.map?.partitions.some(({ id }) => id === partition) === false
+  isOver(found: NodeModel, { partition }: ReplicaModel): boolean {
+    return partition !== SYSTEM_PARTITION && found.map?.partitions.some(({ id }) => id === partition) === false
   }
 
   /**
