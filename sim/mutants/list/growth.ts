@@ -113,6 +113,18 @@ export const growthMutants: readonly Mutant[] = [
     seedsMax: 0
   },
   {
+    // Random scenarios rarely alternate reconnects and reports often enough.
+    id: 'reconnect-doubles-link-backoff',
+    area: 'scaling',
+    about: 'A reconnect backdates the report of a broken link, so the next report counts as a failed retry.',
+    breaks: 'masters are balanced soon after a link has recovered',
+    file: 'src/node/coordinator/failure-backoff-tracker.ts',
+    find: '{ ...each, isResolved: true }',
+    replace: '{ ...each, reportedMs: this.#nowMs - each.backoff.delayMs }',
+    testFile: 'test/node/coordinator/broken-link-tracker.test.ts',
+    seedsMax: 0
+  },
+  {
     // The simulator does not fill a partition's idempotency records.
     id: 'scaled-limit-without-the-log',
     area: 'store',
