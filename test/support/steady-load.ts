@@ -1,6 +1,7 @@
 import { getKey, setKey } from '../process/processes.js'
 import type { HttpResponse } from '../process/processes.js'
 import type { WriteLedger } from './ledger.js'
+import { trackCpuUtilization } from './usage.js'
 
 /** The number of different failure reasons that are kept for the output. */
 const REASONS_MAX = 5
@@ -10,6 +11,9 @@ export class LoadPhaseStats {
   readonly name: string
   readonly begunMs = performance.now()
   endMs = Infinity
+  /** The utilization of all the machine's cores, once the phase has ended. */
+  cpuPercent = NaN
+  readonly #readCpuPercent = trackCpuUtilization()
   /** The latency of each request, in ms: from its scheduled send time until its last response. */
   readonly latenciesMs: number[] = []
   /** Like `latenciesMs`, for sets only. */
@@ -25,6 +29,11 @@ export class LoadPhaseStats {
 
   constructor(name: string) {
     this.name = name
+  }
+
+  end(): void {
+    this.endMs = performance.now()
+    this.cpuPercent = this.#readCpuPercent()
   }
 
   get seconds(): number {
@@ -77,7 +86,7 @@ export class SteadyLoad {
 
   /** Requests that are due from now on belong to a new phase. */
   begin(name: string): LoadPhaseStats {
-    this.#endPhase()
+    this.phases.at(-1)?.end()
     const phase = new LoadPhaseStats(name)
     this.phases.push(phase)
     return phase
@@ -101,13 +110,8 @@ export class SteadyLoad {
   /** Waits for the last responses. */
   async stop(): Promise<void> {
     clearTimeout(this.#timer)
-    this.#endPhase()
+    this.phases.at(-1)?.end()
     await Promise.all(this.#inFlight)
-  }
-
-  #endPhase(): void {
-    const last = this.phases.at(-1)
-    if (last !== undefined) last.endMs = performance.now()
   }
 
   #next(): void {

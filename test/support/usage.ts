@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { cpus } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** `/proc/PID/stat` counts CPU time in clock ticks. Their rate is the same on every current Linux. */
@@ -16,6 +17,13 @@ export function cpuSeconds(pids: readonly number[]): number {
       .slice(11, 15)
   )
   return ticks.reduce((sum, count) => sum + Number(count), 0) / TICKS_PER_SECOND
+}
+
+/** Returns a function that gives the utilization of all the machine's cores since this call, in percent. */
+export function trackCpuUtilization(): () => number {
+  const readBusyMs = (): number => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0)
+  const [busyMs, startMs] = [readBusyMs(), performance.now()]
+  return () => (100 * (readBusyMs() - busyMs)) / (cpus().length * (performance.now() - startMs))
 }
 
 /** Waits up to a second for deferred work, such as compactions, which would slow down the next measurement. */

@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findLost, writeKeys } from '../../support/all-keys.js'
 import { Cluster, getPartitions } from '../../support/cluster.js'
-import { directoryMib } from '../../support/usage.js'
+import { directoryMib, trackCpuUtilization } from '../../support/usage.js'
 import { valueOf } from './data.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { VALUE_BYTES } from '../../support/requests.js'
@@ -66,6 +66,7 @@ export async function crash(
   const ledger = new MixedSizeWriteLedger(keyCount)
   const errors: string[] = []
   const readyMs: number[] = []
+  const cpuPercents: number[] = []
   let total = 0
   const kill = async (): Promise<void> => {
     await nodes.killAll()
@@ -89,8 +90,10 @@ export async function crash(
       await kill()
     }
     const begunMs = performance.now()
+    const readCpuPercent = trackCpuUtilization()
     await nodes.startAll()
     readyMs.push(Math.round(performance.now() - begunMs))
+    cpuPercents.push(readCpuPercent())
     for (const key of ledger.doubtfulKeys) ledger.settle(key, (await getKey(nodes.at(0), nameOf(key))).body)
     const lost = await findLost(nodes.urls, ledger, time === times ? undefined : [...keys])
     for (const line of lost) errors.push(`lost by crash ${time}: ${line}`)
@@ -102,6 +105,7 @@ export async function crash(
   say(
     `${readyMs.length} crashes, ${total} writes acknowledged; ready after ${median(readyMs)} ms (median), ${Math.max(...readyMs)} ms at most`
   )
+  say(`CPU utilization during a start: ${median(cpuPercents).toFixed(0)} % (median)`)
   if (total === 0) errors.push('no write was acknowledged')
   const slowCount = readyMs.filter((ms) => ms > readyMsMax).length
   if (slowCount > 0) errors.push(`${slowCount} starts took more than ${readyMsMax} ms`)

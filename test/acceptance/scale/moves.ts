@@ -9,6 +9,7 @@ import { option, parseOptions } from '../../support/options.js'
 import { nameOf, SteadyLoad } from '../../support/steady-load.js'
 import type { LoadPhaseStats } from '../../support/steady-load.js'
 import { runClosedLoop } from '../../support/closed-loop.js'
+import { trackCpuUtilization } from '../../support/usage.js'
 
 const NODES = ['n1', 'n2', 'n3', 'n4']
 /** The number of requests in flight while the cluster's maximum rate is measured. */
@@ -39,6 +40,8 @@ interface Timed {
    * the cluster change, and on waiting.
    */
   readonly copyingSeconds: number
+  /** The utilization of all the machine's cores. */
+  readonly cpuPercent: number
 }
 
 /**
@@ -65,7 +68,8 @@ export async function reportMoves(say: (line: string) => void): Promise<boolean>
       `four nodes, ${partitions} partitions, ${keyCount} keys of ${valueBytes} bytes: ${((keyCount * valueBytes) / 1024 ** 2).toFixed(0)} MiB in each replica`
     )
     const quiet = await moveAll(nodes, partitions, 'n4', 'n5', () => {})
-    say(`without requests: ${quiet.map(({ change, seconds }) => `${change} ${seconds.toFixed(1)} s`).join(', ')}`)
+    for (const { change, seconds, cpuPercent } of quiet)
+      say(`without requests, ${change}: ${seconds.toFixed(1)} s at ${cpuPercent.toFixed(0)} % CPU`)
     await nodes.start('n4b')
     await nodes.settle(partitions, LIMIT_MS)
     await peak(nodes, ledger)
@@ -104,9 +108,11 @@ async function moveAll(
     begin(change)
     const begunMs = Date.now() // the clock of the nodes' logs
     const logs = nodes.names.map((name) => followLog(nodes.node(name)))
+    const readCpuPercent = trackCpuUtilization()
     await work()
     timed.push({
       change,
+      cpuPercent: readCpuPercent(),
       seconds: (Date.now() - begunMs) / 1000,
       copyingSeconds: copyingSeconds(
         logs.map((end) => end()),
@@ -217,7 +223,19 @@ function compare(
   const row = (name: string, ...cells: readonly string[]): void => {
     say(`${name.padEnd(20)}${cells.map((cell) => cell.padStart(10)).join('')}`)
   }
-  row('change', 'quiet, s', 'copying', 'loaded, s', 'copying', '× quiet', 'p50 ms', 'p99 ms', 'p99 ×', 'failed')
+  row(
+    'change',
+    'quiet, s',
+    'copying',
+    'loaded, s',
+    'copying',
+    '× quiet',
+    'p50 ms',
+    'p99 ms',
+    'p99 ×',
+    'CPU %',
+    'failed'
+  )
   const before = phases[0]?.quantile(0.99, 'sets') ?? NaN
   for (const phase of phases) {
     const [alone, busy] = [quiet, loaded].map((all) => all.find(({ change }) => change === phase.name))
@@ -232,7 +250,8 @@ function compare(
       seconds / quietSeconds,
       phase.quantile(0.5, 'sets'),
       phase.quantile(0.99, 'sets'),
-      ratio
+      ratio,
+      phase.cpuPercent
     ]
     row(
       phase.name,

@@ -141,7 +141,7 @@ function report(phases: readonly LoadPhaseStats[], say: (line: string) => void):
   const row = (name: string, ...cells: readonly string[]): void => {
     say(`${name.padEnd(22)}${cells.map((cell) => cell.padStart(10)).join('')}`)
   }
-  row('phase', 'seconds', 'requests', 'failed', 'twice', 'wrong', 'p50 ms', 'p99 ms', 'p50 ×', 'p99 ×')
+  row('phase', 'seconds', 'requests', 'failed', 'twice', 'wrong', 'p50 ms', 'p99 ms', 'p50 ×', 'p99 ×', 'CPU %')
   for (const phase of phases) {
     const counts = [phase.latenciesMs.length, phase.failedFirst, phase.failedTwice, phase.wrong].map(String)
     row(
@@ -149,7 +149,8 @@ function report(phases: readonly LoadPhaseStats[], say: (line: string) => void):
       phase.seconds.toFixed(1),
       ...counts,
       ...QUANTILES.map((share) => phase.quantile(share).toFixed(1)),
-      ...QUANTILES.map((share) => ratioOf(phase, phases, share).toFixed(1))
+      ...QUANTILES.map((share) => ratioOf(phase, phases, share).toFixed(1)),
+      phase.cpuPercent.toFixed(0)
     )
   }
   for (const { name, reasons } of phases) for (const [reason, count] of reasons) say(`${name}, ${count} ×, ${reason}`)
