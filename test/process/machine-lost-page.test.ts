@@ -29,11 +29,17 @@ async function open(environment: Readonly<Record<string, string>> = {}): Promise
   return terminal
 }
 
+/** Waits for one node per letter. A node that is killed while it joins may be listed as `unknown`, and never as `dead`. */
+async function waitUntilAlive(terminal: ScriptedTerminal, names: string): Promise<void> {
+  for (const name of names) await terminal.follow({ ...check, prints: `${name} alive …` })
+}
+
 /** Starts the page's practice cluster, and one extra node for each letter in `more`. */
 async function practise(more = '', environment: Readonly<Record<string, string>> = {}): Promise<ScriptedTerminal> {
   const terminal = await open(environment)
   await terminal.follow(start)
   for (const name of more) await terminal.type(as(name, startC))
+  await waitUntilAlive(terminal, `bc${more}`)
   await terminal.follow(isStarted, set)
   return terminal
 }
@@ -126,6 +132,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     const terminal = await open()
     const [startA = '', startB = ''] = start.commands.trim().split('\n')
     await terminal.type(`${startA}\n${startB}`)
+    await waitUntilAlive(terminal, 'b')
     await terminal.follow(
       {
         ...isStarted,
