@@ -7,7 +7,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { assert, describeKvError, unreachable } from '../base/index.js'
 import type { Logger } from '../base/index.js'
 import { GoKeyDbError, messageOf, unchangedError, sleep } from '../client/database/index.js'
-import { createBatcher } from '../embedded/index.js'
+import { createBatcher, markRunning } from '../embedded/index.js'
 import type { Command, Failure, Notice, ThreadData } from '../embedded/index.js'
 import { DEPARTED_MS } from '../ports/index.js'
 import { createLogger, polyfillFileSync } from '../runtime/index.js'
@@ -32,6 +32,7 @@ let requests: HostRequestHandler | undefined
 let linesWaiting = 0
 let hasDeparted = false
 
+markRunning(data.runningFlag)
 parentPort.on('message', (commands: readonly Command[]) => {
   for (const command of commands) {
     if (command.kind === 'close') closing.abort()

@@ -1,3 +1,4 @@
+export { markRunning } from './host-exit.js'
 export { createBatcher } from './messages.js'
 export type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
 export { startThread } from './node-thread.js'

@@ -30,6 +30,8 @@ export interface ThreadData {
   readonly canBeCut: boolean
   /** The current time of the test clock that was passed as `OpenOptions.clock`. Undefined without such a clock. */
   readonly testTimeMs: number | undefined
+  /** Set while the worker handles commands. It is shared memory, because an exiting host cannot await a message. */
+  readonly runningFlag: Int32Array
 }
 
 export type Call =

@@ -33,6 +33,7 @@ import type {
 import { validateRuntime } from '../runtime/validate-runtime.js'
 import { findWorkerFlags } from '../runtime/yarn-pnp.js'
 import { WorkerCallQueue } from './worker-call-queue.js'
+import { createRunningFlag, stopOnHostExit } from './host-exit.js'
 import { createBatcher } from './messages.js'
 import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
 import { checkOpenOptions } from './options.js'
@@ -77,9 +78,12 @@ export async function startCheckedThread(
     settings,
     hasLogger: logger !== undefined,
     canBeCut: faults?.canBeCut === true,
-    testTimeMs: clock?.now()
+    testTimeMs: clock?.now(),
+    runningFlag: createRunningFlag()
   }
-  const thread = new NodeThread(newWorker(data, resourceLimits), logger)
+  const worker = newWorker(data, resourceLimits)
+  stopOnHostExit(worker, data.runningFlag)
+  const thread = new NodeThread(worker, logger)
   await thread.start(timeoutMs, signal)
   if (clock !== undefined) await thread.followClock(clock)
   return thread

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process'
+import type { ExecFileException } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
@@ -14,6 +15,9 @@ async function runScript(script: string, path = temporaryDirectory()): Promise<s
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source], {
     env: { ...process.env, DEBUG: '*', GOKEYDB_NETWORK_PORT: 'none' },
     timeout: 50_000
+  }).catch((error: unknown) => {
+    const { signal, code, message, stdout: output } = error as ExecFileException
+    throw new Error(`the process ended with ${signal ?? code}: ${message}${output}`)
   })
   return (stdout + stderr).trim()
 }
@@ -36,6 +40,26 @@ suite('the process around an embedded node', ({ test }) => {
       await Array.from({ length: 5000 }, (_, index) => db.set('k' + index, 'v'))[1500]
       process.exit(0)`
     expect.is(await runScript(script), '')
+  })
+
+  test('stops its nodes before it exits, so that their threads are not terminated', async () => {
+    const script = `const { execFileSync } = await import('node:child_process')
+      const nodes = [await open({ port: 0 }), await open({ port: 0 })]
+      const request = "fetch(process.argv[1]).then(() => 'running', () => 'stopped').then(console.log)"
+      const printState = ({ url }) => execFileSync(process.execPath, ['-e', request, url], { stdio: 'inherit' })
+      printState(nodes[0])
+      process.on('exit', () => nodes.forEach(printState))
+      process.exit(0)`
+    expect.equal((await runScript(script)).split('\n'), ['running', 'stopped', 'stopped'])
+  })
+
+  test('removes its exit listener with the last node', async () => {
+    const script = `const before = process.listenerCount('exit')
+      for (const db of [await open(), await open()]) {
+        await db.close()
+        console.log(process.listenerCount('exit') - before)
+      }`
+    expect.is(await runScript(script), '1\n0')
   })
 
   test('can make 100,000 calls at once', async () => {
