@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.js'
 
 const KIND = { area: 'membership', scenarioKind: 'deploys', scenario: 'deploy-while-draining', seedsMax: 20 } as const
 const SAFE = 'when a new node is ready, any one node may be stopped permanently'
-const CHECKER = 'src/node/coordinator/join-readiness-checker.ts'
+const CHECKER = 'src/node/coordinator/liveness-checker.ts'
 
 /** Bugs in the readiness conditions of a new node, and in the removal of replaced members. */
 export const deployMutants: readonly Mutant[] = [

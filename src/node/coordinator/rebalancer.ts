@@ -10,8 +10,8 @@ import { MapChangeProposer } from './map-change-proposer.js'
 import { CoordinatorClient } from './coordinator-client.js'
 import { ConfigEditProposer } from './config-edit-proposer.js'
 import { JoinReadinessPoller } from './join-readiness-poller.js'
-import { JoinReadinessChecker } from './join-readiness-checker.js'
-import type { PollMembers } from './join-readiness-checker.js'
+import { LivenessChecker } from './liveness-checker.js'
+import type { PollMembers } from './liveness-checker.js'
 import { FailureToleranceCache } from './failure-tolerance-cache.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
@@ -98,7 +98,7 @@ export class Rebalancer {
       respond: (request, from, reply, nowMs) => this.#settingsService.consider(request, from, reply, nowMs)
     })
     this.#changes = new MapChangeProposer(node, calls, this.service, random)
-    const joinChecker = new JoinReadinessChecker(node, coordinator, pollMembers)
+    const livenessChecker = new LivenessChecker(node, coordinator, pollMembers)
     this.#plans = new CoordinatorRpc(calls, 'plan', random, {
       from: 'trusted',
       cost: 'own',
@@ -109,7 +109,7 @@ export class Rebalancer {
         if (isJoining !== true) return reply(found)
         const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
         if (member !== undefined)
-          joinChecker.handle(
+          livenessChecker.handle(
             member,
             (count) => reply(count === 0 ? found : { ...found, underReplicatedCount: count }),
             nowMs

@@ -27,7 +27,7 @@ export type PollMembers = (isWanted: (member: MemberId) => boolean, callback: (c
  * notice a member that is draining or was killed a moment ago. So the response is 0 only if the members have confirmed,
  * after the request arrived, that they keep running.
  */
-export class JoinReadinessChecker {
+export class LivenessChecker {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   readonly #pollMembers: PollMembers
