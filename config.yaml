@@ -173,6 +173,10 @@ network:
 #     Milliseconds that a member must be running before it counts towards an automatic split (`nodes: auto`), 1000 to
 #     2592000000, default 300000 (five minutes). Raising it lets old and new nodes overlap for longer in a deploy;
 #     lowering it gives new nodes their data sooner.
+#   stop_grace_ms: 25000
+#     Milliseconds that a stopping node waits for other members to take over replicas, if a partition would otherwise
+#     lose its quorum, 0 to 86400000, default 25000 (Kubernetes kills a process after 30000). Raising it lets more data
+#     move; lowering it ends such a stop sooner.
 #   timeout_ms_default: 5000
 #     Milliseconds that an HTTP request may take if it has no ?timeout= of its own, 1 to 60000, default 5000. Raising it lets
 #     requests wait for longer failovers; lowering it returns 503 and 504 sooner.

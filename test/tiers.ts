@@ -27,6 +27,7 @@ const SLOW: readonly string[] = [
   'node/cluster/cluster-versions.',
   'node/coordinator/auto-partitions.',
   'node/coordinator/leave-on-stop.',
+  'node/coordinator/handover.',
   'node/cluster/invites.',
   'node/cluster/outdated-maps.',
   'node/coordinator/unusable-replicas.',

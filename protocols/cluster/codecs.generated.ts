@@ -175,6 +175,8 @@ import type {
   Sightings,
   SliceReport,
   SlowKey,
+  StopReply,
+  StopRequest,
   SurveyReply,
   SurveyRequest,
   TransactionActivity,
@@ -5538,6 +5540,84 @@ export function readActivityReply(reader: Reader): ActivityReply {
 
 export const activityReplyCodec = messageCodec('activity reply', writeActivityReply, readActivityReply)
 
+export function writeStopRequest(writer: Writer, message: StopRequest): void {
+  writer.uint(1, message.id)
+  writer.uint(2, message.generation)
+}
+
+export function readStopRequest(reader: Reader): StopRequest {
+  let seen = 0
+  let id = 0
+  let generation = 0 as Generation
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        generation = reader.uint() as Generation
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('stop request', seen, 0b110)
+  const message: StopRequest = { kind: 'stop-request', id, generation }
+  return message
+}
+
+export const stopRequestCodec = messageCodec('stop request', writeStopRequest, readStopRequest)
+
+export function writeStopReply(writer: Writer, message: StopReply): void {
+  writer.uint(1, message.id)
+  assert(message.atRisk.length <= PLACEMENTS_PER_REPORT_MAX, 'too many atRisk in stop reply')
+  const begun2 = writer.begin(2)
+  for (const item of message.atRisk) {
+    assert(item <= 4294967295, 'partition id out of range')
+    writer.varint(item)
+  }
+  writer.end(begun2)
+  writer.bool(3, message.shouldWait)
+}
+
+export function readStopReply(reader: Reader): StopReply {
+  let seen = 0
+  let id = 0
+  const atRisk: PartitionId[] = []
+  let shouldWait = false
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        id = reader.uint()
+        break
+      case 2: {
+        for (const list = reader.message(); list.remaining > 0;) {
+          if (atRisk.length === PLACEMENTS_PER_REPORT_MAX)
+            throw new DecodeError(`too many atRisk in stop reply: more than ${PLACEMENTS_PER_REPORT_MAX}`)
+          const item = list.varint() as PartitionId
+          if (!(item <= 4294967295)) throw new DecodeError(`partition id out of range: ${item}`)
+          atRisk.push(item)
+        }
+        break
+      }
+      case 3:
+        shouldWait = reader.bool()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('stop reply', seen, 0b1110)
+  const message: StopReply = { kind: 'stop-reply', id, atRisk, shouldWait }
+  return message
+}
+
+export const stopReplyCodec = messageCodec('stop reply', writeStopReply, readStopReply)
+
 export function writeCompareWanted(writer: Writer, message: CompareWanted): void {
   assert(FORMATS.BucketRange.test(message.range), 'an invalid range in compare wanted')
   assert(message.partition <= 4294967295, 'partition id out of range')
@@ -6464,6 +6544,8 @@ const fieldByForwardableMessageKind = {
   'cluster-version-reply': 25,
   'activity-request': 26,
   'activity-reply': 27,
+  'stop-request': 28,
+  'stop-reply': 29,
   'compare-wanted': 60,
   'compare-vote': 61,
   'compare-verdict': 62,
@@ -6508,8 +6590,8 @@ const forwardableMessageDecoders: FrameCodec<ForwardableMessage>['decoders'] = [
   readClusterVersionReply,
   readActivityRequest,
   readActivityReply,
-  undefined,
-  undefined,
+  readStopRequest,
+  readStopReply,
   undefined,
   undefined,
   undefined,
@@ -6653,6 +6735,18 @@ export function writeForwardableMessage(writer: Writer, message: ForwardableMess
       const begun27 = writer.begin(27)
       writeActivityReply(writer, message)
       writer.end(begun27)
+      break
+    }
+    case 'stop-request': {
+      const begun28 = writer.begin(28)
+      writeStopRequest(writer, message)
+      writer.end(begun28)
+      break
+    }
+    case 'stop-reply': {
+      const begun29 = writer.begin(29)
+      writeStopReply(writer, message)
+      writer.end(begun29)
       break
     }
     case 'compare-wanted': {
@@ -6809,6 +6903,14 @@ export const forwardableMessageCodec = {
         }
         case 'activity-reply': {
           writeActivityReply(writer, message)
+          break
+        }
+        case 'stop-request': {
+          writeStopRequest(writer, message)
+          break
+        }
+        case 'stop-reply': {
+          writeStopReply(writer, message)
           break
         }
         case 'compare-wanted': {
@@ -7150,6 +7252,8 @@ const fieldByClusterMessageKind = {
   'cluster-version-reply': 25,
   'activity-request': 26,
   'activity-reply': 27,
+  'stop-request': 28,
+  'stop-reply': 29,
   'compare-wanted': 60,
   'compare-vote': 61,
   'compare-verdict': 62,
@@ -7201,8 +7305,8 @@ const clusterMessageDecoders: FrameCodec<ClusterMessage>['decoders'] = [
   readClusterVersionReply,
   readActivityRequest,
   readActivityReply,
-  undefined,
-  undefined,
+  readStopRequest,
+  readStopReply,
   readBootstrapStatus,
   undefined,
   undefined,
@@ -7420,6 +7524,18 @@ export function writeClusterMessage(writer: Writer, message: ClusterMessage): vo
       writer.end(begun27)
       break
     }
+    case 'stop-request': {
+      const begun28 = writer.begin(28)
+      writeStopRequest(writer, message)
+      writer.end(begun28)
+      break
+    }
+    case 'stop-reply': {
+      const begun29 = writer.begin(29)
+      writeStopReply(writer, message)
+      writer.end(begun29)
+      break
+    }
     case 'compare-wanted': {
       const begun60 = writer.begin(60)
       writeCompareWanted(writer, message)
@@ -7628,6 +7744,14 @@ export const clusterMessageCodec = {
         }
         case 'activity-reply': {
           writeActivityReply(writer, message)
+          break
+        }
+        case 'stop-request': {
+          writeStopRequest(writer, message)
+          break
+        }
+        case 'stop-reply': {
+          writeStopReply(writer, message)
           break
         }
         case 'compare-wanted': {

@@ -1328,6 +1328,23 @@ export interface NodeActivity {
   readonly crossPartition?: TransactionActivity
 }
 
+/** Says that the sender's process is stopping. It is repeated until the process exits. */
+export interface StopRequest {
+  readonly kind: 'stop-request'
+  readonly id: number
+  readonly generation: Generation
+}
+
+/** The coordinator's response to a stop request. */
+export interface StopReply {
+  readonly kind: 'stop-reply'
+  readonly id: number
+  /** The groups that may have no quorum if the stopping node exits now. */
+  readonly atRisk: readonly PartitionId[]
+  /** A handover can preserve the quorum of some of them. */
+  readonly shouldWait: boolean
+}
+
 /** Requests that a partition's master log a comparison of these buckets. The log entry is the only response. */
 export interface CompareWanted {
   readonly kind: 'compare-wanted'
@@ -1546,6 +1563,8 @@ export type ForwardableMessage =
   | ClusterVersionReply
   | ActivityRequest
   | ActivityReply
+  | StopRequest
+  | StopReply
   | CompareWanted
   | CompareVote
   | CompareVerdict
@@ -1644,6 +1663,8 @@ export type ClusterMessage =
   | ClusterVersionReply
   | ActivityRequest
   | ActivityReply
+  | StopRequest
+  | StopReply
   | CompareWanted
   | CompareVote
   | CompareVerdict

@@ -73,6 +73,7 @@ export const tuningFields: Fields<NodeTuning> = {
   deadRememberedMs: required('dead-remembered', milliseconds(1, 24 * HOUR_MS)),
   replaceAfterMs: required('replace-after', milliseconds(1, 24 * HOUR_MS)),
   splitAfterMs: required('split-after', milliseconds(1, 24 * HOUR_MS)),
+  stopGraceMs: required('stop-grace', milliseconds(0, 24 * HOUR_MS)),
   planStallMsMax: required('plan-patience', milliseconds(1, 24 * HOUR_MS)),
   meshMembersMax: required('mesh-members-max', count(1, COUNT_MAX)),
   requestsMax: required('requests-max', count(1, COUNT_MAX)),

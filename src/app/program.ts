@@ -167,7 +167,12 @@ async function runNode(options: Options): Promise<number> {
         },
         stop: () => node.stop()
       },
-      { leaves: settings.leave, drainMs: drainMsOf(settings.drainMs, isAtTerminal()), departedMs: DEPARTED_MS },
+      {
+        leaves: settings.leave,
+        drainMs: drainMsOf(settings.drainMs, isAtTerminal()),
+        graceMs: settings.tuning.stopGraceMs,
+        departedMs: DEPARTED_MS
+      },
       { log, after, exit: () => process.exit(STOPPED), fail }
     )
     onSignal = (signal) => {

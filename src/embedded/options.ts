@@ -67,6 +67,8 @@ export interface TuningOptions {
   readonly replaceAfterMs?: number | undefined
   /** How long a member must be running before it counts towards an automatic split, in ms. Default 300,000. */
   readonly splitAfterMs?: number | undefined
+  /** How long `close` waits for other members to take over replicas that a quorum needs, in ms. Default 25,000. */
+  readonly stopGraceMs?: number | undefined
   /** The default deadline of requests at the client ports, in ms. Default 5,000. */
   readonly timeoutMsDefault?: number | undefined
   /** How many requests the node works on at once. Default: 10,000, or fewer to fit `memory`. */

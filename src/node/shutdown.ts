@@ -12,8 +12,10 @@ const ANNOUNCE_MS = 100
 
 /** The node that stops: a `NodeDriver`. */
 export interface StoppingNode {
+  readonly isHandoverPending: boolean
   readonly canTransferLeadership: boolean
   readonly settled: boolean
+  drain(): void
   transferLeadership(): void
   announceStop(): void
 }
@@ -26,9 +28,9 @@ interface Step {
 }
 
 /**
- * A graceful stop: leadership is transferred first, while all requests are still served. Then client connections are
- * closed, the last requests are served, the other members are informed, and the disk is flushed. Real nodes and the
- * simulator's nodes stop in the same steps.
+ * A graceful stop: replicas that a quorum needs are handed over and leadership is transferred, while all requests are
+ * still served. Then client connections are closed, the last requests are served, the other members are informed, and
+ * the disk is flushed. Real nodes and the simulator's nodes stop in the same steps.
  */
 export class GracefulShutdown {
   readonly #steps: Step[]
@@ -51,6 +53,13 @@ export class GracefulShutdown {
     let areClientsGone = (): boolean => false
     const nothing = (): void => {}
     this.#steps = [
+      {
+        name: 'checking that no quorum depends on this node',
+        begin: () => {
+          node.drain()
+        },
+        isOver: () => !node.isHandoverPending
+      },
       {
         name: 'transferring leadership',
         begin: () => {

@@ -109,6 +109,14 @@ export const TUNING = {
     comment:
       'Milliseconds that a member must be running before it counts towards an automatic split (`nodes: auto`), {min} to {max}, default {default} (five minutes). Raising it lets old and new nodes overlap for longer in a deploy; lowering it gives new nodes their data sooner.'
   },
+  stopGraceMs: {
+    usedIn: 'src/node/coordinator/handover-poller.ts',
+    min: 0,
+    max: 86_400_000,
+    default: 25_000,
+    comment:
+      'Milliseconds that a stopping node waits for other members to take over replicas, if a partition would otherwise lose its quorum, {min} to {max}, default {default} (Kubernetes kills a process after 30000). Raising it lets more data move; lowering it ends such a stop sooner.'
+  },
   timeoutMsDefault: {
     usedIn: 'src/server/http/request/fields.ts',
     min: 1,

@@ -51,7 +51,7 @@ class FakeNodeProcess {
           })
         }
       },
-      { leaves, drainMs, departedMs: 2000 },
+      { leaves, drainMs, graceMs: 25_000, departedMs: 2000 },
       {
         log,
         after: (ms, body) => {
@@ -152,8 +152,8 @@ suite('the shutdown of a node', ({ test }) => {
   test('does not wait for a stop that hangs', () => {
     const it = new FakeNodeProcess(false)
     it.stopSignals.signal('SIGTERM')
-    it.pass(10_000)
-    expect.equal(it.events, ['stop', 'fail: stopping took longer than 10000 ms'])
+    it.pass(35_000)
+    expect.equal(it.events, ['stop', 'fail: stopping took longer than 35000 ms'])
   })
 
   test('waits for a leaving node to transfer its data, longer than a stop may take', () => {
@@ -166,7 +166,7 @@ suite('the shutdown of a node', ({ test }) => {
     it.pass(2000)
     expect.equal(it.events, [LEAVES, 'leave', 'drain', 'stop'])
     it.pass(30 * MINUTE_MS)
-    expect.equal(it.events.slice(4), ['fail: stopping took longer than 10000 ms'], 'the limits of leaving are over')
+    expect.equal(it.events.slice(4), ['fail: stopping took longer than 35000 ms'], 'the limits of leaving are over')
   })
 
   test('is an ordinary stop if the cluster does not let the node leave', () => {

@@ -7,6 +7,7 @@ import { expect, suite } from '../harness.js'
 /** A node that is being stopped. It records each step with its time. */
 class FakeStoppingNode implements StoppingNode {
   readonly events: string[] = []
+  isHandoverPending = false
   canTransferLeadership = true
   settled = false
   areClientsGone = false
@@ -20,8 +21,12 @@ class FakeStoppingNode implements StoppingNode {
     0
   )
 
+  drain(): void {
+    this.#note('drain')
+  }
+
   transferLeadership(): void {
-    this.#note('hand over')
+    this.#note('transfer')
   }
 
   announceStop(): void {
@@ -44,12 +49,15 @@ class FakeStoppingNode implements StoppingNode {
 }
 
 suite('a graceful stop', ({ test }) => {
-  test('transfers leadership, lets clients disconnect, completes requests, announces the stop to other members and flushes, each as soon as the previous step is done', () => {
-    const node = new FakeStoppingNode().pass(100)
-    expect.equal(node.events, ['hand over at 0'])
+  test('waits for a handover, transfers leadership, lets clients disconnect, completes requests, announces the stop to other members and flushes, each as soon as the previous step is done', () => {
+    const node = new FakeStoppingNode()
+    node.isHandoverPending = true
+    expect.equal(node.pass(50).events.splice(0), ['drain at 0'])
+    node.isHandoverPending = false
+    expect.equal(node.pass(50).events, ['transfer at 100'])
     node.canTransferLeadership = false
     node.pass(50)
-    expect.equal(node.events, ['hand over at 0', 'close at 150'])
+    expect.equal(node.events, ['transfer at 100', 'close at 150'])
     node.areClientsGone = true
     node.pass(50)
     expect.is(node.events.length, 2, 'a request is still waiting')
@@ -66,7 +74,13 @@ suite('a graceful stop', ({ test }) => {
     const node = new FakeStoppingNode()
     node.areClientsGone = true
     node.pass(10_000)
-    expect.equal(node.events, ['hand over at 0', 'close at 2000', 'announce stop at 4000', 'over at 6100'])
+    expect.equal(node.events, [
+      'drain at 0',
+      'transfer at 50',
+      'close at 2050',
+      'announce stop at 4050',
+      'over at 6150'
+    ])
   })
 
   test('does not interrupt writes, even if its last clients keep the node running for seconds after it has transferred leadership', async () => {

@@ -1065,6 +1065,13 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     id: count,
     partitionCount: fc.option(partitionCount, { nil: undefined })
   }),
+  fc.record({ kind: fc.constant('stop-request' as const), id: count, generation }),
+  fc.record({
+    kind: fc.constant('stop-reply' as const),
+    id: count,
+    atRisk: fc.array(partition),
+    shouldWait: fc.boolean()
+  }),
   fc.record(
     {
       kind: fc.constant('plan-reply' as const),

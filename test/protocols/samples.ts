@@ -550,6 +550,8 @@ export const clusterSamples: readonly ClusterMessage[] = [
     from: toMemberId(1),
     message: { kind: 'plan-request', id: 10, partitionCount: 8 }
   },
+  { kind: 'stop-request', id: 12, generation: toGeneration(3) },
+  { kind: 'stop-reply', id: 12, atRisk: [toPartitionId(0), toPartitionId(5)], shouldWait: true },
   { kind: 'replicas-request', id: 11 },
   {
     kind: 'replicas-reply',

@@ -2,7 +2,7 @@ import { describeKvError } from '../../base/index.js'
 import type { KvErrorDetail, Logger } from '../../base/index.js'
 import { SETTINGS } from '../../config/index.js'
 
-/** How long the node gets to stop, in ms. After that the process exits, even if the node has not finished. */
+/** How long the node gets to stop beyond its grace period, in ms. After that the process exits in any case. */
 const STOP_MS_MAX = 10_000
 /**
  * How long a node waits for the cluster to decide whether it may leave (give up its membership), in ms. This is longer
@@ -51,6 +51,8 @@ export interface StopOptions {
    * it stops immediately.
    */
   readonly drainMs: number
+  /** How long the node may wait for a handover, in ms (`NodeTuning.stopGraceMs`). */
+  readonly graceMs: number
   /** The minimum time that a node keeps serving after it has left its cluster, in ms. */
   readonly departedMs: number
 }
@@ -171,8 +173,9 @@ export class ShutdownController {
     if (this.#isStopping) return
     this.#isStopping = true
     const { log, after, exit, fail } = this.#io
-    after(STOP_MS_MAX, () => {
-      fail(`stopping took longer than ${STOP_MS_MAX} ms`)
+    const limitMs = this.#options.graceMs + STOP_MS_MAX
+    after(limitMs, () => {
+      fail(`stopping took longer than ${limitMs} ms`)
     })
     this.#node.stop().then(
       () => {

@@ -24,6 +24,7 @@ import { MapChangeValidator } from './map-change-validator.js'
 import { ReplicaPlacer } from './replica-placer.js'
 import type { UnusableReplica } from './replica-placer.js'
 import { FullDiskTracker } from './full-disk-tracker.js'
+import { HandoverPolicy } from './handover-policy.js'
 import { groupsOf, countUnderReplicated } from './under-replication.js'
 import type { Group } from './under-replication.js'
 import { MasterReportStore } from './master-report-store.js'
@@ -85,6 +86,7 @@ export class Coordinator {
   /** Checks whether a change of the cluster, such as removing a member, is safe now, and says why not. */
   readonly validator: MapChangeValidator
   readonly replacements: ReplacementPolicy
+  readonly handovers: HandoverPolicy
   readonly autoSplits: AutoSplitPlanner
   readonly #node: ClusterContext
   readonly #replaceAfterMs: number
@@ -134,11 +136,13 @@ export class Coordinator {
     this.#fullDisks = new FullDiskTracker(replaceAfterMs)
     this.validator = new MapChangeValidator(this.#reports, this.#availability, this.#unusable, this.#fullDisks)
     this.replacements = new ReplacementPolicy(node.health, this.#availability, this.#reports, replaceAfterMs)
+    this.handovers = new HandoverPolicy(node.health, this.#availability, this.#reports, this.#fullDisks)
     this.autoSplits = new AutoSplitPlanner(node.health, this.#availability, this.#reports, splitAfterMs)
     this.#placer = new ReplicaPlacer({
       reports: this.#reports,
       availability: this.#availability,
       validator: this.validator,
+      handovers: this.handovers,
       links: this.#links,
       unusable: this.#unusable,
       fullDisks: this.#fullDisks,
@@ -389,6 +393,10 @@ export class Coordinator {
     const isReached = (member: MemberId): boolean =>
       !this.#isUnusable(placement, member) &&
       (currentVoters.includes(member) || (this.#node.health.isConnected(member) ?? !unreachable.includes(member)))
+    const { keepsRunning } = this.handovers
+    const handsOver = this.handovers.isDue(map, { id: SYSTEM_PARTITION, replicas: desired }, nowMs)
+    const isAwaited = (member: MemberId): boolean =>
+      handsOver && !keepsRunning(member) ? false : this.#availability.isAwaited(map, member, nowMs)
     const zoneOf = zonesIn(map)
     const preferredZone = preferredZoneOf(map)
     const voters = chooseVoters({
@@ -404,13 +412,9 @@ export class Coordinator {
       // The Raft group that stores the cluster map may have as few as three voters only if no data partition has more
       // than three: the map must survive as many failures as the data.
       mayBeThree: map.partitions.every(({ replicas }) => rolesOf(replicas).voters.length <= SAFE_VOTER_COUNT),
-      isPresent: (member) =>
-        this.#availability.isPresent(member) && this.#availability.isAwaited(map, member, nowMs) && isReached(member),
-      isAwaited: (member) => this.#availability.isAwaited(map, member, nowMs) && isReached(member),
-      isIsolated: (member) =>
-        this.#availability.isPresent(member) &&
-        this.#availability.isAwaited(map, member, nowMs) &&
-        this.#isOutOfReach(placement, member)
+      isPresent: (member) => keepsRunning(member) && isAwaited(member) && isReached(member),
+      isAwaited: (member) => isAwaited(member) && isReached(member),
+      isIsolated: (member) => keepsRunning(member) && isAwaited(member) && this.#isOutOfReach(placement, member)
     })
     const isPremature = voters.length === 1 && this.#isLeaveUncertain(map, currentVoters)
     // The order of the voters matters only in that the first one is the preferred coordinator.

@@ -1,6 +1,7 @@
 import type { MemberId } from '../../base/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapMember, NodeCondition } from '../../../protocols/cluster/index.js'
+import type { RpcReply } from '../calls/rpc-dispatcher.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Coordinator } from './coordinator.js'
 
@@ -18,25 +19,22 @@ const POLL_GAP_MS_MAX = 5000
 
 /** The condition that each member has reported for itself. */
 type Conditions = ReadonlyMap<MemberId, NodeCondition>
+type PollCallback = (map: ClusterMap, unconfirmed: ReadonlySet<MemberId>) => void
 /** Sends a request to the selected members, and calls back when all have responded, or after a timeout. */
 export type PollMembers = (isWanted: (member: MemberId) => boolean, callback: (conditions: Conditions) => void) => void
 
 /**
- * Runs on the coordinator, and responds to a joining node's `JoinReadinessPoller` with the number of partitions that
- * the node must still wait for before it is ready (`LOSSES.md`, "Rolling deploys"). The failure detector does not
- * notice a member that is draining or was killed a moment ago. So the response is 0 only if the members have confirmed,
- * after the request arrived, that they keep running.
+ * Runs on the coordinator, and tells a joining node whether it may be ready, and a stopping node whether it may exit
+ * (`LOSSES.md`). The failure detector does not notice a member that is draining or was killed a moment ago. So both
+ * responses count only on members that have confirmed, after the request arrived, that they keep running.
  */
 export class LivenessChecker {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   readonly #pollMembers: PollMembers
   readonly #unreachedMs: number
-  /**
-   * For each joining node, the callback of its latest readiness request. These requests get their responses after the
-   * next status poll of all members.
-   */
-  readonly #queued = new Map<MemberId, (missingCount: number) => void>()
+  /** The latest request of each kind from each member. They get their responses after the next poll. */
+  readonly #queued = new Map<string, PollCallback>()
   #isPolling = false
   #polledMs = -Infinity
   /** For each member that did not respond to the last poll, the time since which it has been unresponsive. */
@@ -54,7 +52,7 @@ export class LivenessChecker {
    * the member is ready when that is 0.
    * @param respond is not called if this node is not the coordinator, or if the member sends a newer query first
    */
-  handle(newMember: MemberId, respond: (missingCount: number) => void, nowMs: number): void {
+  handleJoin(newMember: MemberId, respond: (missingCount: number) => void, nowMs: number): void {
     const { replicas } = this.#node
     const map = replicas.coordinatorMap
     if (map === undefined) return
@@ -64,12 +62,33 @@ export class LivenessChecker {
       for (const command of this.#coordinator.replacements.replaceAbsent(map, newMember, nowMs))
         replicas.proposeMap(command)
     if (missingCount > 0) return respond(missingCount)
-    this.#queued.set(newMember, respond)
+    this.#afterPoll(map, `join ${newMember}`, (current, unconfirmed) =>
+      respond(this.#coordinator.countMissing(current, this.#node.turn.nowMs, unconfirmed))
+    )
+  }
+
+  /**
+   * Handles a stopping member's request.
+   * @param respond is not called if this node is not the coordinator, or cannot tell yet where the replicas are
+   */
+  handleStop(member: MemberId, respond: (response: RpcReply<'stop'>) => void): void {
+    const { replicas, turn } = this.#node
+    const { handovers, validator } = this.#coordinator
+    const map = replicas.coordinatorMap
+    if (map === undefined) return
+    this.#afterPoll(map, `stop ${member}`, (current, unconfirmed) => {
+      if (!replicas.isMapChanging && !validator.awaitsReport(current))
+        respond(handovers.assess(current, member, unconfirmed, turn.nowMs))
+    })
+  }
+
+  #afterPoll(map: ClusterMap, key: string, callback: PollCallback): void {
+    this.#queued.set(key, callback)
     if (!this.#isPolling) this.#poll(map)
   }
 
   #poll(map: ClusterMap): void {
-    const { replicas, turn } = this.#node
+    const { replicas } = this.#node
     const waiting = [...this.#queued.values()]
     this.#queued.clear()
     this.#isPolling = true
@@ -82,12 +101,7 @@ export class LivenessChecker {
         if (current === undefined) return this.#queued.clear()
         this.#trackSilence([...holders].filter((member) => !conditions.has(member)))
         const unconfirmed = current.members.filter((member) => this.#isUnconfirmed(member, conditions))
-        const missingCount = this.#coordinator.countMissing(
-          current,
-          turn.nowMs,
-          new Set(unconfirmed.map(({ id }) => id))
-        )
-        for (const respond of waiting) respond(missingCount)
+        for (const callback of waiting) callback(current, new Set(unconfirmed.map(({ id }) => id)))
         if (this.#queued.size > 0) this.#poll(current)
       }
     )

@@ -9,6 +9,7 @@ import type { ReplicaVerifier } from '../snapshots/replica-verifier.js'
 import { MapChangeProposer } from './map-change-proposer.js'
 import { CoordinatorClient } from './coordinator-client.js'
 import { ConfigEditProposer } from './config-edit-proposer.js'
+import { HandoverPoller } from './handover-poller.js'
 import { JoinReadinessPoller } from './join-readiness-poller.js'
 import { LivenessChecker } from './liveness-checker.js'
 import type { PollMembers } from './liveness-checker.js'
@@ -46,6 +47,7 @@ export class Rebalancer {
   readonly settings: CoordinatorRpc<'settings'>
   readonly untagged: UntaggedTransactionGate
   readonly pendingSplit: PendingSplitPoller
+  readonly handover: HandoverPoller
   readonly #settingsService: SettingsService
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
@@ -109,13 +111,26 @@ export class Rebalancer {
         if (isJoining !== true) return reply(found)
         const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
         if (member !== undefined)
-          livenessChecker.handle(
+          livenessChecker.handleJoin(
             member,
             (count) => reply(count === 0 ? found : { ...found, underReplicatedCount: count }),
             nowMs
           )
       }
     })
+    const stops = new CoordinatorRpc(calls, 'stop', new Prng(`${node.options.seed}/stops`), {
+      from: 'members',
+      cost: 'own',
+      isReadOnly: false,
+      respond: ({ generation }, from, reply, nowMs) => {
+        const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
+        if (member === undefined || cluster.map === undefined) return
+        coordinator.handovers.recordStop(cluster.map, member, generation, nowMs)
+        coordinator.checkSoon()
+        livenessChecker.handleStop(member, reply)
+      }
+    })
+    this.handover = new HandoverPoller(node, stops)
     this.#joinPoller = new JoinReadinessPoller(cluster, replicas, this.#plans)
     this.#tolerance = new FailureToleranceCache(this.#plans)
     this.#file = new ConfigEditProposer(node, this.settings)
@@ -188,6 +203,7 @@ export class Rebalancer {
       this.#coordinator.nextDeadlineMs,
       this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity,
       this.#joinPoller.nextDeadlineMs,
+      this.handover.nextDeadlineMs,
       this.#tolerance.nextDeadlineMs,
       this.#file.nextDeadlineMs,
       this.#startCount.nextDeadlineMs,
@@ -222,6 +238,7 @@ export class Rebalancer {
     this.#zoneUpdater.tick(map, nowMs)
     this.untagged.tick(nowMs)
     this.#joinPoller.tick(nowMs)
+    this.handover.tick(nowMs)
     this.#tolerance.tick(nowMs)
   }
 }

@@ -18,6 +18,7 @@ import type { AvailabilityTracker } from '../peers/availability-tracker.js'
 import type { BrokenLinkTracker } from './broken-link-tracker.js'
 import type { MapChangeValidator } from './map-change-validator.js'
 import type { FullDiskTracker } from './full-disk-tracker.js'
+import type { HandoverPolicy } from './handover-policy.js'
 import type { MasterReportStore } from './master-report-store.js'
 import { computeMoveLimits, MOVES_MAX, NO_LIMITS } from './move-limits.js'
 import { groupAt } from './plan-steps.js'
@@ -63,6 +64,7 @@ export interface ReplicaPlacerParts {
   readonly reports: MasterReportStore
   readonly availability: AvailabilityTracker
   readonly validator: MapChangeValidator
+  readonly handovers: HandoverPolicy
   readonly links: BrokenLinkTracker
   readonly unusable: FailureBackoffTracker<UnusableReplica>
   readonly fullDisks: FullDiskTracker
@@ -131,7 +133,7 @@ export class ReplicaPlacer implements ReplicaPlacement {
     how: 'repair' | 'repair-all' | 'balance',
     nowMs: number
   ): readonly MapCommand[] {
-    const present = members.filter(this.#availability.isPresent)
+    const present = members.filter(this.#parts.handovers.keepsRunning)
     if (present.length === 0) return []
     // A partition without a quorum cannot change before a voter returns. It is left out here, so that it does not delay
     // repairs of the others.
@@ -271,7 +273,9 @@ export class ReplicaPlacer implements ReplicaPlacement {
       const newMembers = to.filter((member) => !partition.replicas.includes(member))
       if (newMembers.length === 0) return undefined
       const avoided = this.#avoided(map, { ...partition, replicas: to }, present, unfit)
-      return newMembers.find((member) => this.#isInfeasible(partition, member, avoided))
+      return newMembers.find(
+        (member) => this.#parts.handovers.isStopping(member) || this.#isInfeasible(partition, member, avoided)
+      )
     }
   }
 
@@ -374,7 +378,7 @@ export class ReplicaPlacer implements ReplicaPlacement {
    * With an even number of replicas, one does not vote. This chooses it, by putting it last in the list (`rolesOf`). In
    * order of preference, it is:
    * - a member that is down and not expected back;
-   * - a member whose disk is nearly full, but only if all replicas are up and have their data, so that another can take
+   * - a member that is stopping, or whose disk is nearly full, but only if all replicas are up and have their data, so that another can take
    * over its vote;
    * - a member in the zone with the most replicas, so that the voters are spread evenly too.
    * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster
@@ -394,7 +398,7 @@ export class ReplicaPlacer implements ReplicaPlacement {
     const rank = (member: MemberId): number => {
       if (member === soleVoter) return 0
       if (!this.#availability.isAwaited(map, member, nowMs)) return 3
-      return mayYield && this.#parts.fullDisks.isFull(member) ? 2 : 1
+      return mayYield && (this.#parts.fullDisks.isFull(member) || this.#parts.handovers.isStopping(member)) ? 2 : 1
     }
     const beside = (member: MemberId): number => othersInZone(replicas, member, zonesIn(map))
     const [last] = replicas.slice(-1)
@@ -409,7 +413,7 @@ export class ReplicaPlacer implements ReplicaPlacement {
    * A partition's desired replicas, without new ones that could probably never be filled with data: those on members
    * that are not expected back, whose disks are nearly full, or that the master does not reach. A voter that waits for
    * a snapshot on a full disk is left out too. Otherwise a replica move would never end, because the old replica is
-   * kept until that voter has its data.
+   * kept until that voter has its data. In a handover, all members that do not keep running are left out.
    */
   #attainable(
     map: ClusterMap,
@@ -418,6 +422,10 @@ export class ReplicaPlacer implements ReplicaPlacement {
     nowMs: number
   ): readonly MemberId[] {
     const { id, replicas } = partition
+    const { handovers } = this.#parts
+    // Of two replicas, the learner takes over the vote, so no data has to move (`#inOrderOfRoles`).
+    const swapsRoles = replicas.length === 2 && replicas.some(handovers.keepsRunning)
+    if (!swapsRoles && handovers.isDue(map, partition, nowMs)) return replicas.filter(handovers.keepsRunning)
     const placement = this.#reports.of(id)
     if (placement === undefined || this.#reports.isPlaced(id, replicas)) return replicas
     const { voters, full = [], unavailable = [] } = placement
@@ -449,7 +457,7 @@ export class ReplicaPlacer implements ReplicaPlacement {
       const to = group.filter(
         (member) =>
           replicas.includes(member) ||
-          (memberById(map, member)?.leaving === false && this.#availability.isPresent(member))
+          (memberById(map, member)?.leaving === false && this.#parts.handovers.keepsRunning(member))
       )
       const isUnchanged =
         to.length < replicas.length || hasSameReplicas(to, replicas) || !this.#reports.isSettled(partition)
