@@ -66,15 +66,11 @@ export interface RunningNode {
   readonly http: string
   readonly redisUrl: string | undefined
   readonly multiaddrs: readonly Multiaddr[]
-  /**
-   * Reports the node as not ready, and makes clients reconnect to other nodes. The node serves all requests until it is
-   * stopped.
-   */
+  /** Reports the node as not ready, and tells the cluster that it will stop. It serves all requests until it does. */
+  prepareStop(): void
+  /** Like `prepareStop`, and also makes clients reconnect to other nodes. */
   drain(): void
-  /**
-   * Transfers the leadership of its partitions, finishes pending requests, flushes to disk, and tells the other nodes
-   * that it is stopping.
-   */
+  /** Stops the node in the steps of `GracefulShutdown`. */
   stop(): Promise<void>
   /** Leaves the cluster. Resolves with undefined once the node holds no data, or with why it has not left. */
   leave(): Promise<KvErrorDetail | undefined>
@@ -272,6 +268,7 @@ async function open(
       clock.testTimeMs = timeMs
       scheduler.requestTurn()
     },
+    prepareStop: () => started.drain(),
     drain: () => {
       started.drain()
       clients.drain()

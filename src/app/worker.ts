@@ -28,6 +28,7 @@ assert(parentPort !== null, 'this file runs in a worker thread')
 const data = workerData as ThreadData
 const { send, flush } = createBatcher<Notice>(parentPort)
 const closing = new AbortController()
+let running: RunningNode | undefined
 let requests: HostRequestHandler | undefined
 let linesWaiting = 0
 let hasDeparted = false
@@ -36,6 +37,7 @@ markRunning(data.runningFlag)
 parentPort.on('message', (commands: readonly Command[]) => {
   for (const command of commands) {
     if (command.kind === 'close') closing.abort()
+    else if (command.kind === 'prepare-close') running?.prepareStop()
     else if (command.kind === 'kill') process.exit()
     else if (command.kind === 'logged') linesWaiting--
     else if (command.kind === 'call') requests?.call(command)
@@ -112,6 +114,7 @@ async function run(): Promise<void> {
     await node.stop()
     return
   }
+  running = node
   requests = new HostRequestHandler(node, send)
   const { multiaddrs, http, redisUrl } = node
   send({ kind: 'ready', addresses: { multiaddrs, url: http === '' ? undefined : http, redisUrl } })

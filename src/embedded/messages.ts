@@ -71,6 +71,8 @@ export type Command =
   | { readonly kind: 'credit'; readonly id: number; readonly sizeBytes: number }
   /** The host has consumed one log line, so the worker may send another. */
   | { readonly kind: 'logged' }
+  /** Tells the cluster that the node will stop. It keeps serving until `close`. */
+  | { readonly kind: 'prepare-close' }
   /** Stops the node, and ends the thread. If the node is still starting, it reports why it is not ready. */
   | { readonly kind: 'close' }
   /** Ends the thread at once. */

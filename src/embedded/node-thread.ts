@@ -135,6 +135,7 @@ export class NodeThread implements Backend {
   readonly #worker: Worker
   readonly #logger: Logger | undefined
   readonly #send: (command: Command) => void
+  readonly #flush: () => void
   readonly #calls: WorkerCallQueue
   readonly #streams = new Map<number, Inbox>()
   #onReady = (): void => {}
@@ -146,7 +147,9 @@ export class NodeThread implements Backend {
   constructor(worker: Worker, logger: Logger | undefined) {
     this.#worker = worker
     this.#logger = logger
-    this.#send = createBatcher<Command>(worker).send
+    const { send, flush } = createBatcher<Command>(worker)
+    this.#send = send
+    this.#flush = flush
     this.#calls = new WorkerCallQueue(this.#send, () => {
       this.#reference()
     })
@@ -264,6 +267,12 @@ export class NodeThread implements Backend {
 
   async leave(): Promise<void> {
     await this.#call({ method: 'leave' }, {})
+  }
+
+  prepareClose(): void {
+    this.#send({ kind: 'prepare-close' })
+    // The application may block its event loop right after it has called `close`.
+    this.#flush()
   }
 
   /** Resolves when the thread has ended, also if it crashed before. */

@@ -72,9 +72,12 @@ async function startSharedNode(directory: string, options: CheckedOptions): Prom
   }
   const inode = readInode(directory)
   let userCount = 0
+  /** The users that have not begun to close. Once there are none, the node is stopping and takes no new ones. */
+  let activeCount = 0
   let hasLeft = false
   const addUser = (): Backend => {
     userCount++
+    activeCount++
     return {
       addresses: thread.addresses,
       transact: thread.transact.bind(thread),
@@ -90,13 +93,16 @@ async function startSharedNode(directory: string, options: CheckedOptions): Prom
         await thread.leave()
         hasLeft = true
       },
+      prepareClose() {
+        if (--activeCount === 0) thread.prepareClose()
+      },
       async close() {
         if (--userCount === 0 || hasLeft || thread.isEnding) await thread.close()
       }
     }
   }
   const acquire = (requested: CheckedOptions): Backend | undefined => {
-    if (hasLeft || thread.isEnding) return undefined
+    if (activeCount === 0 || hasLeft || thread.isEnding) return undefined
     if (readInode(directory) !== inode)
       throw unchangedError('open_failed', `${directory} was deleted or replaced while it was open: close it first`)
     const names = listDifferences(comparedOptions(options), comparedOptions(requested), 'options')

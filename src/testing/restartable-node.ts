@@ -48,6 +48,7 @@ export class RestartableNode implements Backend {
   readonly subscribe: Backend['subscribe'] = (...given) => this.#thread.subscribe(...given)
   readonly members: Backend['members'] = (...given) => this.#thread.members(...given)
   readonly leave: NodeThread['leave'] = () => this.#thread.leave()
+  readonly prepareClose = (): void => this.#thread.prepareClose()
   readonly failureTolerance: NodeThread['failureTolerance'] = () => this.#thread.failureTolerance()
 
   /** Kills the node. Also aborts a restart in progress, which may be waiting for other nodes. */

@@ -5,7 +5,7 @@ import { buildSync } from 'esbuild'
 import * as library from '../../src/index.js'
 import { rejects } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
-import { temporaryDirectory } from '../process/processes.js'
+import { eventually, sendHttp, temporaryDirectory } from '../process/processes.js'
 
 const { open, GoKeyDbError } = library
 
@@ -46,6 +46,24 @@ suite('calls of open() with one path', ({ test, before, after }) => {
     )
     await rejects(open({ ...options, signal: AbortSignal.abort() }), 'aborted')
     await (await open({ name: undefined, timeout: 5, ...options })).close()
+  })
+
+  test('make the node report that it is stopping as soon as the last one closes, although a job still runs', async () => {
+    const own = { path: join(temporaryDirectory(), 'data'), port: 0 }
+    const [first, last] = await Promise.all([open(own), open(own)])
+    const isReady = async (): Promise<boolean> => (await sendHttp(last.url!, 'GET', '/readyz')).status === 200
+    let finishJob: (() => void) | undefined
+    last.queue('jobs').work(() => new Promise<void>((resolve) => (finishJob = resolve)))
+    await last.queue('jobs').add(1)
+    await eventually('the job runs', () => finishJob !== undefined)
+    await first.close()
+    await last.get('key')
+    expect.ok(await isReady())
+    const closed = last.close()
+    await last.get('key') // the node has handled all that close() has sent
+    expect.is(await isReady(), false)
+    finishJob?.()
+    await closed
   })
 
   test('each have their own watches, locks and workers', async () => {

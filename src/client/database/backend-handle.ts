@@ -29,6 +29,7 @@ export class BackendHandle {
   readonly workers = new Set<{ close(): Promise<void> }>()
   readonly locks = scopeToRequest(() => new LockAcquirer())
   readonly #closing = new AbortController()
+  #isCloseRequested = false
   #pendingCount = 0
   #onIdle: (() => void) | undefined
   #closed: Promise<void> | undefined
@@ -108,6 +109,8 @@ export class BackendHandle {
   }
 
   async close(): Promise<void> {
+    if (!this.#isCloseRequested) this.backend.prepareClose?.()
+    this.#isCloseRequested = true
     if (this.workers.size > 0) {
       // The wait has a timeout, because a handler may itself be waiting for `close`.
       const closed = Promise.all(Array.from(this.workers, (worker) => worker.close()))

@@ -255,6 +255,8 @@ export interface Backend {
   members(options: RequestOptions): Promise<readonly Member[]>
   /** Resolves when the node has left its cluster. Absent if the backend has no node of its own. */
   leave?(): Promise<void>
+  /** Called once, as soon as the database begins to close. The backend must keep serving requests until `close`. */
+  prepareClose?(): void
   /** Closes the backend. Called once, when no request is pending. */
   close(): Promise<void>
 }

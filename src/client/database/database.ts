@@ -582,8 +582,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * Ends all watches, subscriptions and waits for locks, tells the holders of locks to stop, and waits for pending
-   * calls. An embedded node then transfers the leadership of its partitions and stops, unless another `open` shares
-   * it. Later calls, through any view, reject with `closed`.
+   * calls. Later calls, through any view, reject with `closed`.
+   *
+   * Unless another `open` shares it, an embedded node at once tells its cluster that it is stopping. If a partition
+   * would lose its quorum, the node waits up to `tuning.stopGraceMs` for other members to take over.
    *
    * Queue workers are closed first. The database stays open for their handlers, for at most its timeout.
    */
