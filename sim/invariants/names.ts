@@ -256,6 +256,7 @@ export const STORE_GUARANTEES = {
    * already told to stop count as stopped.
    */
   deploy: 'when a new node of a rolling deploy is ready, any one node may be stopped permanently',
+  handover: 'a graceful stop leaves every group a quorum, if enough other members keep running',
   'deploy-ends': 'a rolling deploy ends, and the replaced members are removed from the map',
   /**
    * During an upgrade, no log gets an entry that a member cannot read, and no write is lost. Afterwards, all new

@@ -8,7 +8,7 @@ import { accessScenario, addRevocations, revokingScenario } from './access.js'
 import { addBlocks, blocksScenario } from './blocks.js'
 import { addCollections, addGroups, collectionsScenario, groupsScenario } from './collections.js'
 import { addDamage, damagingScenario } from './damage.js'
-import { deployScenario } from './deploys.js'
+import { deployScenario, scaleInScenario } from './deploys.js'
 import {
   addLeases,
   addLies,
@@ -135,6 +135,15 @@ const ROWS = [
     help: 'rolling deploys replace every node by one with an empty disk; at least 15s',
     generate: deployScenario,
     seeds: 8,
+    isCostly: true,
+    nodesMin: 3,
+    excludes: { damage: LAST_REPLICA }
+  },
+  {
+    name: 'scale-ins',
+    help: 'the cluster grows, and its oldest nodes are stopped gracefully and lose their disks; at least 15s',
+    generate: scaleInScenario,
+    seeds: 4,
     isCostly: true,
     nodesMin: 3,
     excludes: { damage: LAST_REPLICA }
@@ -306,6 +315,7 @@ const ROWS = [
       access: FIXED_MEMBERS,
       losses: FIXED_MEMBERS,
       deploys: FIXED_MEMBERS,
+      'scale-ins': FIXED_MEMBERS,
       growth: FIXED_MEMBERS,
       leases: 'the checks of publish/subscribe need clocks that do not drift'
     }

@@ -37,6 +37,8 @@ const LEAVE_DECISION_MS = 4000
 /** The smallest number of members with which a cluster tolerates the loss of one. */
 const SAFE_COUNT = 3
 
+const isReady = ({ driver }: VirtualNode): boolean => driver?.readiness().ready === true
+
 const isPresent = ({ health }: MemberReport): boolean => health === 'alive' || health === 'suspect'
 
 function* waitLonger(what: string): Procedure {
@@ -45,7 +47,7 @@ function* waitLonger(what: string): Procedure {
 
 /**
  * Simulates a rolling deploy, in which a platform replaces every node by one with a new name and an empty disk. Checks
- * the invariants `deploy` and `deploy-ends`. A deploy in progress continues after the simulator has ended all faults.
+ * the invariants `deploy`, `handover` and `deploy-ends`. A deploy in progress continues after the simulator has ended all faults.
  */
 export class RollingDeployRunner {
   readonly totals = new EventCounters()
@@ -121,31 +123,90 @@ export class RollingDeployRunner {
   }
 
   *#deploy(action: Deploy, random: Prng, note: (text: string) => void): Procedure {
-    const isReady = ({ driver }: VirtualNode): boolean => driver?.readiness().ready === true
     while (this.#machines.length === 0 || !this.#machines.every(isReady)) yield 'all nodes to be ready'
     for (let generation = 0; generation < action.generations; generation++) {
-      for (const old of random.shuffle(this.#machines)) {
-        if (action.order === 'start-first') yield* this.#startSuccessor(old, note)
-        // Wait until the old node can be stopped safely, as an operator would. That all nodes are ready does not
-        // guarantee this if there has been an unrelated failure.
-        while (!this.#mayStop(old)) {
-          this.#hadOtherFailure ||= this.#hasOtherFailure()
-          if (this.#machines.length < SAFE_COUNT) return
-          yield* waitLonger(`the cluster to tolerate the loss of ${old.name}`)
-        }
-        note(`the deploy stops ${old.name}: ${action.stop}`)
-        this.#retire(old, action)
-        if (action.order === 'stop-first') yield* this.#startSuccessor(old, note)
-        this.totals.add('deploys: replaced nodes', 1)
-      }
+      if (action.order === 'scale-in' || action.order === 'blue-green') yield* this.#growAndShrink(action, note)
+      else if (!(yield* this.#replaceInTurn(action, random, note))) return
     }
-    if (action.stop === 'leave' || this.#replaceAfterMs < STEP_MS_MAX)
+    // No new node follows the stops of these orders, so nothing marks the old members as replaced.
+    if (action.order === 'scale-in' || action.order === 'blue-green') this.#mayStay = [...this.#retired]
+    else if (action.stop === 'leave' || this.#replaceAfterMs < STEP_MS_MAX)
       this.#mayStay = this.#machines
         .flatMap(({ driver }) => driver?.members() ?? [])
         .flatMap((member) => (isPresent(member) || member.sinceMs < MARKED_WITHIN_MS ? member.name : []))
     const listsRetired = ({ driver }: VirtualNode): boolean =>
       driver?.members().some((member) => this.#retired.has(member.name) && isPresent(member)) === true
     while (this.#machines.some(listsRetired)) yield* waitLonger('the old nodes to be missed')
+  }
+
+  /** Returns false if too few machines are left to continue. */
+  *#replaceInTurn(action: Deploy, random: Prng, note: (text: string) => void): Generator<string, boolean> {
+    for (const old of random.shuffle(this.#machines)) {
+      if (action.order === 'start-first') yield* this.#startSuccessor(old, note)
+      // Wait until the old node can be stopped safely, as an operator would. That all nodes are ready does not
+      // guarantee this if there has been an unrelated failure.
+      while (!this.#mayStop(old)) {
+        this.#hadOtherFailure ||= this.#hasOtherFailure()
+        if (this.#machines.length < SAFE_COUNT) return false
+        yield* waitLonger(`the cluster to tolerate the loss of ${old.name}`)
+      }
+      note(`the deploy stops ${old.name}: ${action.stop}`)
+      this.#retire(old, action)
+      if (action.order === 'stop-first') yield* this.#startSuccessor(old, note)
+      this.totals.add('deploys: replaced nodes', 1)
+    }
+    return true
+  }
+
+  *#growAndShrink({ order, drainUs }: Deploy, note: (text: string) => void): Procedure {
+    const before = this.#machines
+    const templates = order === 'scale-in' ? [...before, ...before.slice(0, 1)] : before
+    for (const old of templates) yield* this.#startSuccessor(old, note)
+    const oldest = this.#machines.slice(0, -before.length)
+    for (const nodes of order === 'scale-in' ? oldest.map((node) => [node]) : [oldest])
+      while (nodes.some(({ name }) => !this.#lost.has(name))) yield* this.#stopTogether(nodes, drainUs, note)
+  }
+
+  /**
+   * Stops the nodes gracefully, and discards the disk of each that no quorum needs at its exit. If one does, that is a
+   * violation, unless another fault explains it. The node is then started again by the next call.
+   */
+  *#stopTogether(nodes: readonly VirtualNode[], drainUs: number, note: (text: string) => void): Procedure {
+    const { world, scenario, violate } = this.#context
+    const remaining = (): VirtualNode[] => nodes.filter(({ name }) => !this.#lost.has(name))
+    while (!remaining().every(isReady)) {
+      for (const { name } of remaining()) world.startIfStopped(name)
+      yield 'the old nodes to be ready'
+    }
+    const graceEndsMs = world.nowMs + (scenario.tuning.stopGraceMs ?? defaultTuning.stopGraceMs)
+    let hasOtherFailure = false
+    const onExit = (node: VirtualNode): void => {
+      const { name } = node
+      if (this.#mayStop(node)) {
+        this.totals.add('deploys: nodes removed by a stop alone', 1)
+        this.#markRetired(node)
+        return world.lose(name)
+      }
+      hasOtherFailure ||=
+        this.#hasOtherFailure() || !this.#machines.every((each) => nodes.includes(each) || isReady(each))
+      if (scenario.steps.length === 1 || !(hasOtherFailure || world.nowMs >= graceEndsMs))
+        violate('handover', `${name} has exited, although a quorum depends on it`, name)
+      world.crash(name, 'nothing')
+    }
+    const areRunning = remaining().map((node) => {
+      const { processNumber } = node
+      const isRunning = (): boolean => node.processNumber === processNumber
+      note(`the deploy stops ${node.name}`)
+      node.driver?.drain()
+      world.events.after(drainUs, () => {
+        if (isRunning()) node.stop(() => onExit(node))
+      })
+      return isRunning
+    })
+    for (let poll = 0; areRunning.some((isRunning) => isRunning()); poll++) {
+      hasOtherFailure ||= poll % COSTLY_EVERY_POLLS === 0 && this.#hasOtherFailure()
+      yield `${nodes.map(({ name }) => name).join(', ')} to exit`
+    }
   }
 
   *#startSuccessor(old: VirtualNode, note: (text: string) => void): Procedure {
@@ -227,12 +288,16 @@ export class RollingDeployRunner {
       this.#context.violate('deploy', `${node.name} is ready, but partition ${weak} cannot lose a node`, node.name)
   }
 
+  #markRetired(node: VirtualNode): void {
+    this.#retired.add(node.name)
+    this.#lost.add(node.name)
+    node.isGone = true
+  }
+
   #retire(node: VirtualNode, { stop, drainUs }: Deploy): void {
     const { world } = this.#context
     const { name, driver } = node
-    this.#retired.add(name)
-    this.#lost.add(name)
-    node.isGone = true
+    this.#markRetired(node)
     if (stop === 'power-off')
       world.partition(
         [name],

@@ -240,7 +240,14 @@ export type DiskFault =
   | 'bit-rot-meta'
   | 'lies'
 
-export const DEPLOY_ORDERS = ['start-first', 'stop-first'] as const
+export const ROLLING_ORDERS = ['start-first', 'stop-first'] as const
+/**
+ * With these orders, the new nodes start first, and then the oldest ones are stopped gracefully without any check. In
+ * `scale-in`, one more node than the cluster has is started, and each is stopped when the previous one has exited. In
+ * `blue-green`, all old nodes are stopped at once.
+ */
+export const HANDOVER_ORDERS = ['scale-in', 'blue-green'] as const
+export const DEPLOY_ORDERS = [...ROLLING_ORDERS, ...HANDOVER_ORDERS] as const
 /**
  * The ways in which a simulated rolling deploy stops an old node. With `power-off`, unlike `kill`, peers do not see the
  * node's connections close.

@@ -4,7 +4,16 @@ const KIND = { area: 'membership', scenarioKind: 'deploys', scenario: 'deploy-wh
 const SAFE = 'when a new node is ready, any one node may be stopped permanently'
 const CHECKER = 'src/node/coordinator/liveness-checker.ts'
 
-/** Bugs in the readiness conditions of a new node, and in the removal of replaced members. */
+const HANDOVER = {
+  area: 'membership',
+  scenarioKind: 'scale-ins',
+  scenario: 'scale-in',
+  seedsMax: 20,
+  breaks: 'a graceful stop leaves every group a quorum'
+} as const
+const POLICY = 'src/node/coordinator/handover-policy.ts'
+
+/** Bugs in the readiness conditions of a new node, in handovers, and in the removal of replaced members. */
 export const deployMutants: readonly Mutant[] = [
   {
     ...KIND,
@@ -43,5 +52,29 @@ export const deployMutants: readonly Mutant[] = [
     find: 'if (replaced.length === 0) return []',
     replace: 'if (replaced.length >= 0) return []',
     liveness: true
+  },
+  {
+    ...HANDOVER,
+    id: 'stop-does-not-wait-for-the-handover',
+    about: 'A node exits although the coordinator has told it to wait.',
+    file: 'src/node/shutdown.ts',
+    find: '!node.isHandoverPending',
+    replace: 'true'
+  },
+  {
+    ...HANDOVER,
+    id: 'handover-counts-on-absent-voters',
+    about: 'Voters that have stopped earlier count towards the quorum.',
+    file: POLICY,
+    find: 'filter((member) => !keepsRunning(member))',
+    replace: 'filter((member) => !keepsRunning(member) && this.isStopping(member))'
+  },
+  {
+    ...HANDOVER,
+    id: 'handover-leaves-out-the-map',
+    about: 'The voters of the cluster map are not handed over.',
+    file: 'src/node/coordinator/coordinator.ts',
+    find: 'handsOver && !keepsRunning(member)',
+    replace: 'handsOver && !handsOver'
   }
 ]
