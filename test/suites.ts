@@ -101,7 +101,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'how nodes find each other: names, LANs, NAT (needs root, iproute2, nftables, curl)'
   ),
   bootstrap: row('rest', 10, acceptance('bootstrap/main'), 'five nodes that start alike, 20 times, and a lost disk'),
-  deploys: row('rest', 40, acceptance('deploys/main'), 'ten generations of rolling deploys onto empty disks'),
+  deploys: row('rest', 60, acceptance('deploys/main'), 'rolling deploys onto empty disks, and scale-ins by SIGTERM'),
   links: row('rest', 10, acceptance('links/main'), 'long and slow links, and Kubo (needs root, iproute2, micromamba)'),
   zones: row('rest', 15, acceptance('zones/main'), 'six nodes lose a zone under load, and what distance costs'),
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),

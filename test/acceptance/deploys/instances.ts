@@ -5,6 +5,7 @@ import { sendHttp, eventually, NodeProcess, temporaryDirectory } from '../../pro
 import { ApplicationProcess } from '../embedded/applications.js'
 import { IncrementWorkload } from '../embedded/increment-workload.js'
 import type { CallEvent } from '../embedded/increment-workload.js'
+import { workOnJobs } from '../embedded/job-workload.js'
 
 export const INSTANCE_COUNT = 3
 /**
@@ -24,11 +25,13 @@ export interface InstanceOptions {
   readonly p2pPort: number
   readonly join: readonly string[]
   readonly stopMode: StopMode
+  /** Absent for the default. */
+  readonly partitions?: number
 }
 
 /**
- * One instance of the application: a process that started with an empty disk and default settings. It is ready, and the
- * test increments counters through it.
+ * One instance of the application: a process that started with an empty disk and default settings. It is ready, runs
+ * jobs, and increments counters.
  */
 export interface Instance {
   readonly url: string
@@ -39,7 +42,7 @@ export interface Instance {
   kill(): Promise<void>
 }
 
-export async function startCommand({ port, p2pPort, join, stopMode }: InstanceOptions): Promise<Instance> {
+export async function startCommand({ port, p2pPort, join, stopMode, partitions }: InstanceOptions): Promise<Instance> {
   const node = new NodeProcess(
     [
       `--data=${temporaryDirectory()}`,
@@ -47,6 +50,7 @@ export async function startCommand({ port, p2pPort, join, stopMode }: InstanceOp
       `--listen=/ip4/127.0.0.1/tcp/${p2pPort}`,
       `--expect=${INSTANCE_COUNT}`,
       ...join.map((address) => `--join=${address}`),
+      ...(partitions === undefined ? [] : [`--partitions=${partitions}`]),
       ...(stopMode === 'leave' ? ['--leave'] : [])
     ],
     // Restores the default drain time, which the fixture would set to 0.
@@ -60,6 +64,7 @@ export async function startCommand({ port, p2pPort, join, stopMode }: InstanceOp
   }
   await eventually(`${url} has caught up`, isCaughtUp, READY_MS_MAX, 100)
   const db = await connect(url)
+  workOnJobs(db)
   const notes: CallEvent[] = []
   const counting = new IncrementWorkload(db, (note) => notes.push(note), PAUSE_MS)
   const kill = async (): Promise<void> => {
@@ -90,15 +95,13 @@ export async function startApplication({ stopMode, ...options }: InstanceOptions
     leaveOnClose
   })
   await application.start()
+  await application.send('work')
   await application.send({ countWithPauseMs: PAUSE_MS })
   return {
     url: application.url,
     notes: () => application.notes,
     stopCounting: () => application.send('rest'),
     kill: () => application.kill(),
-    async stop() {
-      if (stopMode !== 'kill') await application.send('close')
-      await application.kill()
-    }
+    stop: () => application.kill(stopMode === 'kill' ? 'SIGKILL' : 'SIGTERM')
   }
 }

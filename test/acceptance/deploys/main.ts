@@ -1,20 +1,25 @@
 import { connect } from '../../../src/index.js'
+import type { Database } from '../../../src/index.js'
 import { defaultTuning } from '../../../src/ports/index.js'
 import { option, parseOptions } from '../../support/options.js'
 import { eventually, freePorts, json } from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
 import { expectExactlyOnce } from '../embedded/increment-workload.js'
+import { addJobs } from '../embedded/job-workload.js'
 import { INSTANCE_COUNT, startApplication, startCommand } from './instances.js'
 import type { Instance, InstanceOptions, StopMode } from './instances.js'
 
-const USAGE = `npm run suite -- deploys [--generations 10] [command] [open]
+const USAGE = `npm run suite -- deploys [--generations 10] [--rounds 5] [command] [open] [scale-in] [scale-in-16]
 
 Rolling deploys onto empty disks, under writes and with default settings. The first half of the generations stops an old
 instance first, and the second half starts the new one first. Nothing waits for an old instance to exit. Each check ends
-by waiting about five minutes for the last old members to be removed from the map.`
+by waiting about five minutes for the last old members to be removed from the map.
+
+The scale-ins grow from three instances to seven, and stop the four oldest by SIGTERM, each when the previous has exited.`
 
 /** How the instances of the application are stopped: each generation (one deploy) uses the next mode, in rotation. */
 const STOP_MODES: readonly StopMode[] = ['graceful', 'graceful', 'kill', 'leave']
+const PEAK_COUNT = 7
 const REMOVAL_MS_MAX = defaultTuning.replaceAfterMs + 120_000
 
 const memberCountAt = async ({ url }: Instance): Promise<number> =>
@@ -64,11 +69,66 @@ async function deploy(generations: number, start: (options: InstanceOptions) => 
   }
 }
 
+async function scaleIn(rounds: number, start: (options: InstanceOptions) => Promise<Instance>): Promise<string> {
+  const total = INSTANCE_COUNT + rounds * (PEAK_COUNT - INSTANCE_COUNT)
+  const base = await freePorts(2 * total)
+  const instances: Instance[] = []
+  const clients: Database[] = []
+  let stoppedCount = 0
+  const startUpTo = async (count: number): Promise<void> => {
+    const join = Array.from({ length: INSTANCE_COUNT }, (_, offset) => `127.0.0.1:${base + stoppedCount + offset}`)
+    const indexes = Array.from({ length: stoppedCount + count - instances.length }, (_, at) => instances.length + at)
+    await Promise.all(
+      indexes.map(async (index) => {
+        instances[index] = await start({
+          port: base + total + index,
+          p2pPort: base + index,
+          join,
+          stopMode: 'graceful'
+        })
+      })
+    )
+    clients.push(await connect(instances.slice(-INSTANCE_COUNT).map(({ url }) => url)))
+  }
+  try {
+    await startUpTo(INSTANCE_COUNT)
+    const checkJobs = addJobs(() => clients.at(-1)!)
+    let slowestMs = 0
+    for (let round = 1; round <= rounds; round++) {
+      await startUpTo(PEAK_COUNT)
+      const stopsMs: number[] = []
+      for (const instance of instances.slice(stoppedCount, -INSTANCE_COUNT)) {
+        const startMs = performance.now()
+        await instance.stop()
+        stoppedCount++
+        stopsMs.push(Math.round(performance.now() - startMs))
+      }
+      console.log(`round ${round} of ${rounds}: the stops took ${stopsMs.join(', ')} ms`)
+      slowestMs = Math.max(slowestMs, ...stopsMs)
+    }
+    await Promise.all(instances.slice(stoppedCount).map((each) => each.stopCounting()))
+    const jobCount = await checkJobs()
+    const notes = instances.flatMap((each) => each.notes())
+    const figures = await expectExactlyOnce(clients.at(-1)!, notes)
+    return `the slowest of ${stoppedCount} stops took ${slowestMs} ms; ${jobCount} jobs committed once; ${figures}`
+  } finally {
+    await Promise.all([...clients.map((each) => each.close()), ...instances.map((each) => each.kill())])
+  }
+}
+
 await runChecks(USAGE, () => {
-  const { generations, words } = parseOptions({ generations: option.number('--generations', 10) }, { allowWords: true })
+  const { generations, rounds, words } = parseOptions(
+    { generations: option.number('--generations', 10), rounds: option.number('--rounds', 5) },
+    { allowWords: true }
+  )
   const checks: Record<string, Check> = {
     command: [`${generations} generations of the command lose no write`, () => deploy(generations, startCommand)],
-    open: [`${generations} generations of open() lose no write`, () => deploy(generations, startApplication)]
+    open: [`${generations} generations of open() lose no write`, () => deploy(generations, startApplication)],
+    'scale-in': [`${rounds} scale-ins of open() lose no write`, () => scaleIn(rounds, startApplication)],
+    'scale-in-16': [
+      `${rounds} scale-ins of the command with 16 partitions lose no write`,
+      () => scaleIn(rounds, (options) => startCommand({ ...options, partitions: 16 }))
+    ]
   }
   return { checks, names: words }
 })

@@ -7,11 +7,12 @@ import { open } from '../../../src/index.js'
 import type { OpenOptions } from '../../../src/index.js'
 import { IncrementWorkload } from './increment-workload.js'
 import type { CallEvent } from './increment-workload.js'
+import { workOnJobs } from './job-workload.js'
 
 export type ApplicationCommand =
   | 'count'
   | 'rest'
-  | 'close'
+  | 'work'
   | { readonly countWithPauseMs: number }
   | { readonly blockMs: number }
 
@@ -24,12 +25,13 @@ let counting: IncrementWorkload | undefined
 async function executeCommand(order: ApplicationCommand): Promise<void> {
   if (order === 'count') counting = new IncrementWorkload(db, writeNote)
   else if (order === 'rest') await counting?.stop()
-  else if (order === 'close') await Promise.all([counting?.stop(), db.close()])
+  else if (order === 'work') workOnJobs(db)
   else if ('countWithPauseMs' in order) counting = new IncrementWorkload(db, writeNote, order.countWithPauseMs)
   else for (const endMs = performance.now() + order.blockMs; performance.now() < endMs;);
   process.send?.('done')
 }
 
 process.on('message', (order: ApplicationCommand) => void executeCommand(order))
+process.once('SIGTERM', () => void Promise.all([counting?.stop(), db.close()]).then(() => process.exit(0)))
 process.on('disconnect', () => process.exit(1))
 process.send?.('done')

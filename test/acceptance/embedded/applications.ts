@@ -54,8 +54,9 @@ export class ApplicationProcess {
     await eventually(`${this.#options.name} counts`, () => statSync(this.#recordPath).size >= sizeBytes)
   }
 
-  async kill(): Promise<void> {
-    if (this.#child?.kill('SIGKILL') === true) await once(this.#child, 'exit')
+  /** Resolves when the process has exited. At SIGTERM, the application closes its database first. */
+  async kill(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
+    if (this.#child?.kill(signal) === true) await once(this.#child, 'exit')
   }
 
   #done(): Promise<void> {
