@@ -93,7 +93,8 @@ async function awaitReadiness({ api }: RunningNode, settings: NodeSettings): Pro
   for (let round = 1; ; round++) {
     const { ready, checks } = api.readiness()
     const reasons = checks.flatMap(({ ok, detail }) => (ok ? [] : withOptionNames(detail)))
-    if (hasDeparted) return `the node of ${settings.dataDirectory} has left its cluster; give another options.path`
+    if (hasDeparted)
+      return `the node of ${settings.dataDirectory} has left its cluster; to join again, give an empty options.path`
     if (ready) return undefined
     if (closing.signal.aborted) return `the node was not ready within options.timeout: ${reasons[0] ?? ''}`
     await sleep(Math.min(round, READY_CHECK_MS_MAX), closing.signal)
@@ -103,7 +104,9 @@ async function awaitReadiness({ api }: RunningNode, settings: NodeSettings): Pro
 async function run(): Promise<void> {
   await polyfillFileSync()
   const settings = openSettings(data.settings)
-  const log = createLogger({ level: data.hasLogger ? settings.logLevel : 'silent', stream: { write: writeLine } })
+  // Without a logger, the host still needs the lines that it passes to `process.emitWarning`.
+  const level = data.hasLogger || settings.logLevel === 'silent' ? settings.logLevel : 'warn'
+  const log = createLogger({ level, stream: { write: writeLine } })
   const node = await start(settings, log)
   const reason = await awaitReadiness(node, settings)
   if (reason !== undefined) {
@@ -121,7 +124,10 @@ async function run(): Promise<void> {
   await sleep(Infinity, closing.signal)
   const error = settings.leave ? await node.leave() : undefined
   if (error !== undefined)
-    log.warn('this node stops without having left its cluster: it stays a member', { reason: describeKvError(error) })
+    log.warn('this node stops without having left its cluster: it stays a member', {
+      reason: describeKvError(error),
+      warningCode: 'GOKEYDB_NOT_LEFT'
+    })
   if (settings.drainMs !== undefined && settings.drainMs > 0) {
     node.drain()
     await sleep(settings.drainMs)

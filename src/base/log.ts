@@ -1,4 +1,7 @@
-/** The fields that a log line may have besides its message. */
+/**
+ * The fields that a log line may have besides its message. A warning or error about data at risk has the field
+ * `warningCode`, such as `GOKEYDB_TWO_CLUSTERS`: an embedded node without a logger passes it to `process.emitWarning`.
+ */
 export type LogFields = Readonly<Record<string, string | number | boolean | undefined | readonly string[]>>
 
 /**

@@ -410,6 +410,13 @@ export class NodeThread implements Backend {
   }
 
   #log(level: keyof Logger, message: string, fields: Record<string, unknown>): void {
+    const { warningCode: code, ...details } = fields
+    if (this.#logger === undefined && typeof code === 'string')
+      process.emitWarning(message, {
+        type: 'GoKeyDbWarning',
+        code,
+        ...(Object.keys(details).length > 0 ? { detail: JSON.stringify(details) } : {})
+      })
     // Ignores exceptions and rejections of the user's logger, because there is nowhere to report them.
     new Promise((resolve) => {
       resolve(this.#logger?.[level](message, fields))

@@ -203,8 +203,9 @@ export interface OpenOptions {
   /** Timeouts and sizes that few need to change. */
   readonly tuning?: TuningOptions | undefined
   /**
-   * Receives the node's log. Without a logger, nothing is logged. While 1,000 lines wait for your thread, further ones
-   * are dropped, and the next says how many in `linesLost`.
+   * Receives the node's log. Without a logger, only warnings about data at risk are reported, by
+   * `process.emitWarning` with the type `GoKeyDbWarning`, unless `logLevel` is `silent`. While 1,000 lines wait for
+   * your thread, further ones are dropped, and the next says how many in `linesLost`.
    */
   readonly logger?: Logger | undefined
   /** The lowest level that `logger` gets. Default `info`. */

@@ -224,7 +224,7 @@ export class ConnectionDiagnostics {
     this.#logOnce(`outdated ${peer}`, () => {
       this.#log.warn(
         'a peer that joined while this node was away has a newer map of this cluster, and no member that this node knows can be reached. If this node was declared lost, its own data is outdated: in that case, stop this node, move its data directory away, and start it again',
-        { name, peer }
+        { name, peer, warningCode: 'GOKEYDB_OUTDATED_MAP' }
       )
     })
   }

@@ -114,7 +114,8 @@ export class DuplicateClusterDetector {
         otherClusterId: clusterId,
         otherMembers: memberCount,
         otherNode: name,
-        otherAddresses: multiaddrs.join(' ')
+        otherAddresses: multiaddrs.join(' '),
+        warningCode: 'GOKEYDB_TWO_CLUSTERS'
       }
     )
   }
