@@ -21,6 +21,7 @@ import type {
 import { CONFIGURATION_BYTES_MAX, KNOWN_ADDRESS_BYTES_MAX, KNOWN_ADDRESS_COUNT_MAX } from './limits.js'
 import type { ClusterMap, SettingEdit } from '../cluster/types.generated.js'
 import type {
+  Departure,
   DraftRecord,
   EncodedBootstrapRecord,
   EncodedKnownPeerRecord,
@@ -43,8 +44,11 @@ import type { Mutable } from '../message-codec.js'
 import { assertValid, messageCodec, throwIfInvalid } from '../message-codec.js'
 import { catalogCodec } from '../snapshot/rules.js'
 import { knownPeerConversion, nodeRecordConversion, validateNodeRecord } from './rules.js'
-import { markSeen, readPeerId, requireFields } from '../fields.js'
+import { markSeen, namesByNumber, readPeerId, requireFields } from '../fields.js'
 import { readClusterMap, readSettingEdit, writeClusterMap, writeSettingEdit } from '../cluster/codecs.generated.js'
+
+export const numberByDeparture = { removed: 1, on_stop: 2 }
+export const departureByNumber = namesByNumber(numberByDeparture)
 
 export function writeNodeRecord(writer: Writer, value: NodeRecord): void {
   assertValid(validateNodeRecord(value))
@@ -78,10 +82,12 @@ export function writeNodeRecord(writer: Writer, value: NodeRecord): void {
       writer.end(begun12)
     }
   }
+  if (message.departure !== undefined) writer.uint(13, numberByDeparture[message.departure])
 }
 
 export function readNodeRecord(reader: Reader): NodeRecord | undefined {
   let seen = 0
+  let isKnown = true
   let name!: NodeName
   let peer!: PeerId
   let generation = 0 as Generation
@@ -94,6 +100,7 @@ export function readNodeRecord(reader: Reader): NodeRecord | undefined {
   let unrecognisedSince: BatchNumber | undefined
   let isJoining = false
   let edits: SettingEdit[] | undefined
+  let departure: Departure | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -148,6 +155,14 @@ export function readNodeRecord(reader: Reader): NodeRecord | undefined {
         }
         continue
       }
+      case 13: {
+        const item = departureByNumber[reader.uint()]
+        if (item === undefined) isKnown = false
+        else {
+          departure = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -155,6 +170,7 @@ export function readNodeRecord(reader: Reader): NodeRecord | undefined {
     seen = markSeen(seen, field)
   }
   requireFields('node record', seen, 0b11110)
+  if (!isKnown) return undefined
   const encoded: Mutable<EncodedNodeRecord> = {
     name,
     peer,
@@ -169,6 +185,7 @@ export function readNodeRecord(reader: Reader): NodeRecord | undefined {
   }
   if (lineageLength !== undefined) encoded.lineageLength = lineageLength
   if (edits !== undefined) encoded.edits = edits
+  if (departure !== undefined) encoded.departure = departure
   const message = nodeRecordConversion.fromEncoded(encoded)
   if (message === undefined) return undefined
   throwIfInvalid(validateNodeRecord(message))

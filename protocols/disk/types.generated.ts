@@ -20,6 +20,13 @@ import type {
 } from '../types/index.js'
 import type { BootstrapPromise, ClusterMap, SettingEdit } from '../cluster/types.generated.js'
 
+/** At whose request a node has left its cluster. */
+export type Departure =
+  /** An operator's, or the coordinator's. */
+  | 'removed'
+  /** That of its own process, which was about to stop. */
+  | 'on_stop'
+
 /** This node's identity. Written at startup, when the node is admitted, and when it adopts a cluster's map. */
 export interface NodeRecord {
   readonly name: NodeName
@@ -63,6 +70,8 @@ export interface NodeRecord {
    * if there are none.
    */
   readonly edits?: readonly SettingEdit[]
+  /** Absent unless the node has left its cluster. */
+  readonly departure?: Departure
 }
 
 /** `NodeRecord` as it is sent. */
@@ -79,6 +88,7 @@ export interface EncodedNodeRecord {
   readonly unrecognisedSince: BatchNumber | undefined
   readonly isJoining: boolean
   readonly edits?: readonly SettingEdit[]
+  readonly departure?: Departure
 }
 
 /** The number of the newest batch, or the cluster version. */

@@ -203,6 +203,7 @@ export const RUN_GUARANTEES = {
   'pubsub-reply': 'every call gets exactly one reply, SUBSCRIBE and UNSUBSCRIBE within 2 s',
   'pubsub-forgotten': 'no node keeps a topic that has no subscriber',
   'no-crash': 'no process stops by itself',
+  'departed-stays-out': 'a node that has left its cluster does not run again on the same disk',
   determinism: 'a run depends only on its scenario and seed',
   'client-contract': 'clients get only responses that the API allows'
 } as const

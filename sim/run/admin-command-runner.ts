@@ -240,7 +240,7 @@ const memberAs = (name: string, { driver }: VirtualNode): Member | undefined =>
   driver?.map()?.members.find((member) => member.name === name)
 
 /**
- * Finds a member that should have left but is still in a node's map. A node that left and rejoined does not count,
+ * Finds a member that should have left but is still in a node's map. A node that joined again does not count,
  * because it is a new member.
  */
 function findRemainingMember(nodes: readonly VirtualNode[], isMeant: (member: Member) => boolean): string | undefined {

@@ -94,11 +94,8 @@ class ScenarioRun {
   readonly #commands: AdminCommandRunner
   readonly #actions: StepExecutor
   readonly #triggers: StepTriggerTable
-  /**
-   * Nodes that have left their cluster and were not started again. If such a node is started again, it joins as a new
-   * member.
-   */
-  readonly #departed = new Set<string>()
+  /** The peer ids of the nodes that have left their cluster, by name, until they are started on an empty disk. */
+  readonly #departed = new Map<string, string>()
   #coordinator: string | undefined
   #masterChanges = 0
   #isChaos = false
@@ -213,11 +210,18 @@ class ScenarioRun {
     world.onBrokenDisk = (name, text) => {
       this.#violate('disk-contract', text, name)
     }
-    world.onDeparted = ({ name, processNumber }) => {
-      this.#departed.add(name)
+    world.onDeparted = (node) => {
+      const { name, peer, processNumber } = node
+      this.#departed.set(name, peer)
       this.#actions.lost.add(name)
       world.events.after(DEPARTED_MS * 1000, () => {
-        if (world.node(name).processNumber === processNumber) world.stop(name)
+        if (node.processNumber !== processNumber) return
+        node.stop(() => {
+          world.crash(name, 'nothing')
+          world.startIfStopped(name) // as a supervisor would
+          if (node.isUp && node.fatal === undefined)
+            this.#violate('departed-stays-out', `${name} has left its cluster, and runs again after a restart`, name)
+        })
       })
     }
   }
@@ -475,7 +479,11 @@ class ScenarioRun {
       else this.#masterChanges++
     }
     if (fact.kind === 'installing') this.#actions.damage.installing(fact.node, fact.partition)
-    if (fact.kind === 'started' && this.#departed.delete(fact.node)) {
+    if (
+      fact.kind === 'started' &&
+      this.#departed.get(fact.node) !== this.#world.node(fact.node).peer &&
+      this.#departed.delete(fact.node)
+    ) {
       const { isStolen, isGone } = this.#world.node(fact.node)
       const isRevoked = isStolen && isGone
       if (!isRevoked) this.#actions.lost.delete(fact.node)
@@ -532,6 +540,7 @@ class ScenarioRun {
       this.#endedAsExpected.add(node.name)
       return
     }
+    if (this.#departed.has(node.name) && fatal.includes('has left its cluster')) return
     if (this.#actions.access.excuses(node, fatal)) return
     if (!this.#actions.isExcused(node)) this.#violate('no-crash', `${node.name} stopped by itself: ${fatal}`, node.name)
     if (!this.#actions.lost.has(node.name)) startAgain()

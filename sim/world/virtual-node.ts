@@ -122,6 +122,10 @@ export class VirtualNode implements Machine {
   isStolen = false
   /** Whether the node has left its cluster and holds no data any more. */
   hasDeparted = false
+  /** Whether the node is started with `--leave`. That only decides whether it may join again. */
+  leavesOnStop = false
+  /** Whether the node is told that its transport checks a secret. The virtual one does not. */
+  hasSecret = false
   /** The Redis client connections with a name (`CLIENT SETNAME`) that the node reports to other members. */
   namedClients: readonly NamedClient[] = []
   /** Incremented whenever a process starts or ends, so that each process has its own number. */
@@ -184,7 +188,12 @@ export class VirtualNode implements Machine {
       }
       const { boot, operations } = claimDisk(
         loaded,
-        { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' },
+        {
+          peer: this.peer,
+          name,
+          configuration: this.origin.kind === 'named' ? this.origin.configuration : '',
+          leavesOnStop: this.leavesOnStop
+        },
         new Prng(`${seed}/${this.name}/${processNumber}/mark`).uint32(),
         figures
       )
@@ -196,6 +205,7 @@ export class VirtualNode implements Machine {
         ...this.zones,
         join: this.join,
         invite: this.invite,
+        hasSecret: this.hasSecret,
         hasNoReplicas: this.hasNoReplicas,
         http: '',
         version: '0.0.0',
@@ -331,6 +341,7 @@ export class VirtualNode implements Machine {
   /** Gives the node a new identity, because the old one was lost with its data directory. */
   renew(): void {
     this.peer = peerOf(this.name, this.processNumber)
+    this.hasDeparted = false
   }
 
   /**

@@ -44,6 +44,8 @@ export interface DirectoryClaim {
    * @param before the stored configuration, or undefined on the first start
    */
   configuration(before: string | undefined): string
+  /** Whether the node was started with `--leave`. */
+  readonly leavesOnStop?: boolean
   readonly tuning: NodeTuning
   /** How the node's memory limit is divided among its components. Undefined if the node has no memory limit. */
   readonly budgets?: MemoryBudgets | undefined
@@ -69,7 +71,12 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
     const configurationBefore = loaded.node?.configuration
     const { boot, operations } = claimDisk(
       loaded,
-      { peer: identity.peer, name, configuration: claim.configuration(configurationBefore) },
+      {
+        peer: identity.peer,
+        name,
+        configuration: claim.configuration(configurationBefore),
+        leavesOnStop: claim.leavesOnStop === true
+      },
       randomMark(),
       claim.tuning
     )

@@ -129,9 +129,9 @@ async function runNode(options: Options): Promise<number> {
   })
   const settings = limitMemory(resolved.settings, log)
   if (settings === undefined) return BAD_USAGE
-  const fail = (reason: string): never => {
+  const fail = (reason: string, exitCode = FAILED): never => {
     log.error('the node cannot continue', { reason })
-    process.exit(FAILED)
+    process.exit(exitCode)
   }
   // These handlers are set before the node starts, because a container's init process (PID 1) ignores every signal for
   // which it has no handler.
@@ -202,6 +202,8 @@ async function runNode(options: Options): Promise<number> {
     )
     return STOPPED
   } catch (error) {
-    return fail(startFailureText(error, settings))
+    // Another start cannot help a node that has left, and supervisors are configured not to retry after `BAD_USAGE`.
+    const hasDeparted = (Object(error) as { readonly code?: unknown }).code === 'departed'
+    return fail(startFailureText(error, settings), hasDeparted ? BAD_USAGE : FAILED)
   }
 }

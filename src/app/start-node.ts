@@ -114,6 +114,7 @@ async function open(
   const claim: DirectoryClaim = {
     name: settings.name,
     configuration: (before) => configurationOf(settings, before),
+    leavesOnStop: settings.leave,
     tuning: buildNodeTuning(settings.tuning, budgets),
     budgets
   }

@@ -197,7 +197,7 @@ export interface OpenOptions {
   /**
    * Makes `close` first move this node's replicas to other members and leave the cluster, like `db.leave`. For
    * instances whose `path` is deleted when they stop. If the node cannot leave, `close` logs a warning and stops it as
-   * a member. Default false.
+   * a member. Only with this option does a `path` whose node has left in this way join again. Default false.
    */
   readonly leaveOnClose?: boolean | undefined
   /** Timeouts and sizes that few need to change. */

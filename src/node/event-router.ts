@@ -225,7 +225,7 @@ export class EventRouter implements PartListener {
   departed(): void {
     const { log, onDeparted } = this.#parts.ports
     this.#parts.replicas.hasLeft = true
-    log.info('this node has left its cluster; if it is started again, it joins as a new node')
+    log.info('this node has left its cluster')
     onDeparted()
   }
 

@@ -131,6 +131,8 @@ export type DiskErrorCode =
   | 'locked'
   /** The database existed before, and is missing now. */
   | 'lost'
+  /** The directory's node has left its cluster. */
+  | 'departed'
   | 'corrupt'
   | 'full'
   | 'read_failed'

@@ -34,12 +34,13 @@ suite('embedded members', ({ test }) => {
   })
 
   test('leave with their data, by a call or at close, unless they are the last', async () => {
-    const first = await open({ path: temporaryDirectory(), listen: '127.0.0.1:0', partitions: 1 })
+    const [firstPath, secondPath] = [temporaryDirectory(), temporaryDirectory()]
+    const first = await open({ path: firstPath, listen: '127.0.0.1:0', partitions: 1 })
     const all = [first]
     try {
       await rejects(first.leave(), 'change_rejected', /last member/)
       await first.set('key', 'kept')
-      const second = await open({ path: temporaryDirectory(), join: first.multiaddrs, leaveOnClose: true })
+      const second = await open({ path: secondPath, join: first.multiaddrs, leaveOnClose: true })
       all.push(second)
       await first.leave()
       await rejects(first.get('key'), 'closed', /closed/)
@@ -47,6 +48,8 @@ suite('embedded members', ({ test }) => {
       all.push(third)
       await second.close()
       expect.is(await third.get('key'), 'kept')
+      await rejects(open({ path: firstPath, join: third.multiaddrs }), 'open_failed', /has left its cluster/)
+      await (await open({ path: secondPath, join: third.multiaddrs, leaveOnClose: true })).close()
     } finally {
       await Promise.all(all.map((db) => db.close()))
     }

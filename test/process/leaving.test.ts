@@ -49,6 +49,12 @@ suite('nodes that leave when they are stopped, in real processes', ({ test, afte
     { limitMs: 150_000 }
   )
 
+  test('a restart without --leave ends with the exit code at which supervisors give up', async () => {
+    const again = cluster.launch('d')
+    expect.equal(await again.exited, { code: 2, signal: null }, again.err)
+    expect.match(again.err, /d has left its cluster, and does not join it again by a restart/)
+  })
+
   test(
     'the third of three nodes is needed for three replicas, so it logs this, stops, and remains a member',
     async () => {

@@ -92,6 +92,17 @@ export const mapMutants: readonly Mutant[] = [
     scenarioKind: 'edits'
   },
   {
+    id: 'departure-not-stored',
+    area: 'map',
+    about: 'A node does not store that it has left its cluster.',
+    breaks: 'a node that has left does not join again by a restart',
+    file: 'src/node/cluster/cluster.ts',
+    find: 'if (!isRevoked(map, this.#options.peer))',
+    replace: 'if (isRevoked(map, this.#options.peer))',
+    scenario: 'leave-beside-a-broken-link',
+    seedsMax: 5
+  },
+  {
     id: 'admission-never-requested',
     area: 'map',
     about: 'A node that is missing in the map does not request admission from the coordinator.',

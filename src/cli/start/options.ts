@@ -161,7 +161,7 @@ export const START_FLAGS = {
   },
   leave: {
     variable: 'GOKEYDB_LEAVE',
-    help: 'when stopped, this node first transfers its data and leaves its cluster permanently'
+    help: 'when stopped, this node first transfers its data and leaves; with this flag, a restart joins again'
   },
   insecure: {
     variable: 'GOKEYDB_INSECURE',

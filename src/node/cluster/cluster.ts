@@ -750,6 +750,11 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     }
     if (memberId === undefined && before !== undefined) {
       this.#admission.hasLeft = true
+      // A revoked node is stopped by its map (`begin`), with advice of its own.
+      if (!isRevoked(map, this.#options.peer))
+        this.#record.update({
+          departure: memberById(old, before)?.leavingProcess === undefined ? 'removed' : 'on_stop'
+        })
       commit.afterUrgentFlush(() => {
         if (isRevoked(map, this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
         else this.#node.events.departed()

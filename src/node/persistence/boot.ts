@@ -11,16 +11,7 @@ import {
   toRevision,
   toTerm
 } from '../../base/index.js'
-import type {
-  BatchNumber,
-  BucketRange,
-  Generation,
-  LogIndex,
-  NodeName,
-  PartitionId,
-  PeerId,
-  Slice
-} from '../../base/index.js'
+import type { BatchNumber, BucketRange, Generation, LogIndex, PartitionId, PeerId, Slice } from '../../base/index.js'
 import type { Session } from '../../core/kv/index.js'
 import { decodeSession } from '../../core/kv/index.js'
 import {
@@ -506,11 +497,15 @@ function requiredClusterVersion(records: readonly DiskEntry[], knownClusterVersi
  * starts). These operations must be durable before anything is sent to other nodes.
  * @param mark a random number below `LINEAGE_MARK_MAX`, which distinguishes this disk from its copies
  * @returns the operations, and the boot state as it will be once they are durable
- * @throws {DiskError} code `corrupt` if the disk belongs to another node
+ * @throws {DiskError} code `corrupt` if the disk belongs to another node, and `departed` if its node has left its
+ * cluster and may not join again (`../cluster/DESIGN.md`, "A node that has left")
  */
 export function claimDisk(
   boot: BootState,
-  self: { readonly peer: PeerId; readonly name: NodeName; readonly configuration: string },
+  {
+    leavesOnStop = false,
+    ...self
+  }: Pick<NodeRecord, 'peer' | 'name' | 'configuration'> & { readonly leavesOnStop?: boolean },
   mark: number,
   tuning: Pick<NodeTuning, 'heartbeatMs' | 'clockDriftPercentMax'>
 ): { readonly boot: BootState & { readonly node: NodeRecord }; readonly operations: readonly DiskOperation[] } {
@@ -525,6 +520,12 @@ export function claimDisk(
     throw new DiskError(
       'corrupt',
       `the database belongs to node "${before.name}", not to "${self.name}": start it under its own name, or give "${self.name}" a data directory of its own`
+    )
+  }
+  if (before?.departure === 'removed' || (before?.departure === 'on_stop' && !leavesOnStop)) {
+    throw new DiskError(
+      'departed',
+      `${self.name} has left its cluster, and does not join it again by a restart. Disable whatever restarts it. To make it a member again, move its data directory away, and start it with --join, its configuration file or a new invite`
     )
   }
   const node: NodeRecord = {

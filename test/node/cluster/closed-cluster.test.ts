@@ -60,7 +60,8 @@ suite('a closed cluster', ({ test }) => {
   test('admits a member that has just left again only with an invite of its own', async () => {
     const world = await startGrownCluster('again', 'abcd', 1)
     const given = await invite(world, 'a', 'one')
-    world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 5000 }, () => {})
+    world.node('d').leavesOnStop = true
+    world.node('d').driver?.changeMember(undefined, 'leave', { timeoutMs: 5000, whileRunning: true }, () => {})
     expect.ok(await world.until(() => world.node('d').hasDeparted, 60_000))
     world.crash('d')
     world.node('d').invite = { ...given, members: [], proof: proofFor(world, given, THIEF) }

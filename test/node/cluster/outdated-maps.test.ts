@@ -36,10 +36,14 @@ suite('two members that return together with the same old map', ({ test }) => {
     }
     for (const name of 'de') world.start(name)
     await world.run(OUTDATED_MS)
-    // d and e learn from the newer map that they were replaced too. They join as new members at their next start.
+    // d and e learn from the newer map that they were replaced too. With empty disks, they join as new members.
     expect.ok(await world.until(() => world.node('d').hasDeparted && world.node('e').hasDeparted, 20_000))
     await world.run(1000)
-    for (const name of 'de') world.start(name)
+    for (const name of 'de') {
+      world.wipe(name)
+      world.node(name).join = [world.node('f').address]
+      world.start(name)
+    }
     for (const name of 'de') await waitUntilReady(world, name)
     await expectAllKeys(world, 'd', KEY_COUNT)
   })

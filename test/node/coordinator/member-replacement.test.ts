@@ -249,7 +249,7 @@ suite('a member that was declared lost', ({ test }) => {
     expect.is(await leave(world, 'a', 'c'), undefined)
   })
 
-  test('learns that it has left when it returns, and joins as a new node at its next start', async () => {
+  test('learns that it has left when it returns, and joins again only with an empty disk', async () => {
     const world = await bootstrapCluster('back', 'abc', 'the file')
     world.crash('c')
     await world.run(10_000)
@@ -259,6 +259,9 @@ suite('a member that was declared lost', ({ test }) => {
     world.start('c')
     expect.ok(await world.until(() => world.node('c').hasDeparted, 10_000))
     world.crash('c')
+    world.start('c')
+    expect.match(world.node('c').fatal ?? '', /^c has left its cluster, .* move its data directory away/)
+    world.wipe('c')
     world.start('c')
     await isReplaced(world, 'c', 4, 20_000)
   })
