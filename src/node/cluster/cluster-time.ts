@@ -1,4 +1,5 @@
 import type { Logger, PeerId } from '../../base/index.js'
+import { quorumOf } from '../../core/replication/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { TIME_MS_MAX } from '../../../protocols/kv/index.js'
 import type { ClockReading } from '../../../protocols/membership/index.js'
@@ -44,19 +45,31 @@ const FAR_MS = 2000
  * estimated cluster time.
  */
 const CHECK_EVERY_MS = 1000
+/**
+ * While the time is unknown, a member counts as gone after this many ms without a reading. Members that start together
+ * connect sooner.
+ */
+const GONE_WHILE_UNKNOWN_MS = 5000
+/** A node stays ready for this many ms after a jump of its clock. The next probe normally ends the doubt. */
+const JUMP_GRACE_MS = 5000
 
 const clamp = (timeMs: number): number => Math.min(TIME_MS_MAX, Math.max(0, Math.floor(timeMs)))
 
 /**
  * The median of the sampled clock `offsets`, or undefined if a minority of wrong clocks among the `memberCount` members
  * could have decided it. The median is trusted in two cases: the sample is so large that any minority of the members is
- * also a minority of the sample, or the clocks of more than half of all members agree.
+ * also a minority of the sample, or the clocks of more than half of the `remainingCount` members agree, which are those
+ * that are not gone.
  */
-export function trustedMedian(offsets: readonly number[], memberCount: number): number | undefined {
+export function trustedMedian(
+  offsets: readonly number[],
+  memberCount: number,
+  remainingCount = memberCount
+): number | undefined {
   const sorted = [...offsets].sort((a, b) => a - b)
-  const majority = Math.floor(memberCount / 2) + 1
+  const majority = quorumOf(remainingCount)
   const isTrusted =
-    sorted.length > 2 * (memberCount - majority) ||
+    sorted.length > 2 * (memberCount - quorumOf(memberCount)) ||
     sorted.some((low, at) => (sorted[at + majority - 1] ?? Infinity) - low <= AGREE_MS)
   const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]]
   return isTrusted && low !== undefined && high !== undefined ? (low + high) / 2 : undefined
@@ -77,6 +90,12 @@ export class ClusterTime implements TimeEstimate {
    */
   readonly #readings = new Map<PeerId, { readonly offsetMs: number; readonly atMs: number }>()
   #members: ReadonlySet<PeerId> = new Set()
+  /**
+   * For each other member without a vote on the map: for how long this node has had no reading of its clock. Counted
+   * in checks, so that a pause of this node adds nothing.
+   */
+  #absentMs = new Map<PeerId, number>()
+  #knownAtMs = -Infinity
   #ownOffsetMs: number
   #offsetMs: number
   /**
@@ -102,6 +121,13 @@ export class ClusterTime implements TimeEstimate {
   get isKnown(): boolean {
     this.#readOwnClock()
     return this.#source !== 'guess'
+  }
+
+  /** Why the unknown time makes this node not ready, for operators. Undefined if it does not. */
+  describeUnknown(nowMs: number): string | undefined {
+    if (this.isKnown || nowMs < this.#knownAtMs + JUMP_GRACE_MS) return undefined
+    const [readCount, count] = [this.#memberOffsets().length, this.#remainingCount]
+    return `the cluster time is unknown, so writes of the library and writes with an expiry fail: it needs ${quorumOf(count)} of ${count} members' clocks to agree within ${AGREE_MS} ms, and ${readCount < quorumOf(count) ? `this node has read ${readCount}: start the missing members` : 'they do not: set them, for instance with NTP'}`
   }
 
   timeMs(nowMs: number): number {
@@ -176,6 +202,7 @@ export class ClusterTime implements TimeEstimate {
       offsetMs: offsetOf(clockMs, this.#readings.get(peer)?.offsetMs ?? this.#ownOffsetMs),
       atMs: nowMs
     })
+    if (this.#absentMs.has(peer)) this.#absentMs.set(peer, 0)
     this.#update()
     // If this node has too few clock samples for its own time estimate, adopt the estimate in the member's response.
     // That member sampled enough clocks earlier, even if too few members are running now.
@@ -191,6 +218,13 @@ export class ClusterTime implements TimeEstimate {
 
   onMapChanged(map: ClusterMap): void {
     this.#members = new Set(map.members.flatMap(({ peer }) => peer ?? []))
+    this.#absentMs = new Map(
+      map.members.flatMap(({ id, peer }) =>
+        peer === undefined || peer === this.#options.peer || map.systemVoters.includes(id)
+          ? []
+          : [[peer, this.#absentMs.get(peer) ?? 0]]
+      )
+    )
     this.#update()
   }
 
@@ -198,7 +232,11 @@ export class ClusterTime implements TimeEstimate {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     for (const [peer, { atMs }] of this.#readings) if (nowMs - atMs > READING_AGE_MS_MAX) this.#readings.delete(peer)
+    for (const [peer, ms] of this.#absentMs)
+      if (!this.#readings.has(peer)) this.#absentMs.set(peer, ms + CHECK_EVERY_MS)
+    if (this.#source === 'guess') this.#update()
     if (!this.isKnown) return
+    this.#knownAtMs = nowMs
     const aheadMs = Math.round(this.#ownOffsetMs - this.#offsetMs)
     const isFar = Math.abs(aheadMs) > (this.#isFar ? FAR_MS / 2 : FAR_MS)
     if (isFar && !this.#isFar)
@@ -227,6 +265,14 @@ export class ClusterTime implements TimeEstimate {
     this.#update()
   }
 
+  /** The number of members that are not gone. A node that has an estimate can afford to wait longer for them. */
+  get #remainingCount(): number {
+    const goneMs = this.#source === 'guess' ? GONE_WHILE_UNKNOWN_MS : this.#options.tuning.replaceAfterMs
+    let count = this.#members.size
+    for (const absentMs of this.#absentMs.values()) if (absentMs > goneMs) count--
+    return count
+  }
+
   #memberOffsets(): number[] {
     const offsets = this.#members.has(this.#options.peer) ? [this.#ownOffsetMs] : []
     for (const [peer, { offsetMs }] of this.#readings) if (this.#members.has(peer)) offsets.push(offsetMs)
@@ -245,10 +291,9 @@ export class ClusterTime implements TimeEstimate {
       return
     }
     const offsets = this.#memberOffsets()
-    const median = trustedMedian(
-      offsets,
+    const count =
       size <= this.#options.tuning.meshMembersMax ? size : Math.min(size, Math.max(offsets.length, SAMPLE_COUNT_MIN))
-    )
+    const median = trustedMedian(offsets, count, Math.min(count, this.#remainingCount))
     if (median !== undefined) {
       this.#offsetMs = median
       this.#source = 'median'

@@ -21,6 +21,7 @@ const ROLLED_BACK = `The disks of other members that had these writes were rolle
  * - This process is accepted as the original node, rather than a clone that was started from a copy of the node's disk.
  * - Its storage works, and it is not stopping.
  * - At least one partition has a master. If others have none, the report says so, but the node is ready.
+ * - It knows the cluster time, which many kinds of write need.
  * - If the node is new: no partition lacks replicas.
  */
 export function readinessReport(view: NodeView): ReadinessReport {
@@ -82,6 +83,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
             )
           )
         ]
+  const unknownTime = map === undefined ? undefined : view.time.describeUnknown(view.nowMs)
   const informative = [
     ...(cluster.isJoining && cluster.selfMember !== undefined
       ? [
@@ -114,6 +116,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
             : 'every partition held here has a master'
           : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${cluster.notices.unreachedText(missed)}`}`
     },
+    ...(unknownTime === undefined ? [] : [{ name: 'time', ok: false, detail: unknownTime }]),
     {
       name: 'replicas',
       ok: true,

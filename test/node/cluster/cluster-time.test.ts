@@ -54,6 +54,10 @@ suite('the median of some of the clocks', ({ test }) => {
     for (const [offsets, memberCount, median] of table)
       expect.is(trustedMedian(offsets, memberCount), median, `${offsets.join()} of ${memberCount}`)
   })
+
+  test('is trusted without the members that are gone only if most of the others agree', () => {
+    expect.equal([trustedMedian([9000, 0, 2], 7, 3), trustedMedian([9000, 8000, 0, 0], 5, 4)], [2, undefined])
+  })
 })
 
 suite('the estimate of the time', ({ test }) => {
@@ -115,10 +119,42 @@ suite('the estimate of the time', ({ test }) => {
       [timeAt(world, 'a')?.source, timeAt(world, 'b')?.source, timeAt(world, 'b')?.clocks],
       ['guess', 'guess', 2]
     )
+    for (const name of 'ab') {
+      const { ready, reasons = [] } = world.node(name).driver?.status() ?? {}
+      expect.is(ready, false)
+      expect.match(reasons.join(), /^time: the cluster time is unknown, .* 2 of 3 members' clocks .* set them/)
+    }
     world.start('c')
     await waitUntilReady(world, 'c')
     await staysRight(world, 100)
     expect.ok(allKnow(world))
+  })
+
+  for (const [names, tuning] of [
+    ['abcdef', {}],
+    ['abcdefghi', { meshMembersMax: 4 }]
+  ] as const)
+    test(`is known after a restart of the three of ${names.length} members that remain`, async () => {
+      const world = await startGrownCluster('gone', 'abc', 1, { tuning })
+      const gone = names.slice(3)
+      for (const name of gone) await addMember(world, name, ['a'])
+      for (const name of gone) world.lose(name)
+      for (const name of 'abc') world.crash(name)
+      for (const name of 'abc') world.start(name)
+      for (const name of 'abc') await waitUntilReady(world, name)
+      expect.ok(allKnow(world))
+      await staysRight(world, 1000)
+    })
+
+  test('follows the remaining clocks once the other members have been gone for long', async () => {
+    const world = await startGrownCluster('long gone', 'abc', 1, { tuning: { replaceAfterMs: 20_000 } })
+    for (const name of 'defg') await addMember(world, name, ['a'])
+    for (const name of 'defg') world.lose(name)
+    await world.run(60_000)
+    world.node('c').clock.wallErrorMs = HOUR_MS
+    await staysRight(world, 5000)
+    world.node('b').clock.wallErrorMs = HOUR_MS
+    expect.ok(await world.until(() => Math.abs((errorAt(world, 'a') ?? 0) - HOUR_MS) < 10, 10_000))
   })
 
   test('outlives the loss of a member and the restart of another, although the two clocks that are left disagree', async () => {
