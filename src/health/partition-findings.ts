@@ -37,12 +37,18 @@ function affected(
 const namesIn = <Group>(groups: readonly Group[], pick: (group: Group) => readonly string[]): string[] =>
   [...new Set(groups.flatMap(pick))].sort()
 
+/** The number of members that run or hold a replica. The others may be gone for good. */
+function countRemaining({ members, system, partitions }: ClusterState): number {
+  const holders = new Set([system, ...partitions].flatMap((group) => group.holders))
+  return members.filter(({ name, running }) => running || holders.has(name)).length
+}
+
 /** Findings about partitions whose keys cannot be used at the moment. */
 export function* availabilityFindings(facts: Facts, state: ClusterState, votes: QuorumCalculator): Iterable<Finding> {
   const { overdue, status } = facts
   const lost = affected(state, (partition) => votes.spare(partition) < 0)
   const reached = state.members.filter(({ running }) => running).length
-  if ((lost !== undefined || votes.spare(state.system) < 0) && 2 * reached <= state.members.length) {
+  if ((lost !== undefined || votes.spare(state.system) < 0) && 2 * reached <= countRemaining(state)) {
     yield {
       code: 'isolated',
       severity: lost === undefined ? 'warning' : 'critical',

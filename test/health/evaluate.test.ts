@@ -122,6 +122,11 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     factsOf(withMembers(healthyState(3, 4), 'n1 n2', DEAD)),
     'critical isolated no_quorum member_dead no_coordinator'
   ],
+  [
+    'most members are gone, but most of those with replicas run',
+    factsOf(withMembers(healthyState(9, 3), 'n3 n4 n5 n6 n7 n8', DEAD)),
+    'critical no_quorum member_dead no_tolerance'
+  ],
   ['a member is leaving', factsOf(withMembers(seven, 'n1', { leaving: true })), 'ok'],
   [
     'a leaving member gives nothing away',

@@ -39,6 +39,7 @@ export {
   membersSharingGroups,
   partitionAt,
   partitionById,
+  holdersOf,
   type PlacedPartition
 } from './lookup.js'
 export { validateClusterMap as findMapError } from '../../../protocols/cluster/index.js'

@@ -105,3 +105,7 @@ const revokedOf = indexed((revoked: readonly PeerId[]): ReadonlySet<PeerId> => n
 /** Whether an operator has banned this peer. It may still be listed as a member, until its replicas are replaced. */
 export const isRevoked = (map: ClusterMap | undefined, peer: PeerId): boolean =>
   map?.admission !== undefined && revokedOf(map.admission.revoked).has(peer)
+
+/** The members on which the map places a replica, the voters of the system partition first. */
+export const holdersOf = (map: ClusterMap): ReadonlySet<MemberId> =>
+  new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])

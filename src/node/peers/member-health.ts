@@ -1,5 +1,5 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
-import { memberById, rolesOf } from '../../core/cluster-map/index.js'
+import { holdersOf, memberById, rolesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import { FaultyReplicaTracker } from './faulty-replica-tracker.js'
@@ -95,9 +95,7 @@ export class MemberHealth {
    */
   get reachesMost(): boolean {
     const { map } = this.#cluster
-    const holders = [
-      ...new Set(map === undefined ? [] : [...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
-    ]
+    const holders = map === undefined ? [] : [...holdersOf(map)]
     return 2 * holders.filter((member) => this.isPresent(member)).length > holders.length
   }
 

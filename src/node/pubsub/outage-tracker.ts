@@ -1,4 +1,5 @@
 import type { PeerId } from '../../base/index.js'
+import { holdersOf } from '../../core/cluster-map/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { GapNotifier } from './gap-notifier.js'
 import type { ReliableLink } from './link.js'
@@ -75,6 +76,15 @@ export class OutageTracker {
     this.needsUpdate = false
   }
 
+  /** Whether a member has been absent for long, or ever since this node started, and no replica is placed on it. */
+  #isGone(peer: PeerId, nowMs: number): boolean {
+    const { cluster, health, options } = this.#node
+    const member = cluster.memberOf(peer)
+    if (cluster.map === undefined || member === undefined) return false
+    const goneMs = nowMs - (health.goneSinceMs(member) ?? nowMs)
+    return goneMs > options.tuning.replaceAfterMs && !holdersOf(cluster.map).has(member)
+  }
+
   #isUnreachable(peer: PeerId): boolean {
     const link = this.#linkTo(peer)
     return link === undefined || (!link.isEstablished && link.isStuck)
@@ -82,11 +92,14 @@ export class OutageTracker {
 
   /**
    * Decides whether this node is isolated, from the share of members that it does not hear from. Members that are known
-   * to have stopped are not counted.
+   * to have stopped, or are gone for good, are not counted.
    */
   #detectIsolation(peers: readonly PeerId[], nowMs: number): void {
     const { options, peerManager } = this.#node
-    const running = peers.filter((peer) => this.#linkTo(peer)?.isEstablished === true || !peerManager.isStopped(peer))
+    const running = peers.filter(
+      (peer) =>
+        this.#linkTo(peer)?.isEstablished === true || !(peerManager.isStopped(peer) || this.#isGone(peer, nowMs))
+    )
     const half = (running.length + (options.hasNoReplicas === true ? 0 : 1)) / 2
     const silent = running.filter((peer) => this.#outages.has(peer) || this.#linkTo(peer)?.isLate === true)
     if (silent.length >= half) this.#localFaultAtMs = nowMs

@@ -1,5 +1,6 @@
 import { Prng } from '../../base/index.js'
 import type { MemberId, PartitionId, Term } from '../../base/index.js'
+import { holdersOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MasteredPartition, NodeCondition } from '../../../protocols/cluster/index.js'
 import type { RpcReply, RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { BroadcastRpc } from '../calls/broadcast-rpc.js'
@@ -188,7 +189,7 @@ export function selectMembersToSurvey(
   map: ClusterMap,
   isWanted: (member: MemberId) => boolean = () => true
 ): MemberId[] {
-  const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
+  const holders = holdersOf(map)
   let dialCount = 0
   return [...new Set([...holders, ...map.members.map(({ id }) => id)])].filter((member) => {
     const peer = cluster.peerOf(member)

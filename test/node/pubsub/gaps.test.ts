@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { ProgramResponse } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { startGrownCluster } from '../scaling-world.js'
+import { addMember, startGrownCluster } from '../scaling-world.js'
 import { execute, K0, K1, K2, K3, masterFor, send, startPartitioned } from '../two-phase-world.js'
 import { countAt, joinWithoutReplicas, nodesOf, publish, pubsubOf, subscribe, topicOf } from './clients.js'
 
@@ -71,6 +71,17 @@ suite('gaps in subscriptions', ({ test }) => {
     expect.equal(second.gaps, [])
     world.network.heal()
     expect.ok(await world.until(() => second.gaps.includes('local'), 20_000))
+  })
+
+  test('stay remote although most members are gone for good', async () => {
+    const world = await startGrownCluster('gone', 'abc', 1, { tuning: { replaceAfterMs: 10_000 } })
+    for (const name of 'def') await addMember(world, name, ['a'])
+    world.partition([...'abc'], [...'def'])
+    await world.run(50_000)
+    const client = await subscribe(world, world.node('a'))
+    world.partition([...'ab'], [...'cdef'])
+    await world.run(8000)
+    expect.equal(new Set(client.gaps), new Set(['remote']))
   })
 
   test('are remote when other nodes crash, and again when they return', async () => {
