@@ -372,6 +372,10 @@ export function writeHello(writer: Writer, message: Hello): void {
     assert(message.memberCount <= MAP_MEMBER_COUNT_MAX, 'member count out of range')
     writer.uint(25, message.memberCount)
   }
+  if (message.runningCount !== undefined) {
+    assert(message.runningCount <= MAP_MEMBER_COUNT_MAX, 'running count out of range')
+    writer.uint(26, message.runningCount)
+  }
   if (message.zone !== undefined) {
     assert(Buffer.byteLength(message.zone) <= 64, 'zone out of range')
     assert(FORMATS.ZoneName.test(message.zone), 'malformed zone')
@@ -404,6 +408,7 @@ export function readHello(reader: Reader): Hello {
   let expected: number | undefined
   let hasNoReplicas: true | undefined
   let memberCount: number | undefined
+  let runningCount: number | undefined
   let zone: string | undefined
   let preferredZone: string | undefined
   let preferredZoneSeen = false
@@ -491,6 +496,12 @@ export function readHello(reader: Reader): Hello {
         memberCount = item
         break
       }
+      case 26: {
+        const item = reader.uint()
+        if (!(item <= MAP_MEMBER_COUNT_MAX)) throw new DecodeError(`running count out of range: ${item}`)
+        runningCount = item
+        break
+      }
       case 30: {
         const item = reader.string(64)
         if (!FORMATS.ZoneName.test(item)) throw new DecodeError(`malformed zone`)
@@ -538,6 +549,7 @@ export function readHello(reader: Reader): Hello {
   if (expected !== undefined) message.expected = expected
   if (hasNoReplicas !== undefined) message.hasNoReplicas = hasNoReplicas
   if (memberCount !== undefined) message.memberCount = memberCount
+  if (runningCount !== undefined) message.runningCount = runningCount
   if (zone !== undefined) message.zone = zone
   if (preferredZone !== undefined) message.preferredZone = preferredZone
   if (lineageGroup !== undefined) message.lineage = lineageGroup
@@ -6442,6 +6454,8 @@ export function writeSighting(writer: Writer, message: Sighting): void {
   assert(message.memberCount <= MAP_MEMBER_COUNT_MAX, 'member count out of range')
   writer.uint(5, message.memberCount)
   writer.uint(6, message.agoMs)
+  assert(message.runningCount <= MAP_MEMBER_COUNT_MAX, 'running count out of range')
+  writer.uint(7, message.runningCount)
 }
 
 export function readSighting(reader: Reader): Sighting {
@@ -6452,6 +6466,7 @@ export function readSighting(reader: Reader): Sighting {
   const multiaddrs: Multiaddr[] = []
   let memberCount = 0
   let agoMs = 0
+  let runningCount = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -6486,14 +6501,20 @@ export function readSighting(reader: Reader): Sighting {
       case 6:
         agoMs = reader.uint()
         break
+      case 7: {
+        const item = reader.uint()
+        if (!(item <= MAP_MEMBER_COUNT_MAX)) throw new DecodeError(`running count out of range: ${item}`)
+        runningCount = item
+        break
+      }
       default:
         reader.skip()
         continue
     }
     seen = markSeen(seen, field)
   }
-  requireFields('sighting', seen, 0b1101110)
-  const message: Sighting = { peer, clusterId, name, multiaddrs, memberCount, agoMs }
+  requireFields('sighting', seen, 0b11101110)
+  const message: Sighting = { peer, clusterId, name, multiaddrs, memberCount, agoMs, runningCount }
   return message
 }
 

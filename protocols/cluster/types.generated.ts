@@ -81,6 +81,8 @@ export interface Hello {
   readonly hasNoReplicas?: true
   /** How many members the map of the sender has, for reports. Absent if the receiver is one of them. */
   readonly memberCount?: number
+  /** How many of those members seem to run. Present together with `member_count`. */
+  readonly runningCount?: number
   /** The zone that the sender is in, as in `MapMember`. */
   readonly zone?: string
   readonly preferredZone?: string
@@ -1538,6 +1540,7 @@ export interface Sighting {
   readonly memberCount: number
   /** The time since a member was last connected to it. */
   readonly agoMs: number
+  readonly runningCount: number
 }
 
 /** The nodes of other clusters with this cluster's name that the sender or another member has seen recently. */

@@ -923,6 +923,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
         name: nodeName,
         multiaddrs: fc.array(multiaddr, { maxLength: 4 }),
         memberCount: fc.nat(512),
+        runningCount: fc.nat(512),
         agoMs: count
       }),
       { maxLength: 3 }

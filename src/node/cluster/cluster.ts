@@ -333,6 +333,10 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return this.map?.members.length
   }
 
+  get runningCount(): number {
+    return this.map?.members.filter(({ id }) => this.#node.events.isPresent(id)).length ?? 0
+  }
+
   get hasOthers(): boolean {
     return this.map?.members.some(({ peer }) => peer !== undefined && peer !== this.#options.peer) === true
   }

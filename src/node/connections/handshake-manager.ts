@@ -94,6 +94,8 @@ export interface HandshakeOwner {
   readonly introduction: SelfIntroduction
   /** The number of members in this node's map; undefined without one. */
   readonly memberCount: number | undefined
+  /** The number of members that seem to run, including this node. */
+  readonly runningCount: number
   /**
    * Whether this node's own cluster map lists the peer. An unlisted peer can claim to belong to the same cluster, but
    * what it says about this node is ignored.
@@ -677,7 +679,9 @@ export class HandshakeManager {
     return {
       kind: 'hello',
       ...(invite === undefined ? {} : { invite: invite.proof }),
-      ...(memberCount === undefined || cluster.isMember(peer) ? {} : { memberCount }),
+      ...(memberCount === undefined || cluster.isMember(peer)
+        ? {}
+        : { memberCount, runningCount: cluster.runningCount }),
       ...(this.#options.hasNoReplicas === true ? { hasNoReplicas: true } : {}),
       ...this.#parts.cluster.introduction,
       name: this.#options.name,

@@ -16,4 +16,6 @@ export interface ClusterContext extends NodeContext {
   readonly health: MemberHealth
   readonly fitnessMonitor: FitnessMonitor
   readonly routes: RelayManager
+  /** `DuplicateClusterDetector`. */
+  readonly otherClusters: { readonly refusal: string | undefined }
 }

@@ -1,6 +1,7 @@
 import { isPeerId, withoutPeer, withPeer } from '../../base/index.js'
 import type { ClusterId, Multiaddr, PeerId } from '../../base/index.js'
 import { isClosed } from '../../core/cluster-map/index.js'
+import { quorumOf } from '../../core/replication/index.js'
 import { SIGHTING_ADDRESS_COUNT_MAX, SIGHTING_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { Sighting } from '../../../protocols/cluster/index.js'
 import { UNEXPECTED_PEER } from '../../ports/index.js'
@@ -28,12 +29,18 @@ const EXPIRES_MS = 60_000
  * was just started has found the cluster that it was told to join, and cannot join this one by mistake.
  */
 const SETTLED_MS = 3000
+/** After a restart, the only member of a cluster waits at most this many ms for the nodes at its seed addresses. */
+const SEARCH_MS_MAX = 5000
+
+const SEARCHING = 'it is checking whether the nodes that it was told to join belong to another cluster'
+const HOW_TO_RESOLVE =
+  'keep one; stop the nodes of the other, move their data directories away, and start them with --join (docs/how-to/health-checks.md, "Two clusters")'
 
 type Seen = Omit<Sighting, 'agoMs'> & { seenMs: number }
 
 /**
- * Knows the other clusters with this cluster's name that any member has met lately (`DESIGN.md`, "Two clusters"). It
- * only reports them.
+ * Knows the other clusters with this cluster's name that any member has met lately (`DESIGN.md`, "Two clusters"),
+ * and decides whether this node may serve beside them.
  */
 export class DuplicateClusterDetector {
   /** No timer is needed: `tick` is called at least once a second anyway. */
@@ -47,11 +54,23 @@ export class DuplicateClusterDetector {
    * to dial those addresses and find out which node it is.
    */
   readonly #displaced = new Map<PeerId, number>()
+  /** The sighted peers that this node has met at an address that it was told to join. */
+  readonly #seeds = new Set<PeerId>()
   #roundAtMs = 0
+  /** Until when this node may still wait for its seeds. Undefined once it no longer does. */
+  #searchUntilMs: number | undefined
+  /** Why this node rejects clients' requests. Undefined while it serves them. */
+  refusal: string | undefined
 
   constructor(node: ClusterContext, peers: PeerManager) {
     this.#node = node
     this.#peers = peers
+    const { cluster, options, turn } = node
+    // An instance that ran alone before must not take writes in the moment before it meets the others.
+    if (cluster.memberCount === 1 && (options.join.length > 0 || options.mdns === true)) {
+      this.#searchUntilMs = turn.nowMs + SEARCH_MS_MAX
+      this.refusal = SEARCHING
+    }
   }
 
   get all(): OtherCluster[] {
@@ -69,7 +88,7 @@ export class DuplicateClusterDetector {
   /** A peer has sent a handshake with another cluster's id. The transport has checked its secret. */
   onForeignPeer(
     peer: PeerId,
-    { clusterId, clusterName, name, multiaddrs, memberCount = 1 }: Hello,
+    { clusterId, clusterName, name, multiaddrs, memberCount = 1, runningCount = 1 }: Hello,
     nowMs: number
   ): void {
     const { cluster, options, transport } = this.#node
@@ -79,7 +98,7 @@ export class DuplicateClusterDetector {
     // only of peers that this node has dialled itself, or that were seen before.
     if (options.hasSecret !== true && isClosed(cluster.map) && dialled.length === 0 && !this.#seen.has(peer)) return
     const addresses = [...new Set([...dialled, ...multiaddrs])].slice(0, SIGHTING_ADDRESS_COUNT_MAX)
-    this.#take({ peer, clusterId, name, multiaddrs: addresses, memberCount, seenMs: nowMs })
+    this.#take({ peer, clusterId, name, multiaddrs: addresses, memberCount, runningCount, seenMs: nowMs })
   }
 
   /** Records the nodes of other clusters that another member reports to have seen. */
@@ -107,7 +126,7 @@ export class DuplicateClusterDetector {
   #warn({ clusterId, name, multiaddrs, memberCount }: Seen): void {
     const { cluster, log } = this.#node
     log.warn(
-      'there are two clusters with this name, each with its own data, and nothing merges them: keep one; stop the nodes of the other, move their data directories away, and start them with --join (docs/how-to/health-checks.md, "Two clusters")',
+      `there are two clusters with this name, each with its own data, and nothing merges them: ${HOW_TO_RESOLVE}`,
       {
         clusterId: cluster.clusterId,
         members: cluster.map?.members.length,
@@ -131,6 +150,7 @@ export class DuplicateClusterDetector {
   }
 
   tick(nowMs: number): void {
+    if (this.#seen.size > 0 || this.refusal !== undefined) this.#decide(nowMs)
     for (const [peer, atMs] of this.#displaced) {
       if (nowMs < atMs) continue
       this.#displaced.delete(peer)
@@ -144,6 +164,45 @@ export class DuplicateClusterDetector {
       .filter(({ agoMs }) => agoMs < FORWARDED_AGE_MS_MAX)
     if (sightings.length === 0) return
     for (const peer of this.#peers.audience()) this.#node.outbox.cluster(peer, { kind: 'sightings', sightings })
+  }
+
+  #decide(nowMs: number): void {
+    const { cluster, events, log } = this.#node
+    if (nowMs >= (this.#searchUntilMs ?? 0) || events.findUnsearchedAddress() === undefined)
+      this.#searchUntilMs = undefined
+    const rival = this.#findRival()
+    const wasRefusing = this.refusal !== undefined && this.refusal !== SEARCHING
+    if (rival === undefined) {
+      if (wasRefusing) log.info('this node serves again: the other cluster is gone or smaller')
+      this.refusal = this.#searchUntilMs === undefined ? undefined : SEARCHING
+      return
+    }
+    this.refusal = `it was told to join or to expect other nodes, but ${rival.name} belongs to a second cluster named "${cluster.map?.clusterName}", with other data: ${HOW_TO_RESOLVE}`
+    if (!wasRefusing) log.error(`this node refuses to serve: ${this.refusal}`, { warningCode: 'GOKEYDB_SPLIT_BRAIN' })
+  }
+
+  /** A node of another cluster that this node was told to meet, if that cluster is at least as large as this one. */
+  #findRival(): Seen | undefined {
+    const { cluster, options, transport } = this.#node
+    const { map } = cluster
+    if (map === undefined) return undefined
+    const { origin, hasSecret = false } = options
+    const named = origin.kind === 'named' ? origin.peers.map(({ multiaddr }) => multiaddr) : []
+    for (const multiaddr of [...named, ...this.#peers.discovery.sources.addresses(hasSecret)]) {
+      const peer = transport.peerAt(multiaddr)
+      if (peer !== undefined && this.#seen.has(peer)) this.#seeds.add(peer)
+    }
+    const expectedCount = origin.kind === 'expecting' ? origin.count : named.length
+    const expectsMore = map.members.filter(({ peer }) => peer !== undefined).length < expectedCount
+    // The quorum is a lower bound, so that a member that has just restarted does not yield to a single node.
+    const ownCount = Math.max(cluster.runningCount, quorumOf(map.systemVoters.length))
+    const seen = [...this.#seen.values()]
+    return seen.find(({ peer, clusterId, runningCount }) => {
+      if (!expectsMore && !this.#seeds.has(peer)) return false
+      const seedCount = seen.filter((other) => other.clusterId === clusterId && this.#seeds.has(other.peer)).length
+      // Without a secret, anyone can claim any number of members.
+      return Math.max(seedCount, hasSecret ? runningCount : 1) >= ownCount
+    })
   }
 
   /**
@@ -170,6 +229,7 @@ export class DuplicateClusterDetector {
     if (transport.isConnected(peer)) seen.seenMs = nowMs
     else if (nowMs - seenMs >= EXPIRES_MS) {
       this.#seen.delete(peer)
+      this.#seeds.delete(peer)
       if (!this.#has(clusterId)) log.info('the other cluster with this name is gone', { otherClusterId: clusterId })
     } else if (nowMs - seenMs >= DIAL_AFTER_MS)
       for (const multiaddr of multiaddrs) effects.emit({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })

@@ -94,6 +94,11 @@ export class SeedResolver {
     }
   }
 
+  /** The current addresses of all sources, with or without those that were found on the LAN. */
+  addresses(includesLan: boolean): Multiaddr[] {
+    return this.#sources.flatMap(({ source, multiaddrs }) => (includesLan || source !== LAN ? multiaddrs : []))
+  }
+
   /**
    * The addresses that are worth a dial. Leaves out this node's own, and resolved addresses at which a peer is already
    * connected.

@@ -418,6 +418,8 @@ export class Gateway implements RequestOwner {
 
   #checkAdmission(partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
     if (this.#closed) return { code: 'stopping' }
+    const { refusal } = this.#node.otherClusters
+    if (refusal !== undefined) return { code: 'not_ready', reason: refusal }
     const { requestsMax } = this.#options
     const isFull =
       this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasCapacity(requester.client, 1))

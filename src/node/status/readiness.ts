@@ -17,7 +17,7 @@ const ROLLED_BACK = `The disks of other members that had these writes were rolle
 
 /**
  * A node is ready if all of these hold:
- * - It has a cluster map and is a member.
+ * - It has a cluster map and is a member, and does not refuse to serve because of a second cluster.
  * - This process is accepted as the original node, rather than a clone that was started from a copy of the node's disk.
  * - Its storage works, and it is not stopping.
  * - At least one partition has a master. If others have none, the report says so, but the node is ready.
@@ -28,7 +28,9 @@ export function readinessReport(view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
   const map = cluster.map
   const broken = replicas.all.filter((replica) => replica.failure !== undefined)
+  const { refusal } = view.otherClusters
   const decisive = [
+    ...(refusal === undefined ? [] : [{ name: 'unique', ok: false, detail: refusal }]),
     {
       name: 'cluster',
       ok: map !== undefined,

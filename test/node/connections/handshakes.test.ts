@@ -42,6 +42,7 @@ class HandshakeNode {
           lineage: { length: 1, marks: [7] }
         },
         memberCount: undefined,
+        runningCount: 0,
         isMember: (peer) => this.members.has(peer),
         authorizePeer: () => 'accept',
         welcomeFor: () => ({ kind: 'welcome' }),
