@@ -130,22 +130,6 @@ suite('the estimate of the time', ({ test }) => {
     expect.ok(allKnow(world))
   })
 
-  for (const [names, tuning] of [
-    ['abcdef', {}],
-    ['abcdefghi', { meshMembersMax: 4 }]
-  ] as const)
-    test(`is known after a restart of the three of ${names.length} members that remain`, async () => {
-      const world = await startGrownCluster('gone', 'abc', 1, { tuning })
-      const gone = names.slice(3)
-      for (const name of gone) await addMember(world, name, ['a'])
-      for (const name of gone) world.lose(name)
-      for (const name of 'abc') world.crash(name)
-      for (const name of 'abc') world.start(name)
-      for (const name of 'abc') await waitUntilReady(world, name)
-      expect.ok(allKnow(world))
-      await staysRight(world, 1000)
-    })
-
   test('follows the remaining clocks once the other members have been gone for long', async () => {
     const world = await startGrownCluster('long gone', 'abc', 1, { tuning: { replaceAfterMs: 20_000 } })
     for (const name of 'defg') await addMember(world, name, ['a'])

@@ -1,5 +1,5 @@
 import { expect, suite } from '../../harness.js'
-import { mapOn, startGrownCluster, waitUntilReady } from '../scaling-world.js'
+import { addMember, mapOn, startGrownCluster, waitUntilReady } from '../scaling-world.js'
 
 suite('a node that has left its cluster', ({ test }) => {
   for (const [whileRunning, leavesOnStop, joins] of [
@@ -23,4 +23,20 @@ suite('a node that has left its cluster', ({ test }) => {
         expect.is(mapOn(world, 'a').members.length, joins ? 2 : 1)
       }
     })
+})
+
+suite('members that are gone', ({ test }) => {
+  test('do not keep the others from knowing the time after a restart, until which those are not ready', async () => {
+    const world = await startGrownCluster('gone', 'abc', 1)
+    for (const name of 'def') await addMember(world, name, ['a'])
+    for (const name of 'def') world.lose(name)
+    for (const name of 'abc') world.crash(name)
+    for (const name of 'abc') world.start(name)
+    await world.run(4000)
+    expect.match(world.node('a').driver?.status().reasons.join() ?? '', /time: the cluster time is unknown/)
+    for (const name of 'abc') {
+      await waitUntilReady(world, name)
+      expect.is(world.node(name).driver?.status().time.source, 'median')
+    }
+  })
 })
