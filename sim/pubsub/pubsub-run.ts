@@ -149,6 +149,10 @@ export class PubSubRun {
       for (const of of present)
         if (at !== of && links.caughtUpUs(at, of, sampledUs) > sampledUs)
           return `${at.node.name} has no steady connection to ${of.node.name}`
+      // A frame that was delayed before healing holds up all later frames of its connection, on every channel (seed 93).
+      for (const { inFlight } of present.flatMap((of) => (of === at ? [] : at.transport.peer(of.transport.self).ends)))
+        if (inFlight.lastArrivalUs > this.#world.events.nowUs + SAMPLE_EVERY_US)
+          return `a frame of ${at.node.name} is still delayed`
       for (const of of links.seen.keys())
         if (!of.transport.isAlive && links.since('apart', at, of, sampledUs) > sampledUs)
           return `${at.node.name} has not noticed that a process of ${of.node.name} has ended`
