@@ -10,6 +10,7 @@ import type {
   ReadReply,
   ReadRequest,
   RemovalNotice,
+  SnapshotRequest,
   TimeoutNow,
   VoteReply,
   VoteRequest,
@@ -528,6 +529,40 @@ export function readLost(reader: Reader): Lost {
 
 export const lostCodec = messageCodec('lost', writeLost, readLost)
 
+export function writeSnapshotRequest(writer: Writer, message: SnapshotRequest): void {
+  assert(message.partition <= 4294967295, 'partition id out of range')
+  writer.uint(1, message.partition)
+  writer.uint(2, message.term)
+}
+
+export function readSnapshotRequest(reader: Reader): SnapshotRequest {
+  let seen = 0
+  let partition = 0 as PartitionId
+  let term = 0 as Term
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: {
+        const item = reader.uint() as PartitionId
+        if (!(item <= 4294967295)) throw new DecodeError(`partition id out of range: ${item}`)
+        partition = item
+        break
+      }
+      case 2:
+        term = reader.uint() as Term
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('snapshot request', seen, 0b110)
+  const message: SnapshotRequest = { kind: 'snapshot-request', partition, term }
+  return message
+}
+
+export const snapshotRequestCodec = messageCodec('snapshot request', writeSnapshotRequest, readSnapshotRequest)
+
 const fieldByRaftMessageKind = {
   append: 1,
   'append-reply': 2,
@@ -538,7 +573,8 @@ const fieldByRaftMessageKind = {
   'read-reply': 7,
   'removal-notice': 8,
   'node-heartbeat': 9,
-  lost: 10
+  lost: 10,
+  'snapshot-request': 11
 }
 const raftMessageDecoders: FrameCodec<RaftMessage>['decoders'] = [
   undefined,
@@ -551,7 +587,8 @@ const raftMessageDecoders: FrameCodec<RaftMessage>['decoders'] = [
   readReadReply,
   readRemovalNotice,
   readNodeHeartbeat,
-  readLost
+  readLost,
+  readSnapshotRequest
 ]
 
 export function writeRaftMessage(writer: Writer, message: RaftMessage): void {
@@ -616,6 +653,12 @@ export function writeRaftMessage(writer: Writer, message: RaftMessage): void {
       writer.end(begun10)
       break
     }
+    case 'snapshot-request': {
+      const begun11 = writer.begin(11)
+      writeSnapshotRequest(writer, message)
+      writer.end(begun11)
+      break
+    }
   }
 }
 
@@ -665,6 +708,10 @@ export const raftMessageCodec = {
         }
         case 'lost': {
           writeLost(writer, message)
+          break
+        }
+        case 'snapshot-request': {
+          writeSnapshotRequest(writer, message)
           break
         }
       }

@@ -198,6 +198,16 @@ export interface Lost {
   readonly term: Term
 }
 
+/**
+ * The sender is the group's only voter and has no usable state, so there is no leader. It requests a snapshot from the
+ * receiver, a learner.
+ */
+export interface SnapshotRequest {
+  readonly kind: 'snapshot-request'
+  readonly partition: PartitionId
+  readonly term: Term
+}
+
 /** Exactly one kind. A message of an unknown kind is skipped. */
 export type RaftMessage =
   | Append
@@ -210,6 +220,7 @@ export type RaftMessage =
   | RemovalNotice
   | NodeHeartbeat
   | Lost
+  | SnapshotRequest
 
 /**
  * The members of a group. Voters form quorums; learners are sent the whole log but do not count for quorums (Ongaro's

@@ -71,6 +71,8 @@ function describeReplication(message: ReplicationMessage): string {
       return `${message.preVote ? 'pre-vote' : 'vote'}-reply ${place} ${message.granted ? 'granted' : 'refused'}`
     case 'timeout-now':
       return `timeout-now ${place}`
+    case 'snapshot-request':
+      return `snapshot-request ${place}`
     case 'lost':
       return `lost ${place}`
     case 'removal-notice':

@@ -268,6 +268,7 @@ export const replicationMessage: fc.Arbitrary<ReplicationMessage | NodeHeartbeat
   }),
   fc.record({ kind: fc.constant('timeout-now' as const), partition, term }),
   fc.record({ kind: fc.constant('lost' as const), partition, term }),
+  fc.record({ kind: fc.constant('snapshot-request' as const), partition, term }),
   fc.record({ kind: fc.constant('read-request' as const), partition, term, id: count, confirmsTerm: fc.boolean() }),
   fc.record({ kind: fc.constant('read-reply' as const), partition, term, id: count, index, accepted: fc.boolean() }),
   fc.record({

@@ -36,6 +36,7 @@ export const goldenBytes: Readonly<Record<string, string>> = {
   'replication vote-request': '0a111a0f08ffff03100b1801200028af02300a',
   'replication vote-reply': '0a0b220908bc05100b18002001',
   'replication timeout-now': '0a072a0508bc05100b',
+  'replication snapshot-request': '0a075a0508bc05100b',
   'replication lost': '0a07520508bc05100b',
   'replication read-request': '0a0e320c08bc05100b18808080808020',
   'replication read-reply': '0a133a1108bc05100b1880808080802020af022801',

@@ -260,7 +260,8 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
       { partition, term },
       { partition: SYSTEM_PARTITION, term: toTerm(3) }
     ]
-  }
+  },
+  { kind: 'snapshot-request', partition, term }
 ]
 
 const routed = { id: 77, partition, epoch: toEpoch(5), timeoutMs: 4900 }

@@ -163,6 +163,18 @@ export const damageMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
+    id: 'only-voter-ignores-its-learner',
+    about: 'The only voter requests no snapshot from its learner when it cannot apply its log.',
+    breaks: 'a partition with an intact replica has a master',
+    file: 'src/node/replicas/replica/replica.ts',
+    find: '    this.#touch().requestLearnerSnapshot(this.#nowMs)\n',
+    replace: '',
+    // Fewer than one random seed in a thousand shows this; 700285 in `sim/seeds` does.
+    testFile: 'test/node/repair/only-voter.test.ts',
+    seedsMax: 0
+  },
+  {
+    ...KIND,
     id: 'size-of-lost-value-kept',
     about: 'A replica subtracts the cached size of a lost value, while the others subtract that of its hole.',
     breaks: EQUAL,

@@ -329,6 +329,34 @@ export class ReplicationGroup extends GroupView {
     return true
   }
 
+  /** Whether this replica is the only voter and has no state, so that there is no leader to send it a snapshot. */
+  get needsLearnerSnapshot(): boolean {
+    return this.#state.installing && this.isVoter && this.configuration.voters.length === 1
+  }
+
+  /** Requests a snapshot from each learner, if `needsLearnerSnapshot`. */
+  requestLearnerSnapshot(nowMs: number): void {
+    if (!this.needsLearnerSnapshot) return
+    this.#touch(nowMs)
+    const { effects, partition, term } = this.#state
+    for (const learner of this.configuration.learners)
+      effects.sendAfter(learner, { kind: 'snapshot-request', partition, term })
+  }
+
+  /**
+   * Handles a learner's offer of a snapshot. Accepts it only if this replica's log continues from it, so that no entry
+   * is dropped: the only voter may have committed entries that no other replica has.
+   */
+  offerLearnerSnapshot({ lastIndex, lastTerm }: SnapshotPosition, nowMs: number): boolean {
+    const state = this.#state
+    const { log } = state
+    if (!this.needsLearnerSnapshot || lastIndex < log.releasedIndex || !log.has(lastIndex, lastTerm)) return false
+    // Entries count as applied once `takeEffects` has returned them, even those after the one that failed.
+    if (lastIndex < state.appliedIndex) state.restore(lastIndex)
+    this.discardState(nowMs)
+    return true
+  }
+
   /**
    * Discards this replica's state so that a received snapshot can replace it. To be called before
    * `onSnapshotInstalled`, if the replica kept its state during the transfer.

@@ -31,6 +31,12 @@ export function receive(
     state.learnRemoval(message.index)
     return
   }
+  if (message.kind === 'snapshot-request') {
+    // Terms do not matter: an applied state contains only committed entries.
+    if (roles.current.role === 'follower' && !state.installing && isMember(state.configurations.current, from))
+      state.effects.snapshotsWanted.push(from)
+    return
+  }
   if (message.kind === 'vote-request') roles.onWokenBy(from)
   if (message.kind === 'vote-request' && !state.installing && !state.isCommittedMember(from)) {
     const { effects, log } = state

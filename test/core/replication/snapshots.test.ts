@@ -21,6 +21,34 @@ const install = (harness: ReplicaHarness, header: SnapshotPosition): void => {
   harness.take()
 }
 
+suite('the only voter without a state', ({ test }) => {
+  const configuration = { index: toLogIndex(0), voters: [member(1)], learners: [member(2)] }
+  const boot = { log: [1, 1, 2, 2], commit: 4, term: 4, configuration }
+
+  test('requests a snapshot, which a learner sends only if it has a state', () => {
+    const voter = new ReplicaHarness({ boot })
+    voter.group.discardState(0)
+    voter.group.requestLearnerSnapshot(0)
+    voter.take()
+    const [request] = voter.flush().takeSent('snapshot-request', 2)
+    const learner = new ReplicaHarness({ self: 2, boot: { ...boot, term: 2 } }).step(1, request!)
+    learner.group.discardState(0)
+    expect.equal(learner.step(1, request!).snapshotsWanted, [member(1)])
+  })
+
+  test('accepts only a snapshot from which its log continues, and applies the later entries again', () => {
+    const voter = new ReplicaHarness({ boot })
+    const header = (index: number, term: number): SnapshotPosition => ({ ...position(2, index, term), configuration })
+    expect.is(voter.group.offerLearnerSnapshot(header(3, 2), 0), false)
+    voter.group.discardState(0)
+    for (const other of [header(3, 1), header(5, 2)]) expect.is(voter.group.offerLearnerSnapshot(other, 0), false)
+    expect.is(voter.group.offerLearnerSnapshot(header(3, 2), 0), true)
+    voter.committed.length = 0
+    install(voter, header(3, 2))
+    expect.is(voter.committed[0]?.index, 4)
+  })
+})
+
 suite('the receiver of a snapshot', ({ test }) => {
   test('rejects one with nothing new, from an older leader or from a node outside the group', () => {
     const harness = new ReplicaHarness({ boot: { log: [1, 1, 2], commit: 2, term: 4 } })

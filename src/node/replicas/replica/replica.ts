@@ -434,11 +434,28 @@ export class Replica {
    * @param keepsState if true, it keeps using its old state until the snapshot is complete
    */
   offerSnapshot(from: MemberId, header: SnapshotHeader, keepsState: boolean, nowMs: number): boolean {
+    if (this.#group.needsLearnerSnapshot && this.#group.configuration.learners.includes(from))
+      return keepsState && this.#offerLearnerSnapshot(header, nowMs)
     return (
       this.#failure === undefined &&
       this.#repair === undefined &&
       this.#resyncBackoff.accepts(nowMs, this.#retention.isFull) &&
       this.#touch().offerSnapshot(from, header, nowMs, keepsState)
+    )
+  }
+
+  /**
+   * There is no backoff here, because the partition is unavailable meanwhile. Instead the snapshot must be newer than
+   * the stored state, so that a failure is not repeated. It must not be past a split or merge: the other half would
+   * have neither a state nor a log on its only voter.
+   */
+  #offerLearnerSnapshot(header: SnapshotHeader, nowMs: number): boolean {
+    return (
+      this.#failure === undefined &&
+      this.#repair === undefined &&
+      header.lastIndex > this.#durableApplied &&
+      header.slice?.range.last === this.machine.slice?.range.last &&
+      this.#touch().offerLearnerSnapshot(header, nowMs)
     )
   }
 
@@ -803,8 +820,8 @@ export class Replica {
    */
   #failState(reason: string): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
-    this.#requestResync(reason)
     this.#discardState()
+    this.#requestResync(reason)
   }
 
   #requestResync(reason: string): void {
@@ -814,6 +831,7 @@ export class Replica {
       reason
     })
     this.#resyncBackoff.begin(this.#nowMs)
+    this.#touch().requestLearnerSnapshot(this.#nowMs)
   }
 
   /**
@@ -851,6 +869,7 @@ export class Replica {
     const isLed = this.#nowMs - this.#group.lastLeaderContactMs < this.#silenceMsMax
     const isRepaired = this.#repair === 'done'
     if (this.#repair === 'awaited' || this.#stateBatch > this.#parts.commit.durable) return
+    if (this.isReceiving && this.#group.needsLearnerSnapshot) return
     this.#repair = undefined
     if (!isRepaired && (isLed || !this.#resyncBackoff.mayReread(this.#nowMs))) return
     let appliedIndex: LogIndex

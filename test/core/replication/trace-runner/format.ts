@@ -66,6 +66,8 @@ export function formatMessage(message: ReplicationMessage): string {
         message.snapshotWanted && 'needs-snapshot',
         message.quiesceSession !== 0 && 'quiescent'
       )
+    case 'snapshot-request':
+      return `SnapshotRequest ${term}`
     case 'timeout-now':
       return `TimeoutNow ${term}`
     case 'read-request':
