@@ -30,6 +30,7 @@ See docs/how-to/backup.md.`,
     },
     resume: { help: 'keeps the partitions that an interrupted backup has left in FILE.partial' },
     'skip-lost': { help: 'continues without the keys of which no replica has a good copy, and names them' },
+    force: { help: 'replaces FILE even if the new backup has less than half of its keys or bytes' },
     json: { help: 'prints the result as a line of JSON' },
     ...CLUSTER_FLAGS
   },
@@ -46,16 +47,21 @@ See docs/how-to/backup.md.`,
       )
     if (path === '-' && args.has('resume'))
       args.reject('--resume', 'needs a file: what went to stdout cannot be continued')
-    const flags = { resume: args.has('resume'), skipLost: args.has('skip-lost'), json: args.has('json') }
+    const flags = {
+      resume: args.has('resume'),
+      skipLost: args.has('skip-lost'),
+      force: args.has('force'),
+      json: args.has('json')
+    }
     return { path, bases: args.texts('base'), ...flags, ...readCluster(args) }
   },
-  run: ({ path, bases, resume, skipLost, json, ...cluster }, context) =>
+  run: ({ path, bases, resume, skipLost, force, json, ...cluster }, context) =>
     new BackupCommandRunner(context).perform(async (run) => {
       rejectTerminal([path], context.stdio.stdout)
       const print = async (bytes: Buffer): Promise<void> => {
         if (!(await run.streams.print(bytes))) throw new BackupError('the reader of stdout has ended')
       }
-      const request = { to: path === '-' ? print : path, bases, resume, skipLost }
+      const request = { to: path === '-' ? print : path, bases, resume, skipLost, force }
       const saved = await backUp(await run.connect(cluster), run.files, request, run.progress)
       const changes = bases.length === 0 ? '' : `${countText(saved.recordCount, 'change')} among `
       const what = `${changes}${countText(saved.keyCount, 'key')} of ${countText(saved.partitionCount, 'partition')}`

@@ -123,6 +123,11 @@ export async function isAt(file: FileHandle, path: string): Promise<boolean> {
   return own.ino === named?.ino && (own.dev === named.dev || process.platform === 'win32')
 }
 
+/** Deletes the partial file, unless it belongs to a concurrent backup by now. */
+export async function discard(file: FileHandle, { partialPath }: Target): Promise<void> {
+  if (await isAt(file, partialPath)) await unlink(partialPath).catch(unlessMissing)
+}
+
 /** Renames the finished backup to its final path. Until then, an older file at that path is untouched. */
 export async function publish(file: FileHandle, { path, partialPath }: Target): Promise<void> {
   await file.sync()

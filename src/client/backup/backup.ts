@@ -6,11 +6,11 @@ import { GoKeyDbError } from '../database/index.js'
 import { beginsKey, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import { checkFile, openChain, readChainPages, resumedWarning } from './chain.js'
-import type { Chain } from './chain.js'
+import type { Backup, Chain } from './chain.js'
 import { hasBeenOnePartition, isMark, readRestoreMark, RESTORE_MARK, survey } from './cluster.js'
 import type { Cluster, HeldExport, Survey } from './cluster.js'
 import { BackupError } from './errors.js'
-import { isAt, publish, syncName, resolveTarget, withSpaceAdvice } from './backup-file-manager.js'
+import { discard, isAt, publish, syncName, resolveTarget, withSpaceAdvice } from './backup-file-manager.js'
 import type { BackupFileManager } from './backup-file-manager.js'
 import { FORMAT_VERSION } from './format.js'
 import type { Header, SectionClose } from './format.js'
@@ -36,6 +36,8 @@ export interface BackupRequest {
   readonly resume: boolean
   /** Whether the backup skips the keys whose values the cluster has lost. By default it fails. */
   readonly skipLost?: boolean
+  /** Whether the backup may replace a much larger file. By default it fails. */
+  readonly force?: boolean
 }
 
 export interface BackupResult {
@@ -62,6 +64,8 @@ class InconsistentBackupError extends BackupError {
     super(`${reason}, so the backup has to begin again`)
   }
 }
+
+class MuchSmallerError extends BackupError {}
 
 /** A backup's progress: the sections written so far, and the first bucket still to write. */
 interface Written {
@@ -92,7 +96,7 @@ export const incompleteRestoreError = (): BackupError =>
 export async function backUp(
   cluster: Cluster,
   files: BackupFileManager,
-  { to, bases, resume, skipLost = false }: BackupRequest,
+  { to, bases, resume, skipLost = false, force = false }: BackupRequest,
   observer: ProgressObserver
 ): Promise<BackupResult> {
   const chain = await openChain(files, bases, observer)
@@ -112,7 +116,7 @@ export async function backUp(
     ...(base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } })
   }
   const job = { cluster, observer, chain, header, surveyed, skipLost }
-  if (typeof to === 'string') return await toFile(job, files, to, resume)
+  if (typeof to === 'string') return await toFile(job, files, to, { resume, force })
   try {
     return await write(job, new BackupWriter(await files.temporary(), to), NOTHING)
   } catch (cause) {
@@ -120,7 +124,12 @@ export async function backUp(
   }
 }
 
-async function toFile(job: Job, files: BackupFileManager, path: string, resume: boolean): Promise<BackupResult> {
+async function toFile(
+  job: Job,
+  files: BackupFileManager,
+  path: string,
+  { resume, force }: { readonly resume: boolean; readonly force: boolean }
+): Promise<BackupResult> {
   const target = await resolveTarget(path)
   for (const { file, name } of job.chain) {
     if ((await isAt(file, target.path)) || (await isAt(file, target.partialPath)))
@@ -141,10 +150,15 @@ async function toFile(job: Job, files: BackupFileManager, path: string, resume: 
       await file.truncate()
       return await write({ ...job, surveyed: await survey(job.cluster) }, new BackupWriter(file), NOTHING)
     })
-    const { isResumed } = await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
+    const backup = await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
+    if (!force) await rejectMuchSmaller(job, files, backup, target.path)
     await publish(file, target)
-    if (isResumed) job.observer.note(resumedWarning(path))
+    if (backup.isResumed) job.observer.note(resumedWarning(path))
   } catch (cause) {
+    if (cause instanceof MuchSmallerError) {
+      await discard(file, target) // or `--resume` would keep its sections, even after the keys are restored
+      throw cause
+    }
     throw new BackupError(
       `${messageOf(cause)}\nThe backup is not complete. To keep the partitions that are in ${target.partialPath}, repeat the command with --resume.`,
       { cause }
@@ -172,6 +186,52 @@ async function rejectForeign({ header }: Job, files: BackupFileManager, path: st
 }
 
 /**
+ * Throws if `backup` has less than half of the keys or bytes of the file at `path`, as after `FLUSHALL`. The sizes of two
+ * incremental backups are not compared: they depend only on how much has changed.
+ * @throws {MuchSmallerError}
+ */
+async function rejectMuchSmaller(
+  { observer }: Job,
+  files: BackupFileManager,
+  backup: Backup,
+  path: string
+): Promise<void> {
+  const file = await files.existing(path)
+  if (file === undefined) return
+  const { size } = await file.stat()
+  const old = new BackupReader({ name: path, file }, { wasChecked: true })
+  await readIntactPart(old, path, size, observer)
+  await file.close()
+  const keyCount = old.sections.reduce((total, { keys }) => total + keys, 0)
+  const areIncremental = old.header?.base !== undefined && backup.header.base !== undefined
+  const difference =
+    2 * backup.keyCount < keyCount
+      ? `${keyCount} keys, and the new backup only ${backup.keyCount}`
+      : 2 * backup.sizeBytes < size && !areIncremental
+        ? `${size} bytes, and the new backup only ${backup.sizeBytes}`
+        : undefined
+  if (difference === undefined) return
+  throw new MuchSmallerError(
+    `${path} has ${difference}, so the file was not replaced. If keys were deleted by mistake, restore them from it; otherwise choose another name, or add --force`
+  )
+}
+
+/** Reads a file up to its end, or up to where it is damaged or was interrupted. */
+async function readIntactPart(
+  reader: BackupReader,
+  name: string,
+  sizeBytes: number,
+  observer: ProgressObserver
+): Promise<void> {
+  try {
+    for await (const _ of reader.pages())
+      observer.progress(`checking ${name}`, reader.mark.sizeBytes, sizeBytes, 'bytes')
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error
+  }
+}
+
+/**
  * Finds the sections (one per partition) that an interrupted backup has written completely, so that a resumed backup
  * can keep them. Undefined if there are none, or if the file has an older format.
  */
@@ -181,12 +241,7 @@ async function findKept(
   name: string
 ): Promise<(Written & { readonly mark: Mark }) | undefined> {
   const reader = new BackupReader({ name, file })
-  const { size } = await file.stat()
-  try {
-    for await (const _ of reader.pages()) observer.progress(`checking ${name}`, reader.mark.sizeBytes, size, 'bytes')
-  } catch (error) {
-    if (!(error instanceof BackupError)) throw error // a `BackupError` marks where the backup was interrupted
-  }
+  await readIntactPart(reader, name, (await file.stat()).size, observer)
   const { header: old, sections, lastSectionEnd, lost } = reader
   lost.truncate(reader.sectionsLostCount)
   const last = sections.at(-1)
