@@ -25,7 +25,7 @@ export class LostKeyList {
   /** The first `LOST_NAMED_MAX` lost keys. */
   readonly named: KeyName[] = []
 
-  add(keys: readonly SavedKey[]): void {
+  add(keys: readonly KeyName[]): void {
     this.count += keys.length
     // Copy the keys. They are subarrays of much larger buffers, which they would otherwise keep in memory.
     for (const { database, key } of keys.slice(0, LOST_NAMED_MAX - this.named.length))

@@ -7,12 +7,14 @@ import type { BlockTotals, BlockWriterOptions } from './block-writer.js'
 import { openChain, readChainPages, resumedWarning } from './chain.js'
 import type { Chain } from './chain.js'
 import { isMark, recordUntagged, RESTORE_MARK, survey } from './cluster.js'
-import type { Cluster, Survey } from './cluster.js'
+import type { Cluster, KeySelection, Survey } from './cluster.js'
 import { BackupError } from './errors.js'
 import type { BackupFileManager } from './backup-file-manager.js'
 import { hasSameValue } from './key-streams.js'
-import { keyName } from './lost-keys.js'
+import { keyName, LostKeyList } from './lost-keys.js'
+import type { KeyName } from './lost-keys.js'
 import { countKeys, mergeDiffering, tapPages } from './pages.js'
+import type { Pages } from './pages.js'
 import { timeText } from './progress.js'
 import type { ProgressObserver } from './progress.js'
 import { walk } from './walk.js'
@@ -26,8 +28,13 @@ const UNTAGGED_NOTE =
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
   readonly paths: readonly string[]
-  /** If true, all existing keys are overwritten or deleted. If false, the cluster must be empty. */
+  /**
+   * If true, the existing keys (of `selection`, if given) are overwritten or deleted. If false, they are kept; without
+   * `selection`, there must be none.
+   */
   readonly replace: boolean
+  /** Restores only these keys, and changes no others. Clients may use the cluster meanwhile. */
+  readonly selection?: KeySelection | undefined
 }
 
 export interface RestoreResult {
@@ -35,11 +42,26 @@ export interface RestoreResult {
   readonly keyCount: number
   /** The number of keys that were skipped because they have expired. */
   readonly endedCount: number
+  /** The number of keys that were skipped because the cluster has them. */
+  readonly keptCount: number
+  /** The number of keys that were deleted because the backup lacks them. */
+  readonly deletedCount: number
+  /** The selected keys whose values the cluster had lost when the backup was taken. */
+  readonly lost: LostKeyList
   /**
    * The keys whose writes the cluster has rejected, as `keyName` formats them. They keep their previous values. Each
    * one was also reported to the `ProgressObserver`.
    */
   readonly rejected: ReadonlySet<string>
+}
+
+/** The keys to restore. */
+interface Source {
+  readonly selection: KeySelection
+  readonly keyCount: number
+  /** Their size, if some are collections of several parts. */
+  readonly sizeBytes: number | undefined
+  readonly pages: () => Pages
 }
 
 /**
@@ -49,11 +71,12 @@ export interface RestoreResult {
 export async function restore(
   cluster: Cluster,
   files: BackupFileManager,
-  { paths, replace }: RestoreRequest,
+  { paths, replace, selection }: RestoreRequest,
   observer: ProgressObserver
 ): Promise<RestoreResult> {
   const chain = await openChain(files, paths, observer)
   if (chain.at(-1)!.isResumed) observer.note(resumedWarning(chain.at(-1)!.name))
+  if (selection !== undefined) return await restoreSelection(cluster, chain, selection, replace, observer)
   const found = await survey(cluster)
   if (found.keyCount > 0 && !replace) {
     const what =
@@ -61,7 +84,7 @@ export async function restore(
         ? `the cluster has ${found.keyCount} key${found.keyCount === 1 ? '' : 's'} already`
         : `${found.unfinishedRestore} has not ended`
     throw new BackupError(
-      `${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted`
+      `${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted. With --missing, --prefix or --database, only missing keys are restored`
     )
   }
   // If the backed-up cluster used transactions without a common hash tag, which are fastest in one partition, tell this
@@ -69,15 +92,23 @@ export async function restore(
   if (chain.at(-1)!.sections[0]?.untaggedTransactions === true && !(await recordUntagged(cluster)))
     observer.note(UNTAGGED_NOTE)
   const text = `the restore of ${chain.at(-1)!.name} that began at ${timeText(found.timeMs)}`
+  const { sizeBytes, keyCount: fullCount, recordCount } = chain[0]!
+  const { keyCount, lost } = chain.at(-1)!
+  const source: Source = {
+    selection: {},
+    keyCount,
+    sizeBytes: recordCount > fullCount ? sizeBytes : undefined,
+    pages: () => readChainPages(chain)
+  }
   let isMarked = false
   try {
     await changeMark(cluster, text)
     isMarked = true
-    if (found.keyCount > 0) await deleteOthers(cluster, chain, found, observer)
-    const loaded = await load(cluster, chain, found, observer)
+    const deletedCount = found.keyCount > 0 ? await deleteOthers(cluster, source, found, observer) : 0
+    const loaded = await load(cluster, source, found, true, observer)
     await compare(cluster, chain, found.clusterId, loaded.rejected, observer)
     await changeMark(cluster, undefined)
-    return { chain, ...loaded }
+    return { chain, lost, deletedCount, ...loaded }
   } catch (cause) {
     const rejection = cause instanceof BackupError ? cause.cause : undefined
     if (!isMarked && rejection instanceof GoKeyDbError && rejection.outcome === 'unchanged')
@@ -89,13 +120,55 @@ export async function restore(
   }
 }
 
+const isSelected = ({ database, prefix }: KeySelection, name: KeyName): boolean =>
+  (database === undefined || name.database === database) &&
+  (prefix === undefined || Buffer.compare(name.key.subarray(0, prefix.length), prefix) === 0)
+
+/**
+ * Restores the selected keys while clients use the cluster. So it does not read them back, and leaves `RESTORE_MARK`
+ * alone, which concerns the whole cluster.
+ */
+async function restoreSelection(
+  cluster: Cluster,
+  chain: Chain,
+  selection: KeySelection,
+  replace: boolean,
+  observer: ProgressObserver
+): Promise<RestoreResult> {
+  async function* pages(): Pages {
+    for await (const page of readChainPages(chain))
+      yield encodeSavedKeys(decodeSavedKeys(page).filter((saved) => isSelected(selection, saved)))
+  }
+  const { name, lost: allLost } = chain.at(-1)!
+  let keyCount = 0
+  for await (const page of pages()) observer.progress('selecting', (keyCount += countKeys(page)), Infinity, 'keys')
+  // With `replace`, a wrong file or selection would only delete keys.
+  if (keyCount === 0)
+    throw new BackupError(
+      `${name} has none of the selected keys, so nothing was changed; check the file, --prefix and --database`
+    )
+  const source: Source = { selection, keyCount, sizeBytes: undefined, pages }
+  const lost = new LostKeyList()
+  lost.add(allLost.named.filter((each) => isSelected(selection, each)))
+  const found = await survey(cluster)
+  try {
+    const deletedCount = replace ? await deleteOthers(cluster, source, found, observer) : 0
+    return { chain, lost, deletedCount, ...(await load(cluster, source, found, replace, observer)) }
+  } catch (cause) {
+    throw new BackupError(
+      `${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the selected keys. Repeat the command.`,
+      { cause, hasChangedCluster: true }
+    )
+  }
+}
+
 /** Calls `write` with a new `BlockWriter`, and resolves once the cluster has applied all keys added to it. */
 async function writeBlocks(
   cluster: Cluster,
   write: (writer: BlockWriter) => Promise<void>,
-  onRejected?: BlockWriterOptions['onRejected']
+  options: BlockWriterOptions = { replace: true }
 ): Promise<BlockTotals> {
-  const writer = new BlockWriter(cluster, { replace: true, onRejected })
+  const writer = new BlockWriter(cluster, options)
   try {
     await write(writer)
     return await writer.end()
@@ -117,23 +190,25 @@ const hasExpired = ({ expiresAtMs = Infinity }: Pick<SavedKey, 'expiresAtMs'>, t
   expiresAtMs <= timeMs
 
 /**
- * Deletes, one by one, the cluster's keys that the restore (`load`) will not write, except the marker key
+ * Deletes, one by one, the selected keys that the restore (`load`) will not write, except the marker key
  * `RESTORE_MARK`. Clearing the databases would be quicker, but a frozen node could execute the clear when it resumes,
  * long after the restore, and delete the restored keys.
+ * @returns the number of deleted keys
  */
 async function deleteOthers(
   cluster: Cluster,
-  chain: Chain,
+  { selection, pages }: Source,
   { clusterId, timeMs, keyCount }: Survey,
   observer: ProgressObserver
-): Promise<void> {
+): Promise<number> {
   let seenCount = 0
-  await writeBlocks(cluster, (writer) =>
+  const { deletedCount } = await writeBlocks(cluster, (writer) =>
     walk(
       cluster,
       {
         clusterId,
-        saved: () => readChainPages(chain),
+        selection,
+        saved: pages,
         visit: async (_export, { live, saved }) => {
           const counted = tapPages(live, (page) => {
             observer.progress('deleting other keys', (seenCount += countKeys(page)), keyCount, 'keys')
@@ -158,6 +233,7 @@ async function deleteOthers(
       observer
     )
   )
+  return deletedCount
 }
 
 /**
@@ -166,39 +242,38 @@ async function deleteOthers(
  */
 async function load(
   cluster: Cluster,
-  chain: Chain,
+  { keyCount, sizeBytes, pages }: Source,
   found: Survey,
+  replace: boolean,
   observer: ProgressObserver
-): Promise<Omit<RestoreResult, 'chain'>> {
-  const { keyCount } = chain.at(-1)!
-  const { sizeBytes, keyCount: fullCount, recordCount } = chain[0]!
-  const hasParts = recordCount > fullCount
+): Promise<Omit<RestoreResult, 'chain' | 'lost' | 'deletedCount'>> {
   let [endedCount, doneBytes] = [0, 0]
   const addPages = async (writer: BlockWriter): Promise<void> => {
-    for await (const page of readChainPages(chain)) {
+    for await (const page of pages()) {
       const count = countKeys(page, (at) => hasExpired(at, found.timeMs))
       if (count > 0) endedCount += countKeys(page, (at) => beginsKey(at) && hasExpired(at, found.timeMs))
       await writer.addSorted(
         count === 0 ? page : encodeSavedKeys(decodeSavedKeys(page).filter((saved) => !hasExpired(saved, found.timeMs)))
       )
-      const { totals } = writer
+      const { writtenCount, keptCount, expiredCount } = writer.totals
       doneBytes += page.length
       // If the backup has multi-part collections, progress is shown in bytes, because one key may be most of the
       // backup.
-      if (hasParts) observer.progress('restoring', doneBytes, sizeBytes, 'bytes')
-      else observer.progress('restoring', totals.writtenCount + totals.expiredCount + endedCount, keyCount, 'keys')
+      if (sizeBytes !== undefined) observer.progress('restoring', doneBytes, sizeBytes, 'bytes')
+      else observer.progress('restoring', writtenCount + keptCount + expiredCount + endedCount, keyCount, 'keys')
     }
   }
   const rejected = new Set<string>()
-  const { writtenCount, expiredCount } = await writeBlocks(cluster, addPages, (name, reason) => {
+  const onRejected = (name: KeyName, reason: string): void => {
     if (rejected.size <= REJECTED_COUNT_MAX) rejected.add(keyName(name))
     observer.note(`not restored: ${keyName(name)}: ${reason}`)
-  })
+  }
+  const { writtenCount, keptCount, expiredCount } = await writeBlocks(cluster, addPages, { replace, onRejected })
   if (rejected.size > REJECTED_COUNT_MAX)
     throw new BackupError(
       `more than ${REJECTED_COUNT_MAX} keys were rejected; the others were written, but not read back`
     )
-  return { keyCount: writtenCount, endedCount: endedCount + expiredCount, rejected }
+  return { keyCount: writtenCount, endedCount: endedCount + expiredCount, keptCount, rejected }
 }
 
 /**
