@@ -44,6 +44,10 @@ cluster:
   # prefer_zone: eu-west-1a
   #   Keeps the masters and the coordinator in this zone, as far as it has replicas. If nodes name different zones, the
   #   one that most of them name counts. Default: none, so masters are spread over all nodes.
+  # version_max: 1
+  #   The cluster version does not rise above this number while this node is a member, so an upgrade can be rolled back:
+  #   see docs/how-to/upgrade.md. It never lowers the cluster version. Default: none, so it rises once all members run a
+  #   newer release.
 
 storage:
   path: ./data

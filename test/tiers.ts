@@ -60,6 +60,7 @@ const SLOW: readonly string[] = [
   'node/replicas/blocks.',
   'node/replicas/unreadable-state.',
   'node/snapshots/damaged-value.',
+  'node/cluster/cluster-version-max.',
   'node/repair/only-voter.',
   'node/watches/positions-and-feed.',
   'server/http/lifecycle.',

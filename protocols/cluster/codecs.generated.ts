@@ -386,6 +386,7 @@ export function writeHello(writer: Writer, message: Hello): void {
     assert(FORMATS.ZoneName.test(message.preferredZone), 'malformed zone')
     writer.string(31, message.preferredZone)
   }
+  if (message.clusterVersionMax !== undefined) writer.uint(40, message.clusterVersionMax)
 }
 
 export function readHello(reader: Reader): Hello {
@@ -411,7 +412,9 @@ export function readHello(reader: Reader): Hello {
   let runningCount: number | undefined
   let zone: string | undefined
   let preferredZone: string | undefined
+  let clusterVersionMax: number | undefined
   let preferredZoneSeen = false
+  let clusterVersionMaxSeen = false
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -516,6 +519,11 @@ export function readHello(reader: Reader): Hello {
         preferredZone = item
         continue
       }
+      case 40:
+        if (clusterVersionMaxSeen) throw new DecodeError(`field 40 twice`)
+        clusterVersionMaxSeen = true
+        clusterVersionMax = reader.uint()
+        continue
       default:
         reader.skip()
         continue
@@ -552,6 +560,7 @@ export function readHello(reader: Reader): Hello {
   if (runningCount !== undefined) message.runningCount = runningCount
   if (zone !== undefined) message.zone = zone
   if (preferredZone !== undefined) message.preferredZone = preferredZone
+  if (clusterVersionMax !== undefined) message.clusterVersionMax = clusterVersionMax
   if (lineageGroup !== undefined) message.lineage = lineageGroup
   return message
 }

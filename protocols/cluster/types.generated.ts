@@ -86,6 +86,8 @@ export interface Hello {
   /** The zone that the sender is in, as in `MapMember`. */
   readonly zone?: string
   readonly preferredZone?: string
+  /** The sender's `cluster.version_max`, above which the cluster version must not rise. Absent if it has none. */
+  readonly clusterVersionMax?: number
   /**
    * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the
    * disk from copies of it.
@@ -1254,7 +1256,7 @@ export interface ClusterVersionRequest {
 
 export interface ClusterVersionReply {
   readonly kind: 'cluster-version-reply'
-  /** The highest cluster version that the sender's release knows. */
+  /** The highest cluster version that the sender's release knows and its settings allow. */
   readonly known: number
   /** The cluster version that a release must know to start on the sender's disk. */
   readonly promised: number

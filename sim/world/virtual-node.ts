@@ -90,6 +90,8 @@ export class VirtualNode implements Machine {
   zones: Pick<NodeOptions, 'zone' | 'preferredZone'> = {}
   /** The highest cluster version that the node's next process supports. Undefined for the version of this release. */
   knownClusterVersion: number | undefined
+  /** The `cluster.version_max` of the node's next process. */
+  clusterVersionMax: number | undefined
   /** The invite that the next process is started with (`invites.ts`). */
   invite: NodeOptions['invite']
   /** Whether the node is a member without replicas (`World.startWithoutReplicas`). */
@@ -210,6 +212,7 @@ export class VirtualNode implements Machine {
         http: '',
         version: '0.0.0',
         knownClusterVersion: this.knownClusterVersion,
+        clusterVersionMax: this.clusterVersionMax,
         tuning: figures,
         seed: `${seed}/${this.name}/${processNumber}`,
         freshClusterId: toClusterId(hex32(new Prng(`${seed}/${this.name}/${processNumber}/id`)))

@@ -22,6 +22,7 @@ export const buildNodeOptions = (
   hasNoReplicas: settings.hasNoReplicas,
   zone: settings.zone,
   preferredZone: settings.preferredZone,
+  clusterVersionMax: settings.clusterVersionMax,
   memoryBytes: settings.memoryBytes === Infinity ? undefined : settings.memoryBytes,
   version: VERSION,
   seed: randomSeed(),

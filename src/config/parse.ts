@@ -24,6 +24,7 @@ export interface CommonSettings {
   /** The zone that the node is in. `preferredZone` is the zone in which it wants the partitions' masters to run. */
   readonly zone: string | undefined
   readonly preferredZone: string | undefined
+  readonly clusterVersionMax: number | undefined
   /**
    * The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster
    * has no secret.
@@ -143,6 +144,7 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
     clusterName: keys['cluster.name']?.value ?? SETTINGS['cluster.name'].default,
     zone: keys['network.zone']?.value,
     preferredZone: keys['cluster.prefer_zone']?.value,
+    clusterVersionMax: keys['cluster.version_max']?.value,
     secret: keys.secret,
     fallback: keys.fallback,
     tls: keys.tls,

@@ -69,6 +69,8 @@ const DRAIN_MINUTES_MAX = 10
 const DRAIN_SECONDS = 3
 /** The highest value allowed for any per-client quota. It is more than any node can serve. */
 const QUOTA_MAX = 100_000_000_000
+/** `cluster.version_max` may exceed what this release knows, so that all releases can share a file. */
+const CLUSTER_VERSION_SETTING_MAX = 1_000_000
 
 /**
  * One row for each key of the configuration file, with its valid values, its default, and a description for users
@@ -160,6 +162,14 @@ export const SETTINGS = {
     ...text(nameSchema),
     comment:
       'Keeps the masters and the coordinator in this zone, as far as it has replicas. If nodes name different zones, the one that most of them name counts. Default: none, so masters are spread over all nodes.'
+  },
+  'cluster.version_max': {
+    usedIn: 'src/app/node-options.ts',
+    usedAs: 'clusterVersionMax',
+    option: 'clusterVersionMax',
+    ...number(integerSchema(1, CLUSTER_VERSION_SETTING_MAX)),
+    comment:
+      'The cluster version does not rise above this number while this node is a member, so an upgrade can be rolled back: see docs/how-to/upgrade.md. It never lowers the cluster version. Default: none, so it rises once all members run a newer release.'
   },
   'storage.path': {
     usedIn: 'src/app/start-node.ts',

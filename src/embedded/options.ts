@@ -135,6 +135,8 @@ export interface OpenOptions {
   readonly zone?: string | undefined
   /** Keeps the masters in this zone, as far as it has replicas. The zone that most members name wins. Default: none. */
   readonly preferZone?: string | undefined
+  /** The cluster version does not rise above this integer, so that an upgrade can be rolled back. Default: no limit. */
+  readonly clusterVersionMax?: number | undefined
   /**
    * The cluster's shared secret. Only nodes that know it can connect. Without one, anybody who reaches `listen` can
    * read and write.

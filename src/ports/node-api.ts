@@ -192,12 +192,12 @@ export interface ClusterVersionReport {
 }
 
 /**
- * A member that holds the cluster version back. It runs an `older` version, is `absent`, or runs but is `unconnected`
- * to this node, which therefore does not know its version.
+ * A member that holds the cluster version back. It runs an `older` version, has the `setting` `cluster.version_max`, is
+ * `absent`, or runs but is `unconnected` to this node, which therefore does not know its version.
  */
 export interface ClusterVersionHolder {
   readonly name: string
-  readonly reason: 'older' | 'absent' | 'unconnected'
+  readonly reason: 'older' | 'setting' | 'absent' | 'unconnected'
 }
 
 export interface MemberReport {

@@ -97,6 +97,8 @@ export interface NodeOptions {
    * `CLUSTER_VERSION_KNOWN`. Tests raise it to simulate the next release.
    */
   readonly knownClusterVersion?: number | undefined
+  /** The cluster version does not rise above this while the node is a member. Default: no limit. */
+  readonly clusterVersionMax?: number | undefined
   readonly tuning: NodeTuning
   /**
    * The memory limit that `tuning` was sized for, if there is one. This field is only used to show the limit in the

@@ -19,6 +19,7 @@ const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'cluster.fallback_secret_file': 'second.txt',
   'cluster.fallback_without_secret': true,
   'cluster.prefer_zone': 'west',
+  'cluster.version_max': 1,
   'storage.path': './other',
   'storage.memory': '2GiB',
   'storage.hold_replicas': false,

@@ -1101,6 +1101,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
       heardBatch: batchNumber,
       lineage,
       knownClusterVersion: count,
+      clusterVersionMax: count,
       requestedMs: count,
       expected: count,
       invite: inviteProof

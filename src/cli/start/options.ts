@@ -128,6 +128,11 @@ export const START_FLAGS = {
     key: 'cluster.prefer_zone',
     help: 'keeps the masters in this zone, as far as it has replicas (none)'
   },
+  'cluster-version-max': {
+    value: 'NUMBER',
+    key: 'cluster.version_max',
+    help: 'holds the cluster version, so that an upgrade can be rolled back (none)'
+  },
   partitions: {
     value: 'COUNT',
     key: 'cluster.nodes',

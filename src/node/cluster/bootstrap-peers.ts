@@ -4,7 +4,7 @@ import { zonesOf } from '../../core/cluster-map/index.js'
 import type { BootstrapPeer, ExpectingInput, OwnStatus } from '../../core/cluster-map/index.js'
 import { BOOTSTRAP_NEIGHBOUR_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { BootstrapNeighbour, BootstrapStatus } from '../../../protocols/cluster/index.js'
-import { clusterVersionKnownBy, type HandshakeManager } from '../connections/handshake-manager.js'
+import { clusterVersionAllowedBy, type HandshakeManager } from '../connections/handshake-manager.js'
 import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
 
@@ -65,7 +65,7 @@ export class BootstrapPeers {
       peer,
       name: hello.name,
       zones: zonesOf(hello),
-      clusterVersion: clusterVersionKnownBy(hello),
+      clusterVersion: clusterVersionAllowedBy(hello),
       status
     }
     this.#inputs.push({ kind: 'status', bootstrapPeer })

@@ -26,14 +26,8 @@ const initialPartitions = (
 
 /** How this node was started, in the form needed for bootstrapping a cluster. */
 export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
-  const {
-    origin,
-    name,
-    peer,
-    clusterName,
-    freshClusterId,
-    knownClusterVersion: clusterVersion = CLUSTER_VERSION_KNOWN
-  } = options
+  const { origin, name, peer, clusterName, freshClusterId, knownClusterVersion = CLUSTER_VERSION_KNOWN } = options
+  const clusterVersion = Math.min(knownClusterVersion, options.clusterVersionMax ?? Infinity)
   const own = { ownName: name, ownPeer: peer, ownZones: zonesOf(options), clusterName, freshClusterId, clusterVersion }
   switch (origin.kind) {
     case 'lone':

@@ -2,7 +2,7 @@ import type { MemberId } from '../../base/index.js'
 import { clusterVersionOf } from '../../core/cluster-map/index.js'
 import { encodeClusterVersion, clusterVersionKey } from '../../core/disk-format/index.js'
 import type { ClusterVersionHolder, ClusterVersionReport } from '../../ports/index.js'
-import { clusterVersionKnownBy } from '../connections/handshake-manager.js'
+import { clusterVersionAllowedBy, clusterVersionKnownBy } from '../connections/handshake-manager.js'
 import type { HandshakeManager } from '../connections/handshake-manager.js'
 import type { NodeContext } from '../context/node-context.js'
 
@@ -16,25 +16,32 @@ const NAMES_MAX = 8
 export class ClusterVersionTracker {
   /** The highest cluster version that this release knows. */
   readonly known: number
+  readonly #max: number
   readonly #node: NodeContext
   readonly #handshakes: HandshakeManager
   #required: number
   #promised: number
 
   /**
-   * @param clusterVersions `known` is the highest cluster version that this release supports. `stored` is the cluster
-   * version that the disk required when the process started
+   * @param clusterVersions `known` is the highest cluster version that this release supports. `max` is the setting
+   * `cluster.version_max`. `stored` is the cluster version that the disk required when the process started
    */
   constructor(
     node: NodeContext,
     handshakes: HandshakeManager,
-    clusterVersions: { readonly known: number; readonly stored: number }
+    clusterVersions: { readonly known: number; readonly max: number | undefined; readonly stored: number }
   ) {
     this.#node = node
     this.#handshakes = handshakes
     this.known = clusterVersions.known
+    this.#max = clusterVersions.max ?? Infinity
     this.#required = clusterVersions.stored
     this.#promised = clusterVersions.stored
+  }
+
+  /** The highest cluster version to which this node lets its cluster rise. It still follows a cluster that is higher. */
+  get allowed(): number {
+    return Math.min(this.known, this.#max)
   }
 
   /**
@@ -75,15 +82,15 @@ export class ClusterVersionTracker {
   }
 
   /**
-   * The highest cluster version that a member's process knows according to its handshake, or undefined if the member is
-   * not connected.
+   * The highest cluster version that a member's process knows, and the highest that it allows, according to its
+   * handshake. Undefined if the member is not connected.
    */
-  knownBy(member: MemberId): number | undefined {
+  versionsOf(member: MemberId): { readonly known: number; readonly allowed: number } | undefined {
     const { cluster } = this.#node
-    if (member === cluster.selfMember) return this.known
+    if (member === cluster.selfMember) return this
     const peer = cluster.peerOf(member)
     const hello = peer === undefined ? undefined : this.#handshakes.helloOf(peer)
-    return hello === undefined ? undefined : clusterVersionKnownBy(hello)
+    return hello && { known: clusterVersionKnownBy(hello), allowed: clusterVersionAllowedBy(hello) }
   }
 
   get report(): ClusterVersionReport {
@@ -119,6 +126,11 @@ export class ClusterVersionTracker {
         'run an older version: upgrade them (docs/how-to/upgrade.md)'
       ),
       ...say(
+        'setting',
+        'has cluster.version_max: restart it without that once you no longer need a rollback',
+        'have cluster.version_max: restart them without that once you no longer need a rollback'
+      ),
+      ...say(
         'absent',
         'cannot be reached: start it with the new release, or remove it with "gokeydb leave"',
         'cannot be reached: start them with the new release, or remove them with "gokeydb leave"'
@@ -146,9 +158,11 @@ export class ClusterVersionTracker {
     const holders = (map?.members ?? []).flatMap(({ id, name, peer }): ClusterVersionHolder[] => {
       // A member that is configured but has never joined does not block the upgrade: it holds no data, and its node's
       // version is checked when it joins.
-      const known = peer === undefined ? clusterVersion : this.knownBy(id)
-      if (known !== undefined) return known < clusterVersion ? [{ name, reason: 'older' }] : []
-      return [{ name, reason: events.isPresent(id) ? 'unconnected' : 'absent' }]
+      if (peer === undefined) return []
+      const versions = this.versionsOf(id)
+      if (versions === undefined) return [{ name, reason: events.isPresent(id) ? 'unconnected' : 'absent' }]
+      if (versions.allowed >= clusterVersion) return []
+      return [{ name, reason: versions.known < clusterVersion ? 'older' : 'setting' }]
     })
     const certain = holders.filter(({ reason }) => reason !== 'unconnected')
     return certain.length > 0 ? certain : holders

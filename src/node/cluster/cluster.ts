@@ -44,7 +44,7 @@ import type { ClusterTime } from './cluster-time.js'
 import { PeerAuthorizer } from './peer-authorizer.js'
 import { ClusterBootstrapper, type BootstrapperOwner } from './cluster-bootstrapper.js'
 import { createBootstrapSetup } from './bootstrap-setup.js'
-import { HandshakeManager, clusterVersionKnownBy } from '../connections/handshake-manager.js'
+import { HandshakeManager, clusterVersionAllowedBy } from '../connections/handshake-manager.js'
 import { DiskIdentity, type IdentityOwner } from './disk-identity.js'
 import { ClusterVersionTracker } from './cluster-version-tracker.js'
 import { LocalMapStore } from './local-map-store.js'
@@ -139,6 +139,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     )
     this.clusterVersions = new ClusterVersionTracker(node, this.#handshakes, {
       known: options.knownClusterVersion ?? CLUSTER_VERSION_KNOWN,
+      max: options.clusterVersionMax,
       stored: boot.clusterVersion
     })
     this.#exchange = new MapExchange(this.#mapStore, outbox, this.#handshakes)
@@ -347,11 +348,12 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
 
   /** This node's description of itself in its handshakes. */
   get introduction(): SelfIntroduction {
-    const { known } = this.clusterVersions
+    const { known, allowed } = this.clusterVersions
     const { expected } = this.#bootstrapper
     return {
       version: this.clusterVersion,
       ...(known > 1 ? { knownClusterVersion: known } : {}),
+      ...(allowed < known ? { clusterVersionMax: allowed } : {}),
       ...(expected === undefined ? {} : { expected }),
       ...this.#time.createClockRequest(this.#node.turn.nowMs),
       clusterName: this.map?.clusterName ?? this.#setup.clusterName,
@@ -560,7 +562,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         )
         return
       case 'bootstrap-accept':
-        this.#bootstrapper.limitClusterVersion(clusterVersionKnownBy(hello))
+        this.#bootstrapper.limitClusterVersion(clusterVersionAllowedBy(hello))
         this.#bootstrapper.step(
           { kind: 'acceptance', peer: from, name, clusterId: message.clusterId, zones: zonesOf(hello) },
           this.#nowMs

@@ -53,11 +53,15 @@ const WITHOUT_REPLICAS_MAX = 512
 /** The highest cluster version that the sender of a handshake knows. */
 export const clusterVersionKnownBy = ({ knownClusterVersion = 1 }: Hello): number => knownClusterVersion
 
+/** The highest cluster version to which the sender of a handshake lets its cluster rise. */
+export const clusterVersionAllowedBy = (hello: Hello): number =>
+  Math.min(clusterVersionKnownBy(hello), hello.clusterVersionMax ?? Infinity)
+
 /** Whether a peer may talk to this node. `wait`: not yet, but this node's map may be too old to tell. */
 export type AuthorizationResult = 'accept' | 'wait' | { readonly code: RejectionCode; readonly reason: string }
 
 /** A node's description of itself in its handshake. */
-export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> {
+export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone' | 'clusterVersionMax'> {
   /**
    * The node's cluster version, or 1 if it has no cluster. Every release rejects a handshake whose `version` it does
    * not know.

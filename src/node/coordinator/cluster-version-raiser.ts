@@ -21,7 +21,7 @@ type ClusterVersionReply = Extract<ClusterMessage, { readonly kind: 'cluster-ver
  * Raises the cluster version, if this node is the coordinator, and responds to the coordinator otherwise
  * (`src/core/cluster-map/DESIGN.md`, "Cluster versions"). There are three steps: all members run a release that knows
  * the next cluster version; all promise on their disks never to run an older one; the map gets the cluster version.
- * Nothing is sent or kept once the cluster has the cluster version that this release knows.
+ * Nothing is sent or kept once the cluster has the highest cluster version that this node allows.
  */
 export class ClusterVersionRaiser {
   readonly #node: ClusterContext
@@ -55,11 +55,12 @@ export class ClusterVersionRaiser {
     const respond = (): void => {
       this.#relay.send([from], {
         kind: 'cluster-version-reply',
-        known: this.#clusterVersions.known,
+        known: this.#clusterVersions.allowed,
         promised: this.#clusterVersions.promised
       })
     }
-    if (this.#clusterVersions.promise(promise)) commit.afterUrgentFlush(respond)
+    if (promise <= this.#clusterVersions.allowed && this.#clusterVersions.promise(promise))
+      commit.afterUrgentFlush(respond)
     else respond()
   }
 
@@ -71,7 +72,7 @@ export class ClusterVersionRaiser {
 
   tick(nowMs: number): void {
     const { cluster, replicas } = this.#node
-    const map = cluster.clusterVersion < this.#clusterVersions.known ? replicas.coordinatorMap : undefined
+    const map = cluster.clusterVersion < this.#clusterVersions.allowed ? replicas.coordinatorMap : undefined
     if (map === undefined) {
       if (this.#checkAtMs !== Infinity) this.#responses.clear()
       this.#checkAtMs = Infinity
@@ -97,9 +98,9 @@ export class ClusterVersionRaiser {
     }
     // A member's promise never to run an older release cannot be withdrawn. So request these promises only once all
     // members are known to run the new release. Until then, the upgrade may still be rolled back.
-    const doubtful = lacking.filter(({ id, peer }) => (this.#knownBy(id, peer) ?? 0) < clusterVersion)
+    const doubtful = lacking.filter(({ id, peer }) => (this.#allowedBy(id, peer) ?? 0) < clusterVersion)
     if (doubtful.length > 0) {
-      if (doubtful.every(({ id }) => health.isRunning(id) && this.#clusterVersions.knownBy(id) === undefined))
+      if (doubtful.every(({ id }) => health.isRunning(id) && this.#clusterVersions.versionsOf(id) === undefined))
         request(doubtful, 0)
       return
     }
@@ -110,13 +111,13 @@ export class ClusterVersionRaiser {
   }
 
   /**
-   * The highest cluster version that a member's running process supports, according to its handshake or its response to
+   * The highest cluster version that a member's running process allows, according to its handshake or its response to
    * a query. Undefined if it has sent neither, or is not running.
    */
-  #knownBy(member: MemberId, peer: PeerId): number | undefined {
+  #allowedBy(member: MemberId, peer: PeerId): number | undefined {
     const { health } = this.#node
     const response = this.#responses.get(peer)
     const isCurrent = health.isRunning(member) && response?.generation === health.generationOf(member)
-    return this.#clusterVersions.knownBy(member) ?? (isCurrent ? response?.known : undefined)
+    return this.#clusterVersions.versionsOf(member)?.allowed ?? (isCurrent ? response?.known : undefined)
   }
 }

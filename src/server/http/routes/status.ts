@@ -77,7 +77,9 @@ const statusSchema = s.namedObject('Status', {
   clusterVersion: s.object({
     current: s.integer('Which commands the cluster accepts.'),
     known: s.integer('The highest cluster version that this release knows.'),
-    heldBackBy: s.array(s.object({ name: s.string(), reason: s.picklist('older', 'absent', 'unconnected') })),
+    heldBackBy: s.array(
+      s.object({ name: s.string(), reason: s.picklist('older', 'setting', 'absent', 'unconnected') })
+    ),
     advice: s.nullable(s.string())
   }),
   partitioning: s.object({
