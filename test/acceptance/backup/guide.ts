@@ -37,14 +37,14 @@ export async function followBackupGuide(): Promise<string> {
         (env['GOKEYDB_TOKEN'] =
           /gkdb_\S+/.exec(await shell('gokeydb token create ops --admin $GOKEYDB_URL'))?.[0] ?? '') !== ''
     )
-    await shell('gokeydb set greeting hello --ttl 1h; head -c 1000000 /dev/urandom | gokeydb set large --db 5')
-    const before = await shell('gokeydb get large --db 5 | cksum; gokeydb get greeting')
+    await shell('gokeydb set user:1 hello --ttl 1h; head -c 1000000 /dev/urandom | gokeydb set large --db 5')
+    const before = await shell('gokeydb get large --db 5 | cksum; gokeydb get user:1')
     const commands = /```sh\n([^]*?)```/.exec(readFileSync('docs/how-to/backup.md', 'utf8'))?.[1] ?? ''
     const printed = await shell(commands)
     expect.is(printed.match(/^restored 2 keys/gm)?.length, 2, printed)
     await shell('gokeydb backup - | (sleep 2; cat) > slow.backup; gokeydb restore <(cat slow.backup) --replace')
     expect.match(await shell('! gokeydb backup - 2> err | head -c 10 > /dev/null; cat err'), 'is not a complete backup')
-    expect.is(await shell('gokeydb get large --db 5 | cksum; gokeydb get greeting'), before)
+    expect.is(await shell('gokeydb get large --db 5 | cksum; gokeydb get user:1'), before)
     return `${commands.trim().split('\n').length} commands`
   } finally {
     await node.kill()

@@ -59,7 +59,7 @@ export class TransferLoad {
         const target = new Cluster()
         const path = join(target.directory, 'accounts.backup')
         await runIntercepted(urls, forward, (nodes, files, observer) =>
-          backUp(nodes, files, { to: path, bases: [], resume: false }, observer)
+          backUp(nodes, files, { to: path, bases: [], resume: false, force: true }, observer)
         ).catch((error: unknown) => {
           if (!(error instanceof BackupError || isTemporary(error))) throw error
           console.log(`a backup has failed: ${error.message}`)

@@ -77,7 +77,7 @@ suite('rejected blocks', ({ test, before, after }) => {
     await redis.pipeline(['FLUSHALL', 'RPUSH l c a a b c', 'HSET h z 1 a 2 m 3', 'XADD x 1 f v', 'XADD x 2 f w'])
     await redis.pipeline(['ZADD z 1 a 2 b', 'SADD s b a', 'EXPIRE l 9999'])
     const expected = await run(side, 'export')
-    await run(side, `backup ${path}`)
+    await run(side, `backup ${path} --force`)
     await redis.call('FLUSHALL')
     const takeSingleElements: RequestInterceptor = async (request, send) => {
       if (keysSent(request).flatMap(({ part, value }) => (part && value ? decodeElements(value) : [])).length <= 1)

@@ -148,7 +148,7 @@ suite('a round trip through a backup, and through an export', ({ test, before, a
       ['backup', 'restore'],
       ['export', 'import']
     ] as const) {
-      await run(from, `${save} ${join(directory, save)}`)
+      await run(from, `${save} ${join(directory, save)}${save === 'backup' ? ' --force' : ''}`)
       await execute(to, ['FLUSHALL'])
       await run(to, `${load} ${join(directory, save)}`)
       expect.equal(await execute(to, ['DBSIZE', ...reads]), expected)
