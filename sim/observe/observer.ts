@@ -51,7 +51,7 @@ export class ClusterObserver implements Watcher {
    * Maps a written value to the value that the checks see. `DamageInjector` uses this to treat a hole (the marker of a
    * lost value) as the value that it replaces.
    */
-  asWritten = (_key: Uint8Array, value: Uint8Array): Uint8Array => value
+  asWritten = (_key: Uint8Array, value: Uint8Array, _node: string): Uint8Array => value
   readonly #reporter: ViolationReporter
   readonly #checks: ClusterChecker
   readonly #facts: NodeEventDetector
@@ -193,7 +193,7 @@ export class ClusterObserver implements Watcher {
     batch.begin(atUs, model, operations)
     for (const operation of operations) {
       try {
-        const value = operation.kind === 'put' ? this.asWritten(operation.key, operation.value) : undefined
+        const value = operation.kind === 'put' ? this.asWritten(operation.key, operation.value, model.name) : undefined
         scanRecord(operation.key, value, batch, logs)
       } catch (error) {
         this.#unreadable(error)

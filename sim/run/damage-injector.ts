@@ -128,11 +128,11 @@ export class DamageInjector {
   /** The original values of the records that were damaged on every replica, indexed by `keyOf`. */
   readonly #destroyed = new Map<string, Uint8Array>()
   /**
-   * The original values of damaged records that may be needed to replay the log, indexed by `keyOf`. A Raft group's
+   * The original values of damaged records that may be needed to replay the log, by `keyOf` and node. A Raft group's
    * only voter has no other replica to repair such a record from, so it marks the value as lost. The checks accept that
    * loss. Tracked only if a group may have a single voter (`hasOneVoter`).
    */
-  readonly #replayed = new Map<string, Uint8Array>()
+  readonly #replayed = new Map<string, Map<string, Uint8Array>>()
   /** The keys whose value was forged differently on every node, so that no majority agrees on one value. */
   readonly #disputed = new Set<string>()
   /**
@@ -171,16 +171,19 @@ export class DamageInjector {
     const hidesSizes = maySizesDiffer(context.scenario)
     // Show the invariant checks the original value in place of a hole (the marker of a lost value), so that they need
     // not know about losses.
-    const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array => {
+    const asWritten = (key: Uint8Array, value: Uint8Array, node: string): Uint8Array => {
       if (!isDataKey(key)) return hidesSizes ? withoutSize(key, value) : value
       if (!isHole(value)) return value
-      const destroyed = this.#destroyed.get(keyOf(key)) ?? this.#replayed.get(keyOf(key))
+      // Nodes may have had different versions when they were damaged. A node without its own got the hole from another.
+      const versions = this.#replayed.get(keyOf(key))
+      const destroyed = this.#destroyed.get(keyOf(key)) ?? versions?.get(node) ?? [...(versions?.values() ?? [])].at(-1)
       if (destroyed === undefined)
         context.violate('nothing-lost', `${describeKey(key)} is stored as a hole, but a good copy was left`)
       return destroyed ?? value
     }
     context.observer.asWritten = asWritten
-    for (const { disk } of context.world.nodes.values()) if (disk instanceof SegmentDisk) disk.asWritten = asWritten
+    for (const { disk, name } of context.world.nodes.values())
+      if (disk instanceof SegmentDisk) disk.asWritten = (key, value) => asWritten(key, value, name)
   }
 
   /** Writes `count` cold keys: keys that no client reads or writes before the final checks. */
@@ -268,7 +271,8 @@ export class DamageInjector {
       this.#corrupted.set(keyOf(victim.key), isForged)
       if (!keyOf(victim.key).startsWith(COLD_PREFIX)) {
         this.#mayNeedResync.add(name)
-        if (hasOneVoter(this.#context.scenario)) this.#replayed.set(keyOf(victim.key), victim.value)
+        if (hasOneVoter(this.#context.scenario))
+          this.#replayed.set(keyOf(victim.key), new Map(this.#replayed.get(keyOf(victim.key))).set(name, victim.value))
       }
       if (keepersOf(victim).length === 1) this.totals.add('damage: values with one good copy left')
     }
