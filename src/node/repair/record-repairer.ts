@@ -69,6 +69,8 @@ const LOST_FRESH_MS = 5000
  * inconclusive because a split or merge is in progress.
  */
 const UNCLEAR_MS = 10_000
+/** How long an only voter waits for a learner's snapshot to begin, in ms. The learner may store its state first. */
+const LEARNER_SNAPSHOT_MS = 10_000
 /**
  * At most one message of each kind is logged in this many ms, because one missing file can mean thousands of damaged
  * values.
@@ -518,12 +520,12 @@ export class RecordRepairer implements RecordRepairs {
     if (attempt === undefined || attempt.silent.size > 0) return
     if (!attempt.isComplete) return this.#expedite(job)
     if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
-    // If the damaged record blocks log replay on a group's only voter, no master can resync that replica. So write a
-    // hole (a placeholder for the lost value) without waiting, which lets the voter apply a later set or delete of the
-    // key.
+    // A group's only voter that has stopped at this record takes a learner's snapshot. If that has not worked, write a
+    // hole, which lets it apply a later set or delete of the key, but leaves its byte counts wrong.
+    const isOverdue = this.#node.turn.nowMs >= job.beganMs + LEARNER_SNAPSHOT_MS && !damage.replica.isReceiving
     const isHeadless = damage.remains.head === undefined && damage.remains.hole === undefined
     const needsHole =
-      job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canResync(damage.replica.group)
+      job.blocksReplay && isOverdue && isHeadless && damage.sinceIndex === undefined && !canResync(damage.replica.group)
     if (attempt.undecided.size > 0 && !needsHole) {
       job.dueMs = Math.min(job.dueMs, attempt.atMs + UNDECIDED_RETRY_MS * 2 ** job.attemptCount)
       this.#wake()
