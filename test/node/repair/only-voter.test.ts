@@ -1,28 +1,47 @@
 /** Tests a group of two replicas, whose only voter cannot apply its log (`src/core/replication/FLOW.md`, "Snapshots"). */
+import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { expectWritable } from '../recovery-scenario.js'
 import { startGrownCluster } from '../scaling-world.js'
 import { recordOn, valueOn } from '../scrub/scrub-world.js'
 import { transact, valueAt } from '../store-world.js'
 
-suite('the only voter, if an entry needs a damaged record that its learner has overwritten', ({ test }) => {
-  test("takes the learner's state, and keeps the acknowledged writes that the learner lacks", async () => {
-    const world = await startGrownCluster('only-voter', 'ab', 1, { tuning: { lazyFlushMs: 4000, valueCacheBytes: 0 } })
-    await world.set('a', 'counter', '1')
-    await world.run(9000) // both store their states
-    expect.is((await transact(world, 'a', [{ op: 'add', key: Buffer.from('counter'), by: 1n }])).kind, 'committed')
-    await world.run(500)
-    world.network.cut('a', 'b')
-    expect.is((await world.set('a', 'last', '1')).kind, 'set')
-    world.crash('a', 'nothing')
-    expect.is(valueOn(world, 'a', 'counter'), '1')
-    expect.ok(world.node('a').disk.corrupt(recordOn(world, 'a', 'counter').key, 50))
-    expect.ok(await world.until(() => valueOn(world, 'b', 'counter') === '2', 20_000))
+/** Restarts the voter `a` with a damaged record, which `write` has changed in the logs and on the learner `b`. */
+async function restartDamaged(write: (world: World) => Promise<unknown>): Promise<World> {
+  const world = await startGrownCluster('only-voter', 'ab', 1, { tuning: { lazyFlushMs: 4000, valueCacheBytes: 0 } })
+  await world.set('a', 'counter', '1')
+  await world.run(9000) // both store their states
+  await write(world)
+  await world.run(500)
+  world.network.cut('a', 'b')
+  expect.is((await world.set('a', 'last', '1')).kind, 'set')
+  world.crash('a', 'nothing')
+  expect.is(valueOn(world, 'a', 'counter'), '1')
+  expect.ok(world.node('a').disk.corrupt(recordOn(world, 'a', 'counter').key, 50))
+  expect.ok(await world.until(() => valueOn(world, 'b', 'counter') === '2', 20_000))
+  world.network.heal()
+  world.start('a')
+  return world
+}
 
-    world.network.heal()
-    world.start('a')
-    await expectWritable(world, ['a', 'b'])
-    expect.equal([await valueAt(world, 'a', 'counter'), await valueAt(world, 'a', 'last')], ['2', '1'])
-    expect.is(world.node('a').driver?.status().integrity.lostValues, 0)
+async function expectAllWrites(world: World): Promise<void> {
+  await expectWritable(world, ['a', 'b'])
+  expect.equal([await valueAt(world, 'a', 'counter'), await valueAt(world, 'a', 'last')], ['2', '1'])
+  expect.is(world.node('a').driver?.status().integrity.lostValues, 0)
+}
+
+suite('the only voter, if an entry meets a damaged record that its learner has overwritten', ({ test }) => {
+  test("takes the learner's state, and keeps the acknowledged writes that the learner lacks", async () => {
+    await expectAllWrites(
+      await restartDamaged((world) => transact(world, 'a', [{ op: 'add', key: Buffer.from('counter'), by: 1n }]))
+    )
+  })
+
+  test('applies a set over a hole if the learner sends no snapshot', async () => {
+    const world = await restartDamaged((each) => each.set('a', 'counter', '2'))
+    let requestCount = 0
+    world.node('b').driver!['parts'].snapshotSender.send = () => void requestCount++
+    await expectAllWrites(world)
+    expect.ok(requestCount > 0)
   })
 })
