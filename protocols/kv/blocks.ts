@@ -18,11 +18,6 @@ export const BLOCK_KEY_COUNT_MAX = 1024
  * The maximum bytes of the encoded keys and values in one block (bulk write). A block with a single key may be larger.
  */
 export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
-/**
- * How far the deadline of a block (bulk write) may be ahead of the time recorded in the partition's Raft log. This is
- * half the lifetime of the record that lets the partition recognize a retry of the block.
- */
-export const BLOCK_DEADLINE_MS_MAX = 5 * 60_000
 /** Limits of one `POST /v1/blocks` request: the bytes of its body, and the number of blocks (bulk writes) in it. */
 export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
 export const BLOCKS_COUNT_MAX = 1024

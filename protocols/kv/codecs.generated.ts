@@ -1371,6 +1371,8 @@ export function writeTransaction(writer: Writer, message: Transaction): void {
     assert(message.idempotencySequence >= 1, 'idempotency sequence out of range')
     writer.uint(6, message.idempotencySequence)
   }
+  if (message.deadlineMs !== undefined) writer.uint(7, message.deadlineMs)
+  if (message.receivedMs !== undefined) writer.uint(8, message.receivedMs)
 }
 
 export function readTransaction(reader: Reader): Transaction {
@@ -1381,6 +1383,8 @@ export function readTransaction(reader: Reader): Transaction {
   let onFailure = 'abort' as OnFailure
   let idempotencyKey: Uint8Array | undefined
   let idempotencySequence: number | undefined
+  let deadlineMs: number | undefined
+  let receivedMs: number | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -1414,6 +1418,12 @@ export function readTransaction(reader: Reader): Transaction {
         idempotencySequence = item
         break
       }
+      case 7:
+        deadlineMs = readTimeMs(reader)
+        break
+      case 8:
+        receivedMs = readTimeMs(reader)
+        break
       default:
         throw new DecodeError(`unknown field ${field} in transaction`)
     }
@@ -1423,6 +1433,8 @@ export function readTransaction(reader: Reader): Transaction {
   const message: Mutable<Transaction> = { database, checks, operations, onFailure }
   if (idempotencyKey !== undefined) message.idempotencyKey = idempotencyKey
   if (idempotencySequence !== undefined) message.idempotencySequence = idempotencySequence
+  if (deadlineMs !== undefined) message.deadlineMs = deadlineMs
+  if (receivedMs !== undefined) message.receivedMs = receivedMs
   throwIfInvalid(validateTransaction(message))
   return message
 }
@@ -1598,12 +1610,16 @@ export function writeStepIdempotency(writer: Writer, message: StepIdempotency): 
     assert(message.sequence >= 1, 'sequence out of range')
     writer.uint(2, message.sequence)
   }
+  if (message.deadlineMs !== undefined) writer.uint(3, message.deadlineMs)
+  if (message.receivedMs !== undefined) writer.uint(4, message.receivedMs)
 }
 
 export function readStepIdempotency(reader: Reader): StepIdempotency {
   let seen = 0
   let key!: Uint8Array
   let sequence: number | undefined
+  let deadlineMs: number | undefined
+  let receivedMs: number | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -1618,13 +1634,21 @@ export function readStepIdempotency(reader: Reader): StepIdempotency {
         sequence = item
         break
       }
+      case 3:
+        deadlineMs = readTimeMs(reader)
+        break
+      case 4:
+        receivedMs = readTimeMs(reader)
+        break
       default:
         throw new DecodeError(`unknown field ${field} in step idempotency`)
     }
     seen = markSeen(seen, field)
   }
   requireFields('step idempotency', seen, 0b10)
-  const message: StepIdempotency = { key, sequence }
+  const message: Mutable<StepIdempotency> = { key, sequence }
+  if (deadlineMs !== undefined) message.deadlineMs = deadlineMs
+  if (receivedMs !== undefined) message.receivedMs = receivedMs
   return message
 }
 

@@ -90,6 +90,13 @@ export const WAIT_KEY_COUNT_MAX = 1024
 /** Maximum bytes of the name of a consumer group, or of a consumer. */
 export const GROUP_NAME_BYTES_MAX = 1024
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
+/**
+ * How far the deadline of a write may be ahead of its partition's time, in ms. This is half the lifetime of an
+ * idempotency record, so the record also outlives the deadline by as much.
+ */
+export const DEADLINE_MS_MAX = 5 * 60_000
+/** How far ahead clients and nodes set a deadline, in ms. It is above the longest timeout of a node's request. */
+export const DEADLINE_MS = 2 * 60_000
 /** The maximum key count of a scan query: a client's largest page, plus one key to detect whether more pages follow. */
 export const SCAN_COUNT_MAX = 10_001
 /**

@@ -16,11 +16,10 @@ const STEP_OVERHEAD_SIZE_BYTES_MAX = 36
 
 /** An upper bound on the bytes that `writeTransaction` writes. */
 export function transactionSizeGuess(transaction: Transaction): number {
-  const { checks, operations, idempotencyKey, idempotencySequence } = transaction
+  const { checks, operations, idempotencyKey } = transaction
   return (
     16 +
-    (idempotencyKey?.length ?? 0) +
-    (idempotencySequence === undefined ? 0 : 9) +
+    (idempotencyKey === undefined ? 0 : idempotencyKey.length + 3 * 9) + // with a sequence number and two times
     STEP_OVERHEAD_SIZE_BYTES_MAX * (checks.length + operations.length) +
     transactionBytes(transaction)
   )

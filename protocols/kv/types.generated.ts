@@ -236,6 +236,10 @@ export interface Transaction {
    * Each bucket has its own slots, separate from idempotency keys without a sequence number.
    */
   readonly idempotencySequence?: number
+  /** Only with an idempotency key: the client's deadline, in logged time. A later attempt is not applied. */
+  readonly deadlineMs?: number
+  /** Set by the gateway if the client gave no deadline: the cluster time at which it received the request. */
+  readonly receivedMs?: number
 }
 
 /** What a block does with keys that exist. */
@@ -271,10 +275,12 @@ export interface ListingScope {
   readonly lastBucket: Bucket | undefined
 }
 
-/** As `Transaction.idempotencyKey` and `idempotencySequence`. */
+/** As `Transaction.idempotencyKey`, `idempotencySequence`, `deadlineMs` and `receivedMs`. */
 export interface StepIdempotency {
   readonly key: Uint8Array
   readonly sequence: number | undefined
+  readonly deadlineMs?: number
+  readonly receivedMs?: number
 }
 
 /** Steps on keys of one bucket and database. They run in order, without interleaving. */

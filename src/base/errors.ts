@@ -23,6 +23,11 @@ export type KvErrorDetail =
   | { readonly code: 'keys_apart'; readonly keys: readonly [string, string] }
   | { readonly code: 'idempotency_key_reused' }
   /**
+   * A write with an idempotency key may be older than the record that would recognize it. `timeMs` is its partition's
+   * time, or undefined if a node that was paused has rejected it.
+   */
+  | { readonly code: 'untimely'; readonly timeMs: number | undefined }
+  /**
    * The check with this index failed. `key` is in readable form. `revision` is the key's present one, or 0 if the key
    * is absent.
    */
@@ -96,6 +101,7 @@ export const outcomeByCode = {
   batch_too_large: 'unchanged',
   keys_apart: 'unchanged',
   idempotency_key_reused: 'unchanged',
+  untimely: 'unchanged',
   condition_failed: 'unchanged',
   operation_invalid: 'unchanged',
   wrong_type: 'unchanged',
@@ -157,6 +163,10 @@ export function describeKvError(detail: KvErrorDetail): string {
       return `the keys ${detail.keys.join(' and ')} cannot be in one transaction, because transactions across partitions need cluster version 5; finish the upgrade ("gokeydb members" shows which members hold it back), or give them the same {tag}, as in {user1}:name and {user1}:mail, or use a database above 0`
     case 'idempotency_key_reused':
       return 'this idempotency key was used for another request in the last ten minutes; use a new key for each request'
+    case 'untimely':
+      return detail.timeMs === undefined
+        ? 'this node was paused, or the clocks have jumped, so this request may be too old to deduplicate; this attempt changed nothing, try again on a new connection'
+        : `the write's deadline has passed, or is more than five minutes ahead of its partition's time, ${detail.timeMs}; this attempt changed nothing, try again, and if this persists, check the clocks`
     case 'condition_failed':
       return `the condition on ${detail.key} does not hold: the key ${detail.revision === 0 ? 'is absent' : `is at revision ${detail.revision}`}; nothing was changed`
     case 'operation_invalid':

@@ -271,6 +271,7 @@ export class NodeParts implements StoreContext {
     this.housekeeping = new Housekeeping([
       this.cluster,
       this.time,
+      this.store.receipts,
       this.peerManager,
       this.routes,
       this.otherClusters,

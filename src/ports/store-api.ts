@@ -49,6 +49,11 @@ export interface StoreOptions extends CallOptions {
    * `keys_apart`. So they do not count as an untagged transaction, which would keep the cluster from splitting.
    */
   readonly isDivisible?: boolean
+  /**
+   * For a write with an idempotency key and no deadline: how many ms ago its connection was accepted. It fails with
+   * `untimely` if it may have waited there while this node was paused. Default: 0.
+   */
+  readonly connectionAgeMs?: number | undefined
 }
 
 /**
@@ -94,7 +99,7 @@ export type TransactionResponse =
 /**
  * The response to `writeBlock`, a bulk write. `late` means that this attempt has changed nothing, because the time in
  * the partition's Raft log (`timeMs`) is past the block's deadline. If the deadline passed less than
- * `BLOCK_DEADLINE_MS_MAX` ago, `late` also proves that no earlier attempt was applied: the record that deduplicates
+ * `DEADLINE_MS_MAX` ago, `late` also proves that no earlier attempt was applied: the record that deduplicates
  * retries would still exist.
  */
 export type BlockResponse =

@@ -26,8 +26,8 @@ export const blockMutants: readonly Mutant[] = [
     file: 'src/core/kv/idempotency.ts',
     id: 'block-outlives-its-slot',
     about: 'A duplicate of a block is applied if it comes so late that the record of its slot has expired.',
-    find: 'timeMs > block.deadlineMs',
-    replace: 'timeMs > block.deadlineMs && timeMs < block.deadlineMs + BLOCK_DEADLINE_MS_MAX',
+    find: 'timeMs > dueMs',
+    replace: '(timeMs > dueMs && timeMs < dueMs + DEADLINE_MS_MAX)',
     seedsMax: 40
   },
   {
@@ -35,8 +35,8 @@ export const blockMutants: readonly Mutant[] = [
     file: 'src/core/kv/idempotency.ts',
     id: 'block-deadline-unbounded',
     about: 'A block may have a deadline beyond the life of the record of its slot.',
-    find: 'block.deadlineMs > timeMs + BLOCK_DEADLINE_MS_MAX',
-    replace: 'block.deadlineMs > timeMs + 1000 * BLOCK_DEADLINE_MS_MAX',
+    find: 'dueMs > timeMs + DEADLINE_MS_MAX',
+    replace: 'dueMs > timeMs + 1000 * DEADLINE_MS_MAX',
     seedsMax: 40
   },
   {

@@ -202,6 +202,8 @@ export class DecidedBatch {
     next: readonly Effects[],
     writes: readonly BatchWrite[]
   ): Array<BatchWrite | string> {
+    if (result.kind === 'untimely')
+      return [{ revision: this.#stateAfter(writes).revision, items: new Map(), parts: [] }]
     const possible = this.#history.transactions.filter(
       (call) =>
         call.peer === peer &&

@@ -6,6 +6,10 @@ import { bucketsOf } from './buckets.js'
 /** How long a result is kept. The store may keep it a minute longer, but no retry arrives during that minute. */
 export const IDEMPOTENCY_MS = 600_000
 
+/** Whether a node's date on a write lies outside the two minutes before and the three after the cluster time. */
+export const isUntimely = (receivedMs: number | undefined, timeMs: number): boolean =>
+  receivedMs !== undefined && (timeMs > receivedMs + 120_000 || timeMs < receivedMs - 180_000)
+
 /** A transaction that was evaluated at its partition's time `timeMs`. */
 export interface FirstResult {
   readonly transaction: Transaction

@@ -33,7 +33,7 @@ import { bucketFor, bucketsOf, spansBuckets } from './buckets.js'
 import { DecidedBatch } from './decided-batch.js'
 import type { BatchState } from './decided-batch.js'
 import { evaluate } from './evaluate.js'
-import { IDEMPOTENCY_MS, recordNameOf, repeatResult } from './idempotency.js'
+import { IDEMPOTENCY_MS, isUntimely, recordNameOf, repeatResult } from './idempotency.js'
 import type { FirstResult } from './idempotency.js'
 import { covers, isLockedOut, lockName } from './locks.js'
 import type { Lock } from './locks.js'
@@ -420,7 +420,7 @@ export class StoreModel {
       if (partition.holds(write.buckets.first)) this.#clear(partition, peer, write)
       return partition.holds(write.buckets.first)
     }
-    const transaction: Transaction =
+    const { receivedMs, ...transaction }: Transaction =
       write.op === 'transaction'
         ? write.transaction
         : { database: 0, checks: [], operations: [write], onFailure: 'abort' }
@@ -431,6 +431,7 @@ export class StoreModel {
     const name = recordNameOf(transaction)
     const repeat = name === undefined ? undefined : repeatResult(transaction, this.#firstResults.get(name), timeMs)
     const isRepetition = repeat !== undefined
+    if (!isRepetition && isUntimely(receivedMs, timeMs - aheadMs)) return true
     const result = repeat ?? this.#transact(partition, moment, transaction, aheadMs)
     if (result.kind === 'rejected' && result.reason === 'superseded')
       this.#totals.add('slots: late duplicates rejected')

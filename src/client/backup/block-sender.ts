@@ -3,7 +3,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import {
-  BLOCK_DEADLINE_MS_MAX,
+  DEADLINE_MS,
+  DEADLINE_MS_MAX,
   decodeSavedKeys,
   encodeSavedKeys,
   encodeSentBlocks
@@ -18,16 +19,6 @@ import { matchShape } from './format.js'
 import { EMPTY_OUTCOME, retryRejected } from './rejected-blocks.js'
 import type { BlockOutcome } from './rejected-blocks.js'
 
-/**
- * How far in the future the deadline of a block (bulk write) is set, in ms. It is below the cluster's limit,
- * `BLOCK_DEADLINE_MS_MAX`, to allow for clock error.
- */
-const DEADLINE_MS = 2 * 60_000
-/**
- * The cluster can deduplicate a retried block (bulk write) for at least this many ms past the block's deadline, because
- * it keeps the block's idempotency record for twice `BLOCK_DEADLINE_MS_MAX`.
- */
-const RECORD_BEYOND_DEADLINE_MS = BLOCK_DEADLINE_MS_MAX
 const ROUNDS_PER_BLOCK_MAX = 8
 
 /** The encoded keys of a block (bulk write) that has not been sent yet. */
@@ -230,7 +221,7 @@ function readResult(block: PendingBlock, result: JsonObject): Result | undefined
   }
   // The block missed its deadline, so no earlier attempt can be applied any more. Retrying with a new deadline is safe,
   // unless an attempt may have been applied and its idempotency record has expired.
-  if (block.isInDoubt && lateAtMs >= block.deadlineMs + RECORD_BEYOND_DEADLINE_MS)
+  if (block.isInDoubt && lateAtMs >= block.deadlineMs + DEADLINE_MS_MAX)
     throw new GoKeyDbError(
       `some keys of bucket ${block.bucket} may or may not have been written: their response was lost, and the cluster no longer remembers it`,
       { code: 'write_unknown', outcome: 'unknown' }

@@ -10,10 +10,7 @@ import type { CollectionType } from './types.js'
  * The default timeout of a call, in ms. It allows three attempts, each as long as a node's default request deadline.
  */
 export const TIMEOUT_MS_DEFAULT = 15_000
-/**
- * The longest timeout of a call: half of the ten minutes for which the cluster remembers a write. A later retry could
- * be applied a second time.
- */
+/** The longest timeout of a call: half of the ten minutes for which the cluster remembers a write. */
 export const TIMEOUT_MS_MAX = 300_000
 
 export interface RequestOptions {

@@ -88,6 +88,7 @@ const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set([
   'no_quorum',
   'not_ready',
   'stopping',
+  'untimely',
   'storage_failed',
   'write_unknown',
   'read_timeout',

@@ -9,6 +9,7 @@ import {
   scopeToRequest,
   sleep,
   TIMEOUT_MS_DEFAULT,
+  wallMs,
   within
 } from '../database/index.js'
 import type { RequestOptions } from '../database/index.js'
@@ -93,6 +94,8 @@ export interface Node {
 /** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not in backoff. */
 export class NodePool {
   readonly timeoutMs: number
+  /** By how many ms the cluster's time is ahead of this machine's wall clock. A wrong value only costs a retry. */
+  clockOffsetMs = 0
   readonly #given: readonly string[]
   readonly #token: NodePoolOptions['token']
   readonly #discovers: boolean
@@ -383,12 +386,14 @@ export class NodePool {
   async #members(node: Node, attemptMs: number, signal: AbortSignal | undefined): Promise<readonly JsonObject[]> {
     const isGiven = this.#given.includes(node.url)
     try {
-      const { body } = await (await this.#send(node, MEMBERS, attemptMs, signal)).read()
-      const members = readObjects(parseObject(body), 'members')
+      const response = await (await this.#send(node, MEMBERS, attemptMs, signal)).read()
+      const members = readObjects(parseObject(response.body), 'members')
       const self = members.find((member) => member['self'] === true && isAdmitted(member))
       if (!isGiven && (self === undefined || !this.#peers.has(self['peer'])))
         throw new Error('another node has this address, which is no member of this cluster')
       node.learnedAtMs = nowMs()
+      const timeMs = Number(response.header('x-cluster-time'))
+      if (timeMs > 0) this.clockOffsetMs = timeMs - wallMs()
       if (this.#discovers && self !== undefined) {
         const urls = new Set([...this.#given, ...learnedUrls(members, node.url, this.#given).map(this.#rewriteUrl)])
         const known = new Map(this.#nodes.map((each) => [each.url, each]))

@@ -1,5 +1,5 @@
 /** Batches transactions into requests to `/v1/transactions` (`DESIGN.md`, "Request batching"). */
-import { TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
+import { DEADLINE_MS, DEADLINE_MS_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
 import {
   abortError,
   after,
@@ -11,7 +11,6 @@ import {
   messageOf,
   nowMs,
   onAbort,
-  TIMEOUT_MS_MAX,
   wallMs
 } from '../database/index.js'
 import type { Program, ProgramResponse, RequestOptions, Transaction, TransactionResponse } from '../database/index.js'
@@ -47,11 +46,8 @@ const SWEEP_MS_MIN = 20
 const JSON_TYPE = { 'content-type': 'application/json' }
 
 interface Call {
-  /**
-   * The transaction, encoded as JSON. Once a write has started, this includes its idempotency key (slot) and sequence
-   * number.
-   */
-  json: string
+  /** The transaction, encoded as JSON, without its slot, sequence number and deadline. */
+  readonly json: string
   readonly length: number
   /** The pool of reusable idempotency keys (slots) for the bucket that this call writes to. Undefined for a read. */
   readonly slots: SlotPool | undefined
@@ -71,12 +67,10 @@ interface Call {
   readonly reject: (error: GoKeyDbError) => void
   stopListening: (() => void) | undefined
   hasBegun: boolean
-  /**
-   * The time after which the call must not be retried, on the wall clock. A monotonic clock would not do: it stops
-   * while this machine sleeps, but the cluster's record that deduplicates the retries still expires.
-   */
-  wallEndMs: number
   slot: number
+  sequence: number
+  /** The time of its partition after which no attempt of this write is applied. Only `#renewDeadline` changes it. */
+  deadlineMs: number
   /** The batched HTTP request in flight that contains this call, if any. */
   flight: InFlightRequest | undefined
 }
@@ -157,8 +151,9 @@ export class RequestBatcher {
         reject,
         stopListening: undefined,
         hasBegun: false,
-        wallEndMs: Infinity,
         slot: -1,
+        sequence: 0,
+        deadlineMs: 0,
         flight: undefined
       }
       if (this.#pending.size === 0) this.#movedAtMs = Infinity
@@ -200,15 +195,14 @@ export class RequestBatcher {
   /** Removes as many calls from a lane (queue) as fit into the next request, retries first. */
   #take(lane: Lane): Call[] {
     const now = nowMs()
-    const wallNow = wallMs()
+    const deadlineMs = Math.max(0, Math.round(wallMs() + this.#nodes.clockOffsetMs)) + DEADLINE_MS
     const calls: Call[] = []
     for (let length = 0; calls.length < REQUEST_CALL_COUNT_MAX;) {
       const call = lane.again.at(-1) ?? lane.fresh[lane.index]
       if (call === undefined) break
-      if (wallNow > call.wallEndMs) call.attempts.endMs = now
       if (this.#isLive(call, now)) {
         if (calls.length > 0 && length + call.length > REQUEST_LENGTH_MAX) break
-        if (!call.hasBegun && !this.#begin(call, wallNow)) break
+        if (!call.hasBegun && !this.#begin(call, deadlineMs)) break
         length += call.length
         calls.push(call)
       }
@@ -218,19 +212,19 @@ export class RequestBatcher {
   }
 
   /**
-   * Counts a call as in flight. A write also gets a reusable idempotency key (a slot) and a sequence number, so that it
-   * can be retried safely.
+   * Counts a call as in flight. A write also gets a slot, a sequence number and a deadline, so that it can be retried
+   * safely.
    * @returns false if too much is in flight already
    */
-  #begin(call: Call, wallNow: number): boolean {
+  #begin(call: Call, deadlineMs: number): boolean {
     if (this.#inFlightCount >= IN_FLIGHT_COUNT_MAX || this.#inFlightLength >= BEGUN_LENGTH_MAX) return false
     this.#inFlightCount++
     this.#inFlightLength += call.length
     call.hasBegun = true
     if (call.slots !== undefined) {
-      call.wallEndMs = wallNow + TIMEOUT_MS_MAX
       call.slot = call.slots.free.pop() ?? this.#session.addSlot(call.slots)
-      call.json = `{"slot":${call.slot},"sequence":${++this.#session.sequence},${call.json.slice(1)}`
+      call.sequence = ++this.#session.sequence
+      call.deadlineMs = deadlineMs
     }
     return true
   }
@@ -249,7 +243,7 @@ export class RequestBatcher {
       method: 'POST',
       path: calls[0]!.lane % 2 === 1 ? '/v1/transactions?consistency=local' : '/v1/transactions',
       headers: JSON_TYPE,
-      body: `{"session":"${this.#session.id}","transactions":[${calls.map(({ json }) => json).join()}]}`,
+      body: `{"session":"${this.#session.id}","transactions":[${calls.map(encodeAttempt).join()}]}`,
       effect: 'repeatable'
     } as const
     const fail = (failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void => {
@@ -310,10 +304,29 @@ export class RequestBatcher {
         call.resolve(json)
         this.#settle(call)
       } catch (error) {
-        failures.push([call, errorOf(error)])
+        const { timeMs } = json
+        if (typeof timeMs !== 'number' || this.#renewDeadline(call, timeMs)) failures.push([call, errorOf(error)])
+        else {
+          call.attempts.note(errorOf(error))
+          this.#abandon(call, call.attempts.error(this.#nodes.count))
+        }
       }
     }
     return failures
+  }
+
+  /**
+   * Gives a write a new deadline after `untimely`, if no earlier attempt has been or can be applied
+   * (`src/core/kv/DEADLINES.md`).
+   * @param timeMs the partition's time, at which it had no record of the write
+   * @returns false if the write must not be sent again
+   */
+  #renewDeadline(call: Call, timeMs: number): boolean {
+    this.#nodes.clockOffsetMs = timeMs - wallMs()
+    const lateMs = timeMs - call.deadlineMs
+    if (call.attempts.isInDoubt && !(lateMs > 0 && lateMs < DEADLINE_MS_MAX)) return false
+    call.deadlineMs = timeMs + DEADLINE_MS
+    return true
   }
 
   /**
@@ -407,6 +420,9 @@ function detachCall(call: Call): Call {
   call.flight = undefined
   return call
 }
+
+const encodeAttempt = ({ json, slots, slot, sequence, deadlineMs }: Call): string =>
+  slots === undefined ? json : `{"slot":${slot},"sequence":${sequence},"deadline":${deadlineMs},${json.slice(1)}`
 
 const errorOf = (error: unknown): GoKeyDbError =>
   error instanceof GoKeyDbError ? error : unexpectedResponse(messageOf(error), 'unknown')

@@ -24,6 +24,7 @@ import type { PartitionCounters } from './partition-counters.js'
 import { TransactionEvaluation } from './transaction-evaluation.js'
 import {
   checkBlockPreconditions,
+  checkDeadline,
   encodeFirstResult,
   recordExpiryMs,
   recordKeyOf,
@@ -256,6 +257,8 @@ export class EntryApplier {
     const repeated =
       stored === undefined || hasExpired(stored, timeMs) ? undefined : resultForRetry(transaction, stored.value)
     if (repeated !== undefined) return repeated
+    const untimely = checkDeadline(transaction, timeMs, this.#options.aheadMs)
+    if (untimely !== undefined) return untimely
     const isSlot = transaction.idempotencySequence !== undefined
     const reused = isSlot ? stored : undefined
     if (reused === undefined && idempotencyBytes >= idempotencyBytesMax)

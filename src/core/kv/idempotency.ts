@@ -5,7 +5,8 @@
 import { crc32 } from 'node:zlib'
 import { DecodeError, viewOf } from '../../base/index.js'
 import {
-  BLOCK_DEADLINE_MS_MAX,
+  DEADLINE_MS,
+  DEADLINE_MS_MAX,
   decodeStoreResult,
   encodeStoreResult,
   encodeTransaction,
@@ -46,8 +47,11 @@ const HEAD_BYTES = SEQUENCE_BYTES + 4
  * A checksum of a write's content, which tells a retry from a different write with the same idempotency key. It need
  * not resist an attack: only clients with the same permissions share keys (`src/server/access`).
  */
-const computeFingerprint = (write: RetryableWrite): number =>
-  'keys' in write ? crc32(write.keys, write.mode === 'keep' ? 0 : 1) : crc32(encodeTransaction(write))
+function computeFingerprint(write: RetryableWrite): number {
+  if ('keys' in write) return crc32(write.keys, write.mode === 'keep' ? 0 : 1)
+  const { database, checks, operations, onFailure } = write // attempts may differ in their deadlines
+  return crc32(encodeTransaction({ database, checks, operations, onFailure }))
+}
 
 /** A write that a client may retry. */
 export type RetryableWrite = Transaction | Block
@@ -123,9 +127,25 @@ export function matchRecord<Write>(
   return decodeStoreResult(value.subarray(HEAD_BYTES))
 }
 
+/** The fields that limit when a write with an idempotency key may be applied. */
+type Deadline = Pick<Transaction, 'deadlineMs' | 'receivedMs'>
+
 /**
- * Returns the result for a block (bulk write) that must not be applied, otherwise undefined. A duplicate is always
- * caught: its idempotency record is kept until after the block's deadline, and late blocks are rejected.
+ * Rejects a write that has no idempotency record, unless a record of it would still exist (`DEADLINES.md`).
+ * @param timeMs the logged time, which is `aheadMs` ahead of the cluster time
+ */
+export function checkDeadline(
+  { deadlineMs, receivedMs }: Deadline,
+  timeMs: number,
+  aheadMs: number
+): StoreResult | undefined {
+  const dueMs = receivedMs === undefined ? deadlineMs : receivedMs + aheadMs + DEADLINE_MS
+  if (dueMs === undefined) return undefined
+  return timeMs > dueMs || dueMs > timeMs + DEADLINE_MS_MAX ? { kind: 'untimely', timeMs } : undefined
+}
+
+/**
+ * Returns the result for a block that must not be applied, otherwise undefined.
  * @throws {DecodeError}
  */
 export function checkBlockPreconditions(
@@ -135,9 +155,8 @@ export function checkBlockPreconditions(
   idempotencyBytesMax: number
 ): StoreResult | undefined {
   const first = slot === undefined || hasExpired(slot, timeMs) ? undefined : resultForRetry(block, slot.value)
-  if (first !== undefined) return first
-  if (timeMs > block.deadlineMs) return { kind: 'untimely', timeMs }
-  if (block.deadlineMs > timeMs + BLOCK_DEADLINE_MS_MAX) return { kind: 'untimely', timeMs }
+  const result = first ?? checkDeadline(block, timeMs, 0)
+  if (result !== undefined) return result
   if (slot === undefined && idempotencyBytes >= BLOCK_SLOT_SHARE * idempotencyBytesMax)
     return { kind: 'rejected', reason: 'idempotency_full' }
   return undefined

@@ -10,7 +10,7 @@ import type {
   StepIdempotency,
   StoreResult
 } from '../../../protocols/kv/index.js'
-import { encodeRecord, matchRecord, recordExpiryMs } from './idempotency.js'
+import { checkDeadline, encodeRecord, matchRecord, recordExpiryMs } from './idempotency.js'
 import { idempotencyRecordKey } from './record-keys.js'
 
 /**
@@ -28,6 +28,8 @@ const RESULT_PREFIX = '@'
 /** The idempotency records of one partition, including those that are about to be logged. */
 export interface IdempotencyStore {
   readonly timeMs: number
+  /** As `CommandEntry.aheadMs`. */
+  readonly aheadMs: number
   /** By how much the records may still grow. */
   readonly bytesLeft: number
   read(record: Uint8Array): { readonly value: Uint8Array; readonly expiresAtMs?: number | undefined } | undefined
@@ -75,7 +77,8 @@ export class IdempotentStep {
     const stored = store.read(this.#record)
     const isLive = stored !== undefined && (stored.expiresAtMs ?? Infinity) > store.timeMs
     let result = isLive ? matchRecord(stored.value, sequence, step, computeFingerprint) : undefined
-    if (stored === undefined && store.bytesLeft <= 0 && store.takeReserve?.() !== true)
+    result ??= checkDeadline(step.idempotency!, store.timeMs, store.aheadMs)
+    if (result === undefined && stored === undefined && store.bytesLeft <= 0 && store.takeReserve?.() !== true)
       result = { kind: 'rejected', reason: 'idempotency_full' }
     this.output = result && outputOf(RESULT_PREFIX + keyText(encodeStoreResult(result)))
     this.#expiresAtMs = recordExpiryMs(store.timeMs, sequence > 0, stored?.expiresAtMs)

@@ -8,6 +8,7 @@ export { TransactionEvaluation } from './transaction-evaluation.js'
 export type { ExpiryIndexCounter, ExpiryIndexPage } from './expiry-index-counter.js'
 export {
   checkBlockPreconditions,
+  checkDeadline,
   encodeFirstResult,
   IDEMPOTENCY_MS,
   KEPT_VALUE_BYTES_MAX,

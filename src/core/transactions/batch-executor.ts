@@ -204,6 +204,7 @@ export class BatchExecutor {
     const { clock, idempotencyBytesLeft } = this.#participants.at(bucket)
     return new IdempotentStep(steps[0]!, 0, bucket, {
       timeMs: clock.timeMs(),
+      aheadMs: clock.aheadMs,
       bytesLeft: idempotencyBytesLeft,
       read: (record) => {
         const stored = this.#state.read('idempotency', bucket, keyText(record))

@@ -3,6 +3,7 @@ import { keyText, toRevision, type Bucket } from '../../base/index.js'
 import { definitionOf, isReadOnly, storedValue } from '../../../protocols/kv/index.js'
 import type { IdempotencyEffect, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import {
+  checkDeadline,
   encodeFirstResult,
   parseRecordKey,
   recordExpiryMs,
@@ -50,6 +51,8 @@ export function runTransaction(transaction: Transaction, context: Context): RunR
   const first = isLive ? resultForRetry(transaction, bytesOf(stored.read())) : undefined
   if (first !== undefined) return { result: first }
   if (isFull) return 'disk-full'
+  const untimely = checkDeadline(transaction, clock.timeMs(), clock.aheadMs)
+  if (untimely !== undefined) return { result: untimely }
   const isSlot = transaction.idempotencySequence !== undefined
   const reused = isSlot ? stored : undefined
   const sizeBytesMax = idempotencyBytesLeft > 0 ? Infinity : reused?.sizeBytes

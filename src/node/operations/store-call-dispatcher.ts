@@ -1,13 +1,21 @@
 import { outcomeByCode } from '../../base/index.js'
+import { isReadOnly, type Transaction } from '../../../protocols/kv/index.js'
 import { rejectCall } from '../../ports/index.js'
-import type { ProgramResponse, ProgramRequest, StoreCall, StoreOptions } from '../../ports/index.js'
+import type {
+  ProgramResponse,
+  ProgramRequest,
+  StoreCall,
+  StoreOptions,
+  TransactionResponse
+} from '../../ports/index.js'
 import { BlockingCommandRunner } from './blocking-command-runner.js'
-import type { StoreContext } from './bucket-requests.js'
+import { failure, type StoreContext } from './bucket-requests.js'
 import { ClearOperation } from './clear.js'
 import { count } from './count.js'
 import { LostMessageReporter } from './lost-message-reporter.js'
 import type { CommandBatcher } from './command-batcher.js'
 import { ProgramDispatcher, stepBucket, type OptimisticReader } from './program-dispatcher.js'
+import { ReceiptClock } from './receipt-clock.js'
 import { ScanExecutor } from './scan-executor.js'
 import { transact, tryFastPath } from './transact.js'
 import { writeBlock } from './write-block.js'
@@ -17,6 +25,7 @@ export class StoreCallDispatcher {
   readonly blocked: BlockingCommandRunner
   readonly lostMessages: LostMessageReporter
   readonly batcher: CommandBatcher
+  readonly receipts: ReceiptClock
   readonly #node: StoreContext
   readonly #programs: ProgramDispatcher
   readonly #scans: ScanExecutor
@@ -24,6 +33,7 @@ export class StoreCallDispatcher {
   /** @param reportLoss tells all Pub/Sub subscribers that they may have missed messages */
   constructor(node: StoreContext, readOptimistically: OptimisticReader, reportLoss: () => void) {
     this.#node = node
+    this.receipts = new ReceiptClock(node.time)
     this.#programs = new ProgramDispatcher(node, readOptimistically)
     this.batcher = this.#programs.batcher
     this.blocked = new BlockingCommandRunner(node, this.#programs)
@@ -46,7 +56,7 @@ export class StoreCallDispatcher {
       case 'transact': {
         const { transaction, options } = call
         const respond = node.responses.defer(call.respond, call)
-        if (!tryFastPath(node, transaction, options, respond)) transact(node, transaction, options, respond)
+        if (!tryFastPath(node, transaction, options, respond)) this.#transact(transaction, options, respond)
         return
       }
       case 'run':
@@ -77,7 +87,23 @@ export class StoreCallDispatcher {
     }
   }
 
+  #transact(transaction: Transaction, options: StoreOptions, callback: (result: TransactionResponse) => void): void {
+    const node = this.#node
+    if (transaction.idempotencyKey === undefined || transaction.deadlineMs !== undefined || isReadOnly(transaction))
+      return transact(node, transaction, options, callback)
+    const receivedMs = this.receipts.date(node.turn.nowMs, options.connectionAgeMs)
+    if (typeof receivedMs === 'number') transact(node, { ...transaction, receivedMs }, options, callback)
+    else callback(failure(receivedMs))
+  }
+
   #run(request: ProgramRequest, options: StoreOptions, callback: (result: ProgramResponse) => void): void {
+    const step = request.steps[0]
+    if (step?.idempotency !== undefined && step.idempotency.deadlineMs === undefined) {
+      const receivedMs = this.receipts.date(this.#node.turn.nowMs, options.connectionAgeMs)
+      if (typeof receivedMs !== 'number') return callback(failure(receivedMs))
+      const idempotency = { ...step.idempotency, receivedMs }
+      request = { ...request, steps: request.steps.with(0, { ...step, idempotency }) }
+    }
     if ((request.scripts?.length ?? 0) === 0 && request.hasMessages !== true)
       return this.#programs.run(request, options, callback)
     this.#programs.run(request, options, (result) => {

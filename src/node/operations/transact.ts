@@ -156,6 +156,8 @@ function toResponse(transaction: Transaction, result: StoreResult, ageMsMax: num
 /** Builds the error response for a write that was rejected because of its idempotency key. */
 export function failureOf(result: StoreResult): Failed {
   switch (result.kind) {
+    case 'untimely':
+      return failure({ code: 'untimely', timeMs: result.timeMs })
     case 'rejected':
       if (result.reason === 'idempotency_key_reused')
         return { kind: 'failed', detail: { code: 'idempotency_key_reused' } }

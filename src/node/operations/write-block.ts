@@ -3,7 +3,7 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf } from '../../core/redis/index.js'
 import {
-  BLOCK_DEADLINE_MS_MAX,
+  DEADLINE_MS_MAX,
   blockBucket,
   checkBlock,
   databaseOfParts,
@@ -81,6 +81,6 @@ function toResponse(block: Block, result: StoreResult): BlockResponse {
   return failure({
     code: 'bad_request',
     field: 'deadline',
-    reason: `${deadlineMs} is more than ${BLOCK_DEADLINE_MS_MAX} ms ahead of the cluster's time, ${timeMs}`
+    reason: `${deadlineMs} is more than ${DEADLINE_MS_MAX} ms ahead of the cluster's time, ${timeMs}`
   })
 }

@@ -76,8 +76,8 @@ function authorizeSteps(
 /** Applies `Principal.scopeIdempotencyKey` to a step. */
 function scopeStep(principal: Principal, database: number, step: ProgramStep): ProgramStep {
   if (step.idempotency === undefined) return step
-  const { key, sequence } = step.idempotency
-  return { ...step, idempotency: { key: principal.scopeIdempotencyKey(database, key), sequence } }
+  const key = principal.scopeIdempotencyKey(database, step.idempotency.key)
+  return { ...step, idempotency: { ...step.idempotency, key } }
 }
 
 /**
@@ -168,10 +168,11 @@ function guardedStore(
 ): StoreApi {
   // Copies the options and adds `requester`. Avoids object spread, which takes V8 microseconds if it has to add a
   // field.
-  const own = ({ timeoutMs, consistency = 'linearizable', onTrace }: StoreOptions): StoreOptions => ({
+  const own = ({ timeoutMs, consistency = 'linearizable', onTrace, connectionAgeMs }: StoreOptions): StoreOptions => ({
     timeoutMs,
     consistency,
     onTrace,
+    connectionAgeMs,
     requester
   })
   const rejectIfError = (error: KvErrorDetail | undefined, callback: (failure: Failed) => void): boolean => {

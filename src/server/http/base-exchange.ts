@@ -138,6 +138,16 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     return this.connection.caller
   }
 
+  /** For `StoreOptions.connectionAgeMs`. */
+  get connectionAgeMs(): number {
+    return performance.now() - this.connection.acceptedAtMs
+  }
+
+  /** Closes the connection after the response if the node would reject its further writes with the same error. */
+  closeIfStale(detail: KvErrorDetail): void {
+    this.mustClose ||= detail.code === 'untimely' && detail.timeMs === undefined
+  }
+
   countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined {
     const { permit } = this.connection
     const error = permit.assign(this.principal)
@@ -323,6 +333,7 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     if (this.#settled) return
     const status = statusByCode[detail.code]
     this.outcome = detail.code
+    this.closeIfStale(detail)
     const bodyBytes = Buffer.byteLength(text)
     this.#settle(status, bodyBytes, {
       status,

@@ -120,6 +120,7 @@ const PREFIXES: {
   route_unknown: 'INTERNAL',
   method_not_allowed: 'INTERNAL',
   idempotency_key_reused: 'INTERNAL',
+  untimely: 'INTERNAL',
   condition_failed: 'INTERNAL',
   operation_invalid: 'INTERNAL',
   member_unknown: 'INTERNAL',

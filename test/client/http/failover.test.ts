@@ -52,15 +52,27 @@ suite('a write of the client', ({ test }) => {
     )
   })
 
-  test('is not sent again after the machine has slept, because the cluster may have forgotten it', async () => {
-    const { now } = Date
-    const sleepAnHour: Reply = (response) => {
-      Date.now = () => now() + 3_600_000
-      hangUp(response)
+  test('gets a new deadline only if no earlier attempt has been or can be applied', async () => {
+    const table = [
+      [false, 3_600_000, 'committed'],
+      [false, -3_600_000, 'committed'],
+      [true, 1, 'committed'],
+      [true, 299_999, 'committed'],
+      [true, 300_000, 'untimely unknown'], // its record may have expired
+      [true, -3_600_000, 'untimely unknown'] // the first attempt may yet become timely
+    ] as const
+    for (const [isInDoubt, lateMs, outcome] of table) {
+      let deadlines = (): number[] => []
+      const error = { code: 'untimely', message: 'untimely', outcome: 'unchanged' }
+      const untimely: Reply = (response) => replyWithLines({ error, timeMs: deadlines()[0]! + lateMs })(response)
+      const first = isInDoubt ? hangUp : rejectWith(503, 'no_quorum')
+      await withFakeNodes(3, [first, untimely, COMMITTED], async (urls, received) => {
+        deadlines = () => received.map(({ body }) => Number(/"deadline":(\d+)/.exec(body)?.[1]))
+        expect.is(await outcomeOf(new Client({ urls })), outcome)
+        const shiftsMs = deadlines().map((each) => each - deadlines()[0]!)
+        expect.equal(shiftsMs, outcome === 'committed' ? [0, 0, lateMs + 120_000] : [0, 0])
+      })
     }
-    await withFakeNodes(2, [sleepAnHour, COMMITTED], async (urls, received) => {
-      expect.equal([await outcomeOf(new Client({ urls })), received.length], ['unreachable unknown', 1])
-    }).finally(() => (Date.now = now))
   })
 
   test('does not wait for ever for its token', async () => {

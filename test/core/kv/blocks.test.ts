@@ -4,7 +4,7 @@ import { KvState, recordText, WriteBuffer } from '../../../src/core/kv/index.js'
 import type { AppliedBlock, AppliedCommands, AppliedResult, KvWrite } from '../../../src/core/kv/index.js'
 import type { StoredValue, UnflushedWrite, ValueReader } from '../../../src/core/kv/index.js'
 import {
-  BLOCK_DEADLINE_MS_MAX,
+  DEADLINE_MS_MAX,
   checkBlock,
   compareSavedKeys,
   decodeCommandEntry,
@@ -131,11 +131,11 @@ suite('a block', ({ test }) => {
 
   test('is applied at most once, however late a duplicate arrives', () => {
     const replica = new BlockTestReplica()
-    const block = blockOf([saved('a', '1')], { deadlineMs: 10 + BLOCK_DEADLINE_MS_MAX })
+    const block = blockOf([saved('a', '1')], { deadlineMs: 10 + DEADLINE_MS_MAX })
     expect.equal(replica.write(block, 9), { kind: 'untimely', timeMs: 9 })
     expect.equal(replica.write(block, 10), counts(1, 1))
     replica.apply([{ op: 'delete', key: key('a') }], 10)
-    expect.equal(replica.write(block, 2 * BLOCK_DEADLINE_MS_MAX), counts(1, 1))
+    expect.equal(replica.write(block, 2 * DEADLINE_MS_MAX), counts(1, 1))
     expect.equal(replica.write({ ...block, mode: 'keep' }), { kind: 'rejected', reason: 'idempotency_key_reused' })
     expect.equal(replica.write(block, 1e6), { kind: 'untimely', timeMs: 1e6 })
     expect.equal(replica.contents, [])

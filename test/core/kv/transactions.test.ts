@@ -302,6 +302,23 @@ suite('a transaction', ({ test }) => {
     store.removeAll()
     expect.equal([run('b', 0), run('a', 0)], ['r2: add 2', 'r3: add 3'])
   })
+
+  test('with a deadline is applied only in the five minutes before it, and a retry may have another', () => {
+    const store = new InMemoryPartition()
+    const run = (timeMs: number, deadlineMs = 400_000): string =>
+      store.run([add('n', 1n)], { idempotencyKey: key('a'), deadlineMs, timeMs })
+    expect.equal(
+      [run(99_999), run(100_000), run(699_999), run(699_999, 800_000), run(700_000)],
+      ['untimely 99999', 'r1: add 1', 'r1: add 1', 'r1: add 1', 'untimely 700000']
+    )
+  })
+
+  test('that a gateway has dated is applied for two minutes of cluster time, also if the log is ahead', () => {
+    const store = new InMemoryPartition()
+    const run = (name: string, timeMs: number): string =>
+      store.run([add('n', 1n)], { idempotencyKey: key(name), receivedMs: 1000, timeMs, aheadMs: 3_600_000 })
+    expect.equal([run('a', 3_721_000), run('b', 3_721_001)], ['r1: add 1', 'untimely 3721001'])
+  })
 })
 
 suite('an idempotency slot', ({ test }) => {

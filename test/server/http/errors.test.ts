@@ -16,6 +16,7 @@ const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail
   batch_too_large: { code: 'batch_too_large', what: 'operations', count: 129, countMax: 128 },
   keys_apart: { code: 'keys_apart', keys: ['"a"', '"b"'] },
   idempotency_key_reused: { code: 'idempotency_key_reused' },
+  untimely: { code: 'untimely', timeMs: 1_893_456_000_000 },
   condition_failed: { code: 'condition_failed', check: 1, key: '"a"', revision: 8 },
   operation_invalid: { code: 'operation_invalid', operation: 1, reason: 'it is a text' },
   reader_too_slow: { code: 'reader_too_slow' },

@@ -253,6 +253,7 @@ suite('error statuses', ({ test }) => {
       keys_apart: 400,
       batch_too_large: 413,
       idempotency_key_reused: 422,
+      untimely: 503,
       reader_too_slow: 429,
       bad_request: 400,
       unauthorized: 401,

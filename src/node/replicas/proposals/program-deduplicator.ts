@@ -41,6 +41,7 @@ export class ProgramDeduplicator implements CallDeduplicator {
     if (takeReserve === undefined && this.#bytesLeft <= 0) return SKIPPED
     this.#attempt = new IdempotentStep(step, database, bucket, {
       timeMs: this.#clock.timeMs(),
+      aheadMs: this.#clock.aheadMs,
       bytesLeft: this.#bytesLeft,
       read: (record) => {
         const text = recordText(bucket, record)

@@ -58,6 +58,8 @@ export interface Connection {
    * waiting for its response.
    */
   quietSinceMs: number
+  /** When the connection was accepted, by `performance.now()`. */
+  readonly acceptedAtMs: number
   /** The time at which the connection last received a request or sent a response, by `performance.now()`. */
   activeAtMs: number
   /**
@@ -143,6 +145,7 @@ export class ConnectionRegistry {
       this.forget(connection)
       socket.destroy()
     })
+    const acceptedAtMs = performance.now()
     const connection: Connection = {
       socket,
       stream: undefined,
@@ -158,7 +161,8 @@ export class ConnectionRegistry {
       bytesReadAtLastResponse: 0,
       bytesSeen: 0,
       quietSinceMs: 0,
-      activeAtMs: performance.now(),
+      acceptedAtMs,
+      activeAtMs: acceptedAtMs,
       unreadResponses: undefined,
       largeResponses: new Set(),
       order: new PipelineSequencer(),

@@ -33,6 +33,7 @@ export const statusByCode = {
   no_quorum: 503,
   not_ready: 503,
   stopping: 503,
+  untimely: 503,
   storage_failed: 503,
   write_unknown: 504,
   read_timeout: 504,
@@ -51,6 +52,7 @@ export function retryAfterSeconds(detail: KvErrorDetail): number | undefined {
     case 'no_quorum':
     case 'not_ready':
     case 'stopping':
+    case 'untimely':
       return 1
     // The retry delay is long, because an operator has to repair the disk first.
     case 'storage_failed':
@@ -84,6 +86,7 @@ function text(detail: KvErrorDetail): string {
   if (detail.code === 'condition_failed')
     return JSON.stringify({ error, check: detail.check, revision: detail.revision })
   if (detail.code === 'wrong_type') return JSON.stringify({ error, type: detail.type })
+  if (detail.code === 'untimely') return JSON.stringify({ error, timeMs: detail.timeMs })
   if (detail.code === 'value_lost') return JSON.stringify({ error, cursor: detail.cursor })
   return JSON.stringify(
     detail.code === 'operation_invalid'

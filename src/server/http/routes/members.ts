@@ -10,7 +10,8 @@ export const relayedSchema = s.array(
   'The members to which it has no direct way, each with the member that relays.'
 )
 
-/** The schema of a member in responses. `src/ports/node-api.ts` explains each field. */
+/** The schema of a member in responses. `src/ports/node-api.ts` explains each field. */ import { timeMsOf } from './tokens.js'
+
 const memberSchema = s.namedObject(
   'Member',
   {
@@ -91,6 +92,7 @@ export const memberRoutes: Route[] = [
     responses: { 200: s.object({ members: s.array(memberSchema) }) },
     serve(exchange) {
       const { api } = exchange
+      exchange.addHeaders('X-Cluster-Time', timeMsOf(exchange))
       if (!hasQueryFlag(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
       // This queries every member for its status, and takes a second if one does not respond.
       exchange.report('surveyed members', () =>

@@ -47,7 +47,7 @@ export const BATCH_BODY_BYTES_MAX = 3 * TRANSACTION_SIZE_BYTES_MAX + 2 * OUTSIDE
  * A parsed request to `POST /v1/batch`. If the batch is not atomic, its `onFailure` is `continue`, it has no checks,
  * and its keys may lie in any buckets.
  */
-export type Batch = Omit<Transaction, 'idempotencyKey' | 'idempotencySequence'>
+export type Batch = Omit<Transaction, 'idempotencyKey' | 'idempotencySequence' | 'deadlineMs' | 'receivedMs'>
 
 const batchFields = ['db', 'atomic', 'checks', 'operations']
 const checkFields = ['key', 'keyEncoding', 'absent', 'present', 'revision', 'expiresAt', 'value', 'encoding']

@@ -24,6 +24,8 @@ import { parseIdempotencyKey, rejectConditions } from './conditions.js'
 import { RESPONSE_LOST, errorOf, invalidOperation } from './outcomes.js'
 import { conflict, consistency, idempotencyHeader, timingHeader } from './schemas.js'
 
+export type BatchOptions = Required<Pick<StoreOptions, 'timeoutMs' | 'consistency'>>
+
 const queryFields = formFields('timeout', 'consistency')
 
 export const batchRoutes: Route[] = [
@@ -74,7 +76,8 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
         runAtomic(exchange, idempotencyKey === undefined ? parsed : { ...parsed, idempotencyKey }, {
           timeoutMs,
           consistency,
-          onTrace: exchange.onTrace
+          onTrace: exchange.onTrace,
+          connectionAgeMs: exchange.connectionAgeMs
         })
       else runEach(exchange, parsed, { timeoutMs, consistency })
     })
@@ -82,10 +85,7 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
 }
 
 /** Parses `timeout` and `consistency` from the query of a request that has transactions in its body. */
-export function batchOptions(
-  exchange: BaseExchange,
-  query: Buffer
-): Required<Pick<StoreOptions, 'timeoutMs' | 'consistency'>> | RequestError {
+export function batchOptions(exchange: BaseExchange, query: Buffer): BatchOptions | RequestError {
   const fields = rejectConditions(exchange, 'a batch has its conditions in "checks"') ?? parseForm(query, queryFields)
   if (fields instanceof RequestError) return fields
   const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)

@@ -113,7 +113,7 @@ function run(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number
   if (heldBytes > 0 && !responses.takeOrAll(client, heldBytes)) return exchange.fail(responsesOverloaded)
   exchange.api.store.run(
     { ...commands, replyBytesMax },
-    { timeoutMs },
+    { timeoutMs, connectionAgeMs: exchange.connectionAgeMs },
     exchange.awaitResponse((response) => {
       responses.release(client, heldBytes)
       if (response.kind === 'failed') return exchange.fail(response.detail)

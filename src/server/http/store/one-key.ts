@@ -65,11 +65,10 @@ export function writeKey(exchange: BaseExchange, database: number, operation: Op
   if (idempotencyKey instanceof RequestError) return exchange.fail(idempotencyKey.detail)
   const plain: Transaction = { database, checks, operations: [operation], onFailure: 'abort' }
   const transaction = idempotencyKey === undefined ? plain : { ...plain, idempotencyKey }
-  const options = { timeoutMs, onTrace: exchange.onTrace }
   exchange.runInOrder(operation.key, () => {
     exchange.api.store.transact(
       transaction,
-      options,
+      { timeoutMs, onTrace: exchange.onTrace, connectionAgeMs: idempotencyKey && exchange.connectionAgeMs },
       exchange.awaitResponse((response) => {
         if (response.kind !== 'committed') exchange.fail(errorOf(transaction, response))
         else if (operation.op === 'set') respondToSet(exchange, operation.key, response)

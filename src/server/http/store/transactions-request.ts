@@ -1,5 +1,5 @@
 /** Parses the body of `POST /v1/transactions`. */
-import type { Transaction } from '../../../../protocols/kv/index.js'
+import { type StepIdempotency, TIME_MS_MAX, type Transaction } from '../../../../protocols/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { bytesOf } from '../../../core/redis/index.js'
 import type { CommandRequest } from '../../commands/index.js'
@@ -20,7 +20,7 @@ export const SESSION_PATTERN = /^[A-Za-z0-9_-]{16,64}$/
 const OUTSIDE_STRINGS_BYTES_MAX = 512 * 1024
 
 const bodyFields = ['session', 'transactions']
-const transactionFields = ['slot', 'sequence', 'db', 'checks', 'operations', 'commands']
+const transactionFields = ['slot', 'sequence', 'deadline', 'db', 'checks', 'operations', 'commands']
 
 export interface TransactionBatchRequest {
   readonly session: Buffer | undefined
@@ -80,26 +80,26 @@ export function parseTransaction(
   const batch = parseBatchFields(fields)
   if (batch instanceof RequestError || idempotency === undefined) return batch
   const { database, checks, operations, onFailure } = batch
-  return {
-    database,
-    checks,
-    operations,
-    onFailure,
-    idempotencyKey: idempotency.key,
-    idempotencySequence: idempotency.sequence
-  }
+  const { key: idempotencyKey, sequence: idempotencySequence, deadlineMs } = idempotency
+  return deadlineMs === undefined
+    ? { database, checks, operations, onFailure, idempotencyKey, idempotencySequence }
+    : { database, checks, operations, onFailure, idempotencyKey, idempotencySequence, deadlineMs }
 }
 
 function parseSlot(
   fields: JsonFields,
   session: Buffer | undefined
-): { key: Buffer; sequence: number } | undefined | RequestError {
-  if (fields.slot === undefined && fields.sequence === undefined) return undefined
+): (StepIdempotency & { sequence: number }) | undefined | RequestError {
+  if (fields.slot === undefined && fields.sequence === undefined && fields.deadline === undefined) return undefined
   if (session === undefined) return badRequest('session', 'is absent, but a slot needs one')
   const slot = checkInteger('slot', fields.slot, 0, SLOT_MAX)
   if (slot instanceof RequestError) return slot
   const sequence = checkInteger('sequence', fields.sequence, 1, Number.MAX_SAFE_INTEGER)
-  return sequence instanceof RequestError ? sequence : { key: slotKey(session, slot), sequence }
+  if (sequence instanceof RequestError) return sequence
+  const key = slotKey(session, slot)
+  if (fields.deadline === undefined) return { key, sequence }
+  const deadlineMs = checkInteger('deadline', fields.deadline, 0, TIME_MS_MAX)
+  return deadlineMs instanceof RequestError ? deadlineMs : { key, sequence, deadlineMs }
 }
 
 /**

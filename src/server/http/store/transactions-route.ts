@@ -1,9 +1,9 @@
 /** `POST /v1/transactions`: many independent transactions in one request, with a line of the response for each. */
 import * as v from 'valibot'
-import { isReadOnly, returnsValue, type Transaction } from '../../../../protocols/kv/index.js'
+import { isReadOnly, returnsValue, TIME_MS_MAX, type Transaction } from '../../../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import { hasWrites } from '../../../core/redis/index.js'
-import type { StoreOptions, TransactionResponse } from '../../../ports/index.js'
+import type { TransactionResponse } from '../../../ports/index.js'
 import { type CommandRequest, type CommandResult, decodeCommandResponse } from '../../commands/index.js'
 import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
 import { errorText, statusByCode } from '../response/error-status.js'
@@ -14,7 +14,7 @@ import { type Route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { queryBytes } from '../request/form.js'
 import { badRequest, RequestError } from '../request/request-error.js'
-import { batchOptions, withBatchBody, writeCommitted } from './batch-route.js'
+import { type BatchOptions, batchOptions, withBatchBody, writeCommitted } from './batch-route.js'
 import { checkSchema, errorReply, resultSchema, transactionFields } from './batch-schemas.js'
 import { commandListSchema, formatCommitted } from './commands-route.js'
 import { errorOf } from './outcomes.js'
@@ -66,6 +66,12 @@ const bodySchema = s.namedObject(
               'Higher for each new write in the slot, and the same for a retry.'
             )
           ),
+          deadline: s.optional(
+            s.described(
+              s.integerBetween(0, TIME_MS_MAX),
+              'With a slot: the Unix time in ms after which the write is not applied, at most five minutes ahead.'
+            )
+          ),
           ...transactionFields,
           checks: s.optional(s.array(checkSchema, 'At most 128, unless there are `commands`.')),
           commands: s.optional(
@@ -104,6 +110,7 @@ const lineSchema = s.named(
       check: s.optional(s.integer('The index of the check that has failed.')),
       revision: s.optional(s.integer('The revision of its key, or 0 if the key is absent.')),
       operation: s.optional(s.integer('The index of the operation that is impossible.')),
+      timeMs: s.optional(s.integer('With `untimely`: the time of the partition, as Unix time in ms.')),
       reply: errorReply
     })
   )
@@ -137,7 +144,7 @@ export const transactionsRoutes: Route[] = [
 class TransactionBatchRunner implements StreamOwner {
   readonly #exchange: Exchange
   readonly #request: TransactionBatchRequest
-  readonly #options: StoreOptions
+  readonly #options: BatchOptions
   readonly #deadlineMs: number
   /** The index of the next transaction to parse. */
   #nextIndex = 0
@@ -159,7 +166,7 @@ class TransactionBatchRunner implements StreamOwner {
   #stream: ResponseStream | undefined
   #isTurnDue = false
 
-  constructor(exchange: Exchange, request: TransactionBatchRequest, options: StoreOptions) {
+  constructor(exchange: Exchange, request: TransactionBatchRequest, options: BatchOptions) {
     this.#exchange = exchange
     this.#request = request
     this.#options = options
@@ -255,8 +262,12 @@ class TransactionBatchRunner implements StreamOwner {
     if (isReading) this.#readingCount++
     // If little of the timeout has elapsed, the original timeout is passed instead of the remaining time, because the
     // node keeps a separate deadline list for each distinct timeout value.
-    const options =
-      this.#options.timeoutMs - leftMs < COLLECT_MS ? this.#options : { ...this.#options, timeoutMs: leftMs }
+    const { timeoutMs, consistency } = this.#options
+    const options = {
+      timeoutMs: timeoutMs - leftMs < COLLECT_MS ? timeoutMs : leftMs,
+      consistency,
+      connectionAgeMs: nowMs - exchange.connection.acceptedAtMs
+    }
     const { store } = exchange.api
     if ('steps' in transaction)
       store.run(
@@ -328,6 +339,7 @@ class TransactionBatchRunner implements StreamOwner {
 
   #writeError(index: number, detail: KvErrorDetail): void {
     this.#exchange.shared.counts.countInnerError(this.#exchange.path, statusByCode[detail.code])
+    this.#exchange.closeIfStale(detail)
     this.#beginLine(index).text(errorText(detail).slice(1)).ascii('\n')
   }
 

@@ -1,0 +1,49 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import type { ClusterTime } from '../cluster/cluster-time.js'
+
+/**
+ * A node counts as paused if the cluster time advances by more than this many ms between two of its turns. An idle node
+ * has one every second.
+ */
+const PAUSE_MS_MIN = 60_000
+/** How long a node may take after a pause to accept the connections that the kernel has queued meanwhile, in ms. */
+const BACKLOG_MS = 5000
+const SAMPLE_EVERY_MS = 1000
+
+/**
+ * Dates the writes that have an idempotency key but no deadline (`src/core/kv/DEADLINES.md`). It measures pauses in
+ * cluster time, because the monotonic clock may miss that of a virtual machine.
+ */
+export class ReceiptClock {
+  readonly nextDeadlineMs = Infinity
+  readonly #time: Pick<ClusterTime, 'timeMs' | 'isKnown' | 'testTimeMs'>
+  #sampledMs = Infinity
+  #sampleAtMs = -Infinity
+  /** Connections that were accepted up to this monotonic time may hold requests from before the last pause. */
+  #staleUntilMs = -Infinity
+
+  constructor(time: Pick<ClusterTime, 'timeMs' | 'isKnown' | 'testTimeMs'>) {
+    this.#time = time
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs >= this.#sampleAtMs) this.#sample(nowMs)
+  }
+
+  /** Returns the cluster time for `Transaction.receivedMs`, or an error if the request may be much older than that. */
+  date(nowMs: number, connectionAgeMs = 0): number | KvErrorDetail {
+    const timeMs = this.#sample(nowMs)
+    if (nowMs - connectionAgeMs <= this.#staleUntilMs) return { code: 'untimely', timeMs: undefined }
+    if (this.#time.isKnown) return timeMs
+    return { code: 'not_ready', reason: "an idempotency key needs the time, and it has heard too few members' clocks" }
+  }
+
+  #sample(nowMs: number): number {
+    const timeMs = this.#time.timeMs(nowMs)
+    const wasPaused = timeMs - this.#sampledMs > PAUSE_MS_MIN && this.#time.testTimeMs === undefined
+    if (wasPaused) this.#staleUntilMs = nowMs + BACKLOG_MS
+    this.#sampledMs = timeMs
+    this.#sampleAtMs = nowMs + SAMPLE_EVERY_MS
+    return timeMs
+  }
+}
