@@ -90,8 +90,8 @@ export const RUN_GUARANTEES = {
   linearizability: 'every operation takes effect at one moment between its call and its response',
   /** Even if partitions split, merge and move, a later operation on a key never gets an earlier revision. */
   'revision-order': 'the revision of a key never falls',
-  /** Nodes resend writes. A second application would give the value a new revision. */
-  'applied-once': 'a value that was set once has one revision',
+  /** Nodes and clients resend writes. A second application would give a value a new revision, or raise a counter. */
+  'applied-once': 'a write is applied at most once',
   /**
    * A local read reports an age: an upper bound on its staleness. If the age is 2 s, it must reflect every write
    * acknowledged more than 2 s ago.

@@ -26,6 +26,7 @@ import type { DrawOptions } from './draw-scenario.js'
 import { editingScenario } from './edits.js'
 import { expectingScenario } from './expect.js'
 import { growthScenario } from './growth.js'
+import { addLongPause } from './long-pauses.js'
 import { losingScenario } from './losses.js'
 import { namingScenario } from './names.js'
 import { addPubSub, pubSubScenario } from './pubsub.js'
@@ -329,6 +330,12 @@ const ROWS = [
     percent: 12,
     nodesMin: 3,
     excludes: { access: LAST_REPLICA, losses: LAST_REPLICA, moving: LAST_REPLICA }
+  },
+  {
+    name: 'long-pauses',
+    help: 'after the faults, a node pauses among writes for 12 minutes to a day, longer than every retention time',
+    decorate: addLongPause,
+    percent: 10
   },
   {
     name: 'small',

@@ -20,6 +20,7 @@ import { ClientWorkload } from './client-workload.js'
 import { AdminCommandRunner } from './admin-command-runner.js'
 import { BootstrapChecker } from './bootstrap-checker.js'
 import type { OperationHistory } from './history.js'
+import { LongPause } from './long-pause.js'
 import { RunEventDispatcher } from './run-event-dispatcher.js'
 import type { RunSink } from './run-event-dispatcher.js'
 import { tappedLogger } from './settings-checker.js'
@@ -96,6 +97,7 @@ class ScenarioRun {
   readonly #triggers: StepTriggerTable
   /** The peer ids of the nodes that have left their cluster, by name, until they are started on an empty disk. */
   readonly #departed = new Map<string, string>()
+  readonly #pauseTotals = new EventCounters()
   #coordinator: string | undefined
   #masterChanges = 0
   #isChaos = false
@@ -280,13 +282,14 @@ class ScenarioRun {
           lost: this.#actions.lost,
           masterChanges: this.#masterChanges,
           store: this.#store,
+          pauseLong: () => this.#pauseLong(),
           violate: (invariant, text, node) => {
             this.#violate(invariant, text, node)
           }
         })
         if (scenario.expect.heals && !isBrief(scenario))
           await this.#actions.withoutReplicas.checkForgotten(this.#actions.lost)
-        this.#store?.checkDisks()
+        if (!scenario.expect.heals || scenario.longPauseUs === undefined) this.#store?.checkDisks()
       }
       if (!this.#isOver) {
         await this.#twoPhase?.verify(this.#actions.lost)
@@ -315,6 +318,21 @@ class ScenarioRun {
     }
   }
 
+  async #pauseLong(): Promise<void> {
+    const scenario = this.#scenario
+    if (scenario.longPauseUs === undefined) return
+    this.#store?.checkDisks() // its model does not know the writes that follow
+    if (this.#violations.length > 0) return
+    await new LongPause({
+      world: this.#world,
+      seed: this.#options.seed,
+      scenario,
+      lost: this.#actions.lost,
+      totals: this.#pauseTotals,
+      violate: (invariant, text, node) => this.#violate(invariant, text, node)
+    }).run(scenario.longPauseUs)
+  }
+
   /**
    * Simulates a power failure at the end of a run, on the disks that use the production `SegmentLog`. After a crash,
    * the simulator compares each such log with its reference model, including the records that were never read.
@@ -331,6 +349,7 @@ class ScenarioRun {
     totals.addAll(this.#twoPhase?.totals.counts ?? {})
     if (this.#twoPhase !== undefined)
       for (const action of this.#actions.counts.keys()) totals.add(`two-phase seeds by step: ${action}`)
+    totals.addAll(this.#pauseTotals.counts)
     totals.addAll(this.#actions.deploys.totals.counts)
     totals.addAll(this.#actions.damage.totals.counts)
     totals.addAll(this.#actions.access.holders.totals.counts)

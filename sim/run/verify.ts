@@ -39,6 +39,8 @@ export interface VerifyContext {
   /** Nodes that are no longer expected to run: lost machines, and nodes that have left the cluster. */
   readonly lost: ReadonlySet<string>
   readonly masterChanges: number
+  /** Runs `Scenario.longPauseUs`, if the scenario has one. */
+  pauseLong?(): Promise<void>
   violate(invariant: string, text: string, node?: string): void
 }
 
@@ -115,6 +117,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     if (disagreement !== undefined) context.violate('membership', disagreement)
     await context.store?.verify(lost)
     addLateClears(context, beginUs)
+    await context.pauseLong?.()
     const partitions =
       world
         .running()

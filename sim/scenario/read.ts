@@ -82,6 +82,7 @@ export const setupFields: Fields<Setup> = {
   clients: defaulted('clients', optional(clientLoad), undefined),
   store: defaulted('store', optional(storeLoad), undefined),
   alike: defaulted('alike', optional(alike), undefined),
+  longPauseUs: defaulted('long-pause', optional(period), undefined),
   late: defaulted('late', listOf(nodeName, 0, NODES_MAX), []),
   joiners: defaulted('joiners', listOf(nodeName, 0, NODES_MAX), [])
 }
@@ -123,7 +124,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
   mapping.finish(context)
   if (nodes === undefined || partitions === undefined || name === undefined || about === undefined) return undefined
   if (setup === undefined || duration === undefined || expect === undefined) return undefined
-  const { alike: starts, auto, ...common } = setup.value
+  const { alike: starts, auto, longPauseUs, ...common } = setup.value
   const scenario: Scenario = {
     name: name.value,
     about: about.value,
@@ -132,6 +133,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
     ...common,
     ...(starts === undefined ? {} : { alike: starts }),
     ...(auto === undefined ? {} : { auto }),
+    ...(longPauseUs === undefined ? {} : { longPauseUs }),
     durationUs: duration.value,
     steps: read.map(({ step }) => step),
     expect: expect.value,

@@ -84,6 +84,8 @@ export interface Scenario {
    * warm-up then: the scenario's steps start the nodes.
    */
   readonly alike?: ExpectBootstrapSetup | undefined
+  /** If given, one node is paused for this long among writes, after all faults have ended (`LongPause`). */
+  readonly longPauseUs?: number | undefined
   readonly steps: readonly Step[]
   readonly expect: Expectation
 }

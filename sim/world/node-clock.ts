@@ -44,6 +44,11 @@ export class NodeClock {
     this.#offsetUs += Math.max(0, byUs)
   }
 
+  /** Makes the monotonic clock miss the last `forUs`, as in a paused virtual machine. No process may have run in them. */
+  skip(forUs: number): void {
+    this.#offsetUs -= forUs
+  }
+
   /** Changes the clock's drift from now on. */
   drift(ppm: number, trueUs: number): void {
     this.#offsetUs = this.#localUs(trueUs)

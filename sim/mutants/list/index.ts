@@ -22,6 +22,7 @@ import { membershipMutants } from './membership.js'
 import { otherClusterMutants } from './other-clusters.js'
 import { nameMutants } from './names.js'
 import { patchMutants } from './patches.js'
+import { longPauseMutants } from './long-pauses.js'
 import { longProgramMutants } from './long-programs.js'
 import { twoPhaseDirectedMutants } from './two-phase-directed.js'
 import { twoPhaseLivenessMutants } from './two-phase-liveness.js'
@@ -59,6 +60,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...filterMutants,
   ...segmentLogMutants,
   ...sessionMutants,
+  ...longPauseMutants,
   ...deployMutants,
   ...withoutReplicasMutants,
   ...snapshotMutants,
