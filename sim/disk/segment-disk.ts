@@ -26,12 +26,16 @@ import { VirtualFiles } from './virtual-files.js'
  * with its background work: checkpoints, and the cleaner's sampling of segments.
  */
 const DATABASE_LAG_US_MAX = 30_000
+/** In a pause of more than this many µs, the log gets no ticks. Those of a day would take most of a run's CPU time. */
+const LONG_PAUSE_US_MIN = 100_000_000
 const NO_LIMIT = 2 ** 30
 
 export interface SegmentDiskOptions extends MediumHooks {
   readonly setup: SegmentSetup
   readonly defer: DeferStep
   readonly events: EventQueue
+  /** The virtual time until which the disk's process is paused. */
+  readonly pausedUntilUs?: () => number
   readonly random: Prng
   /** Called when the log violates the contract of `Disk`. */
   readonly broken: (text: string) => void
@@ -136,7 +140,8 @@ export class SegmentDisk extends VirtualDisk {
     const tick = (): void => {
       if (this.#process !== process) return
       log.tick(this.freeSpace() !== 'ample')
-      events.after(setup.tickUs, tick)
+      const pausedUs = (this.#options.pausedUntilUs?.() ?? 0) - events.nowUs
+      events.after(pausedUs > LONG_PAUSE_US_MIN ? pausedUs : setup.tickUs, tick)
     }
     events.after(setup.tickUs, tick)
     return process

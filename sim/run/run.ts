@@ -98,6 +98,7 @@ class ScenarioRun {
   /** The peer ids of the nodes that have left their cluster, by name, until they are started on an empty disk. */
   readonly #departed = new Map<string, string>()
   readonly #pauseTotals = new EventCounters()
+  #zoneSpread: ZoneSpreadChecker | undefined
   #coordinator: string | undefined
   #masterChanges = 0
   #isChaos = false
@@ -323,6 +324,7 @@ class ScenarioRun {
     if (scenario.longPauseUs === undefined) return
     this.#store?.checkDisks() // its model does not know the writes that follow
     if (this.#violations.length > 0) return
+    this.#zoneSpread?.stop()
     await new LongPause({
       world: this.#world,
       seed: this.#options.seed,
@@ -451,14 +453,15 @@ class ScenarioRun {
     this.#isChaos = true
     this.#masterChanges = 0
     if (hasZones(scenario))
-      new ZoneSpreadChecker(
+      this.#zoneSpread = new ZoneSpreadChecker(
         { world, observer: this.#observer },
         scenario,
         () => this.#coordinator,
         (text) => {
           this.#violate('zone-steps', text)
         }
-      ).start()
+      )
+    this.#zoneSpread?.start()
     this.#triggers.start(startUs)
     for (const step of scenario.steps)
       if (step.when.kind === 'at')

@@ -67,7 +67,7 @@ export class ZoneSpreadChecker {
   readonly #steady: Map<VirtualNode, number>
   /** Each node's zone settings at the start of the scenario. */
   readonly #zones: ReadonlyMap<VirtualNode, VirtualNode['zones']>
-  readonly #untilUs: number
+  #untilUs: number
   readonly #voters = new Map<number, readonly VirtualNode[] | undefined>()
   #map: MapReport | undefined
 
@@ -106,6 +106,11 @@ export class ZoneSpreadChecker {
     world.events.after(WATCH_EVERY_US, () => {
       this.start()
     })
+  }
+
+  /** To be called before a fault that is not `CONFINED`, and no step. */
+  stop(): void {
+    this.#untilUs = 0
   }
 
   /** The nodes with these names. Undefined if any of them has changed its zone, or was replaced. */

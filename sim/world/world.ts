@@ -210,6 +210,7 @@ export class World {
       ...options,
       setup,
       events: this.events,
+      pausedUntilUs: () => this.nodes.get(name)?.pausedUntilUs ?? 0,
       random: new Prng(`${seed}/${name}/segments`),
       broken: (text) => {
         this.onBrokenDisk(name, text)
