@@ -145,13 +145,13 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
 
   /** Closes the connection after the response if the node would reject its further writes with the same error. */
   closeIfStale(detail: KvErrorDetail): void {
-    this.mustClose ||= detail.code === 'untimely' && detail.timeMs === undefined
+    if (detail.code === 'untimely' && detail.timeMs === undefined) this.mustClose = this.connection.isStale = true
   }
 
   countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined {
     const { permit } = this.connection
     const error = permit.assign(this.principal)
-    this.mustClose = error !== undefined && permit.isAnonymous
+    this.mustClose = this.connection.isStale || (error !== undefined && permit.isAnonymous)
     if (error !== undefined) return error
     this.client = permit.client
     return hasRate ? permit.countRequest(this.#readAtMs) : undefined

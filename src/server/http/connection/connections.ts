@@ -60,6 +60,8 @@ export interface Connection {
   quietSinceMs: number
   /** When the connection was accepted, by `performance.now()`. */
   readonly acceptedAtMs: number
+  /** Whether it is known to be from before a pause. The next response whose headers are still unsent closes it. */
+  isStale: boolean
   /** The time at which the connection last received a request or sent a response, by `performance.now()`. */
   activeAtMs: number
   /**
@@ -162,6 +164,7 @@ export class ConnectionRegistry {
       bytesSeen: 0,
       quietSinceMs: 0,
       acceptedAtMs,
+      isStale: false,
       activeAtMs: acceptedAtMs,
       unreadResponses: undefined,
       largeResponses: new Set(),

@@ -4,14 +4,14 @@ import { type Route, respondToChange, changeResponses, changeRoute, s, timeout }
 import { hasQueryFlag } from '../request/form.js'
 import { jsonBytes } from '../response/to-json.js'
 import { replicaTransfer, freeSpace, scrubFields } from './status.js'
+import { timeMsOf } from './tokens.js'
 
 export const relayedSchema = s.array(
   s.object({ to: s.string(), through: s.nullable(s.string()) }),
   'The members to which it has no direct way, each with the member that relays.'
 )
 
-/** The schema of a member in responses. `src/ports/node-api.ts` explains each field. */ import { timeMsOf } from './tokens.js'
-
+/** The schema of a member in responses. `src/ports/node-api.ts` explains each field. */
 const memberSchema = s.namedObject(
   'Member',
   {
