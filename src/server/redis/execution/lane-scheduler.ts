@@ -11,6 +11,7 @@ import type { ReplyBudget } from './reply-budget.js'
 import { independentBuckets, SetBurst } from './set-burst.js'
 import { fanOutJobs, WINDOW_KEY_COUNT } from './fan-out.js'
 import type { CompositeJob } from './fan-out.js'
+import { mayWake } from './waking.js'
 import { WriteWindow } from './write-window.js'
 import type { WriteBudget } from './write-window.js'
 
@@ -27,8 +28,9 @@ const databaseLaneId = (database: number): number => BUCKET_COUNT + database
 /**
  * Routes one connection's commands into ordered queues (lanes). If the cluster has one partition, the connection has
  * one lane at a time, so all its commands keep their order. Otherwise it has one for each bucket of database 0, and one
- * for each other database, and these do not wait for each other. Commands across partitions share the lane of the whole
- * database 0, which waits for all earlier commands, and holds up all later ones.
+ * for each other database. These do not wait for each other, except that a job that may wake another client waits for
+ * all earlier writes. Commands across partitions share the lane of the whole database 0, which waits for all earlier
+ * commands, and holds up all later ones.
  */
 export class LaneScheduler implements LaneHost {
   readonly jobHost: JobHost
@@ -47,6 +49,10 @@ export class LaneScheduler implements LaneHost {
   #burst: SetBurst | undefined
   /** The jobs that wait for earlier commands in other lanes (`#mustDrain`), and those behind them, in order. */
   readonly #backlog: Array<{ readonly database: number; readonly job: CompositeJob }> = []
+  /** The lanes whose first job waits for earlier writes outside the lane (`countReady`). */
+  readonly #awaitingWrites = new Set<CommandLane>()
+  /** The error of a batch that has failed since `#awaitingWrites` was last checked. */
+  #failure: ErrorReply | undefined
   /** The SHA-1s of the scripts that have accessed undeclared keys of other tags on this connection. */
   #undeclaredScripts: Set<string> | undefined
 
@@ -191,6 +197,7 @@ export class LaneScheduler implements LaneHost {
     const write = this.#writes.open(keys.length)
     this.#burst = new SetBurst(buckets, (failure) => {
       this.#burst = undefined
+      this.#failure ??= failure
       this.#writes.close(write, failure === undefined, failure)
       if (this.#backlog.length > 0) this.#routeBacklog(failure)
     })
@@ -198,9 +205,44 @@ export class LaneScheduler implements LaneHost {
     return true
   }
 
-  /** Like `start`, and also starts the jobs whose earlier commands have got their replies. */
+  /** Like `start`, and also starts the jobs whose earlier commands have got their replies. Call it after each reply. */
   proceed(): void {
     this.#routeBacklog(undefined)
+    const failure = this.#failure
+    this.#failure = undefined
+    if (this.#awaitingWrites.size === 0) return
+    const firstOrder = this.#firstWriteOrder()
+    // After a failure all lanes are checked. Otherwise each would wait for a full timeout in turn during an outage.
+    const lanes = [...this.#awaitingWrites].filter((lane) => failure !== undefined || lane.firstOrder <= firstOrder)
+    for (const lane of lanes) {
+      this.#awaitingWrites.delete(lane)
+      if (failure === undefined) lane.resume()
+      else lane.resumeAfter(failure, 0)
+    }
+  }
+
+  countReady(lane: CommandLane, jobs: readonly CompositeJob[]): number {
+    // A job enters the lane of the whole database 0 only after the earlier commands of all other lanes.
+    const first = lane.id === databaseLaneId(0) ? undefined : jobs.find(mayWake)
+    if (first === undefined) return jobs.length
+    const writeOrder = this.#firstWriteOrder(lane, first.order)
+    const count = jobs.findIndex((job) => job.order > writeOrder && mayWake(job))
+    if (count === 0) this.#awaitingWrites.add(lane)
+    return count < 0 ? jobs.length : count
+  }
+
+  /**
+   * The sequence number of the connection's oldest unfinished write outside the lane `except`. Infinity if there is
+   * none, and -1 for a burst, which precedes all lanes.
+   * @param enough the search ends at the first write that is older than this
+   */
+  #firstWriteOrder(except?: CommandLane, enough = 0): number {
+    let order = this.#burst === undefined ? (this.#backlog.find(({ job }) => isWrite(job))?.job.order ?? Infinity) : -1
+    for (const lane of this.#lanes.values()) {
+      if (order < enough) break
+      if (lane !== except) order = Math.min(order, lane.firstWriteOrder)
+    }
+    return order
   }
 
   start(): void {
@@ -227,6 +269,7 @@ export class LaneScheduler implements LaneHost {
 
   onAttemptEnded(lane: CommandLane, attempt: Attempt): void {
     if (attempt.outcome.kind === 'replies' && attempt.outcome.hasOffers === true) this.#offer(lane.id)
+    if (attempt.outcome.kind === 'failed') this.#failure ??= attempt.outcome.reply
     this.#budget.onAttemptEnded(lane)
     this.#writes.ended(lane, attempt.outcome)
     this.#window.ended(lane, attempt)

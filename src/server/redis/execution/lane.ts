@@ -60,6 +60,11 @@ export interface LaneHost {
   readonly jobHost: JobHost
   readonly node: Pick<RedisNode, 'isSinglePartition' | 'allowsUntaggedKeys'>
   /**
+   * How many of the lane's next `jobs` come before the first that must wait for an earlier write outside the lane. If
+   * that is 0, the host calls `lane.resume` later.
+   */
+  countReady(lane: CommandLane, jobs: readonly CompositeJob[]): number
+  /**
    * Whether `lane` (a queue of one connection's commands) must wait before it runs these commands (`jobs`) as its next
    * batch. If so, the implementer calls `lane.resume` later.
    */
@@ -132,6 +137,11 @@ export class CommandLane {
     return this.#jobs[0]!.order
   }
 
+  /** The sequence number of the lane's next write. Infinity if it has none. */
+  get firstWriteOrder(): number {
+    return this.#jobs.find(isWrite)?.order ?? Infinity
+  }
+
   add(job: CompositeJob): void {
     this.#jobs.push(job)
   }
@@ -144,7 +154,9 @@ export class CommandLane {
     if (doneCount === this.#jobs.length) return this.#host.onLaneEmpty(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
-    if (this.#host.holdsBack(this, jobs)) return
+    const readyCount = this.#host.countReady(this, jobs)
+    if (readyCount < jobs.length) jobs.length = readyCount
+    if (readyCount === 0 || this.#host.holdsBack(this, jobs)) return
     // A batch with `WATCH`ed keys must also wait for blocking commands, such as `BLPOP`, that a write has just
     // unblocked. That includes those of other connections, because they may change a watched key.
     const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
