@@ -14,6 +14,7 @@ import type { ReplyListener } from './reply-queue.js'
 import { CommandReader } from './resp/command-reader.js'
 import type { CommandBudget, GetRun, Input } from './resp/command-reader.js'
 import { ReplyWriter } from './resp/reply-writer.js'
+import { awaitsSwitch } from './sentinel/switch-announcer.js'
 import type { ServerState } from './server-state.js'
 import { Session } from './session.js'
 
@@ -160,6 +161,11 @@ export class Connection implements ReplyListener {
   /** Whether a blocking command such as `BLPOP` is waiting. No other command is in flight then. */
   get isBlocked(): boolean {
     return this.#session.unblock !== undefined
+  }
+
+  /** Whether the client is subscribed to `+switch-master`. */
+  get awaitsSwitch(): boolean {
+    return awaitsSwitch(this.#session)
   }
 
   /** The bytes of this connection's replies that are held in memory because the client has not read them yet. */

@@ -13,6 +13,7 @@ import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/outgoing.js'
 import { ScriptCache } from './script-cache.js'
 import { ReadinessCache } from './sentinel/readiness-cache.js'
+import { SwitchAnnouncer } from './sentinel/switch-announcer.js'
 import type { Session } from './session.js'
 import { RedisStatistics } from './statistics.js'
 
@@ -67,6 +68,7 @@ export class ServerState {
   readonly monitors = new MonitorFeed()
   readonly limitErrors = new LimitErrorCounter()
   readonly readinessCache: ReadinessCache
+  readonly announcer: SwitchAnnouncer = new SwitchAnnouncer(this)
   readonly statistics = new RedisStatistics()
   /** Identifies this run of the server in `INFO`. */
   readonly runId = randomBytes(20).toString('hex')

@@ -102,7 +102,10 @@ export class RedisServer implements OtherProtocol {
     this.#checkTimer ??= setInterval(() => {
       this.#closeStalled()
     }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
-    this.#moveTimer ??= setInterval(() => void this.#redirector.check(), MOVE_CHECK_MS).unref()
+    this.#moveTimer ??= setInterval(() => {
+      void this.#redirector.check()
+      void this.#state.announcer.check()
+    }, MOVE_CHECK_MS).unref()
     this.#waitTimer ??= setInterval(() => {
       const nowMs = performance.now()
       for (const each of this.#connections) each.checkWait(nowMs)
@@ -167,7 +170,7 @@ export class RedisServer implements OtherProtocol {
         clearTimeout(timer)
         resolve()
       }
-      for (const connection of this.#connections) connection.endAt('pause')
+      this.#redirector.endAll()
     })
     return this.#stopped
   }

@@ -105,6 +105,8 @@ export class Session {
   protocol: Protocol = 2
   database: number
   name = ''
+  /** The master name in the connection's last `SENTINEL` query for a master. */
+  masterName: string | undefined
   queued: QueuedTransaction | undefined
   watched: WatchedKeys | undefined
   /**

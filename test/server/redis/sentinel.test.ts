@@ -6,6 +6,8 @@ import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
 import type { InterceptingNode } from './intercepting-node.js'
+import { CLOSED } from './resp-client.js'
+import type { RespClient } from './resp-client.js'
 
 /** A surveyed member with only the fields that matter here. The client queries node `a`. */
 const member = (name: string, fields: Partial<SurveyedMember> = {}): SurveyedMember =>
@@ -162,4 +164,76 @@ suite('SENTINEL', ({ test }) => {
         ['SENTINEL MASTER x', /try another sentinel/]
       ])
     }))
+})
+
+suite('+switch-master', ({ test }) => {
+  const message = (text: string): string => `["message", "+switch-master", "${text}"]`
+
+  /** Asks for the master and then subscribes, on one connection, as Jedis does. Jedis never asks again. */
+  async function listen(client: RespClient): Promise<RespClient> {
+    await client.pipeline(['SENTINEL GET-MASTER-ADDR-BY-NAME orders', 'SUBSCRIBE +switch-master'])
+    return client
+  }
+
+  test('names this node at the next periodic check after another has died, once, and only on that channel', () =>
+    withRedis({ clusterName: 'shop' }, async ({ connect, node, port }) => {
+      pretend(node, true, member('b'), member('c', KILLED))
+      const [jedis, nameless, application] = [await listen(connect()), connect(), connect()]
+      await nameless.call('SUBSCRIBE +switch-master')
+      await application.call('PSUBSCRIBE *')
+      pretend(node, true, member('b', { health: 'suspect', isDown: true }), member('c', KILLED))
+      const change = `b.example 8080 127.0.0.1 ${port}`
+      expect.is(await jedis.reply(), message(`orders ${change}`))
+      expect.equal(await nameless.replies(2), [message(`mymaster ${change}`), message(`shop ${change}`)])
+      pretend(node, true, member('b', KILLED), member('c', KILLED))
+      await connect().call('SENTINEL MASTERS')
+      for (const client of [jedis, application]) expect.is(await client.call('PING'), '["pong", ""]')
+    }))
+
+  test('follows each way in which a member goes away, and waits until some node serves', () =>
+    withRedis({}, async ({ connect, node, port }) => {
+      const jedis = await listen(connect())
+      const check = async (isReady: boolean, ...others: SurveyedMember[]): Promise<void> => {
+        pretend(node, isReady, ...others)
+        await connect().call('SENTINEL MASTERS') // checks at once
+      }
+      const toSelf = message(`orders b.example 8080 127.0.0.1 ${port}`)
+      for (const after of [[member('b', SILENT)], [member('b', { health: 'left' })], []]) {
+        await check(true, member('b'))
+        await check(true, ...after)
+        expect.is(await jedis.reply(), toSelf)
+      }
+      await check(true, member('b', { ...KILLED, generation: 1 }))
+      await check(true, member('b', { ...KILLED, generation: 2 }))
+      expect.is(await jedis.reply(), toSelf)
+
+      await check(true, member('b'), member('c'))
+      await check(false, member('b', KILLED), member('c', KILLED))
+      expect.is(await jedis.call('PING'), '["pong", ""]')
+      await check(true, member('b', KILLED), member('c'))
+      expect.is(await jedis.reply(), toSelf)
+      expect.is(await jedis.call('PING'), '["pong", ""]')
+    }))
+
+  for (const how of ['drains', 'stops'])
+    test(`names another node if this one ${how}, after the last replies`, () =>
+      withRedis({}, async ({ connect, node, redis, port }) => {
+        pretend(node, true, member('b'))
+        const [jedis, busy, idle] = [await listen(connect()), connect(), connect()]
+        await idle.call('PING')
+        node.hold()
+        busy.send('INCR n')
+        const held = await node.nextHeld()
+        pretend(node, how === 'stops', member('b'))
+        const beganMs = performance.now()
+        if (how === 'drains') redis.drain()
+        else void redis.stop(60_000)
+        await idle.closed
+        const first = await jedis.call('PING')
+        if (performance.now() - beganMs >= 500) return // a stalled machine has used up the wait for the last replies
+        expect.is(first, '["pong", ""]')
+        held.pass()
+        expect.equal(await jedis.replies(2), [message(`orders 127.0.0.1 ${port} b.example 8080`), CLOSED])
+        expect.is(await busy.reply(), '1')
+      }))
 })

@@ -2,11 +2,12 @@
 import { NO_ARRAY } from '../../../core/redis/index.js'
 import type { MemberReport } from '../../../ports/index.js'
 import { attempt, CommandError } from '../errors.js'
-import { mapReply, utf8 } from '../resp/outgoing.js'
+import { mapReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { NodeAddressResolver } from '../sentinel/addresses.js'
 import type { Address } from '../sentinel/addresses.js'
 import type { ClusterReadiness } from '../sentinel/readiness-cache.js'
+import { likelyMasterNames } from '../sentinel/switch-announcer.js'
 import { truncateArg, subcommands, word } from './arguments.js'
 import { exclusive, local } from './command.js'
 import type { Args, Command, Context, ExclusiveContext } from './command.js'
@@ -14,8 +15,6 @@ import { anyToken } from './permissions.js'
 
 /** The most sentinels that are listed. Clients need only a few, and some connect to every one. */
 const SENTINEL_COUNT_MAX = 16
-/** The Sentinel master name that the examples of Redis and of most clients use. */
-const USUAL_NAME = 'mymaster'
 const CHANGES = ['failover', 'monitor', 'remove', 'reset', 'set', 'config', 'flushconfig', 'simulate-failure']
 const NO_MASTER = 'ERR this node cannot reach its cluster, and knows no address of another node; try another sentinel'
 
@@ -53,7 +52,8 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
     'get-master-addr-by-name': [
       1,
       1,
-      () => {
+      ([name]) => {
+        session.masterName = truncateArg(name)
         const node = master()
         return node === undefined ? NO_ARRAY : [node.host, String(node.port)]
       }
@@ -62,9 +62,10 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
       1,
       1,
       ([name]) => {
+        session.masterName = truncateArg(name)
         const node = master()
         if (node === undefined) throw new CommandError(NO_MASTER)
-        return describeMaster(truncateArg(name), node)
+        return describeMaster(session.masterName, node)
       }
     ],
     // `SENTINEL MASTERS` lists the master once under each name that a client is likely to use. redis-py searches this
@@ -74,10 +75,7 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
       0,
       () => {
         const node = master()
-        const names = new Set(
-          [USUAL_NAME, utf8(server.options.clusterName), session.name].filter((name) => name !== '')
-        )
-        return node === undefined ? [] : [...names].map((name) => describeMaster(name, node))
+        return node === undefined ? [] : likelyMasterNames(server, session).map((name) => describeMaster(name, node))
       }
     ],
     sentinels: [1, 1, () => sentinels.map((node) => mapReply(fieldsOf(node.peer, node, 'sentinel')))],
@@ -103,7 +101,8 @@ function sentinel(args: Args, command: ExclusiveContext): void {
   server.gate.limits.shared.request(
     session.permit,
     'SENTINEL',
-    () => server.lastReplies.then(() => server.readinessCache.getCached()),
+    // The announcer must know the members by now, or it would miss one that dies before its first periodic check.
+    () => Promise.all([server.lastReplies, server.announcer.check()]).then(() => server.readinessCache.getCached()),
     (readiness) => {
       command.done(attempt(() => buildReply(args, command, readiness())))
     }

@@ -71,10 +71,31 @@ export class ClientRedirector {
     // Clients are being moved to other members. If this node cannot reach any of those members (`unseen`), they may be
     // down. Busy connections are then kept until their commands begin to time out.
     const overdueMs = performance.now() - this.#move.sinceMs - (place === 'unseen' ? options.timeoutMs : 0)
-    for (const connection of this.#remaining())
+    for (const connection of this.#remaining()) {
+      if (connection.awaitsSwitch && place === 'ready') continue
       if (overdueMs >= 0 || connection.isIdle || connection.isBlocked)
         connection.endAt(overdueMs < PIPELINE_MS ? 'pause' : 'command')
-    if (isFirst && place === 'ready') this.#server.lastReplies = this.#lastReplies()
+    }
+    if (place !== 'ready') return
+    if (isFirst) this.#server.lastReplies = this.#lastReplies()
+    await this.#server.lastReplies
+    this.#redirectSubscribers(this.#remaining())
+  }
+
+  /** Closes all connections at the end of their pipelines, because the node stops. */
+  endAll(): void {
+    for (const connection of this.#connections) if (!connection.awaitsSwitch) connection.endAt('pause')
+    void this.#lastReplies().then(() => this.#redirectSubscribers([...this.#connections]))
+  }
+
+  /**
+   * Publishes `+switch-master`, and closes its subscribers. Call it after the last replies, because some clients drop
+   * their connections at that message, and retry the commands in flight.
+   */
+  #redirectSubscribers(connections: readonly Connection[]): void {
+    const subscribers = connections.filter(({ awaitsSwitch }) => awaitsSwitch)
+    if (subscribers.length > 0) this.#server.announcer.announce(undefined, this.#server.readinessCache.getCurrent())
+    for (const connection of subscribers) connection.endAt('command')
   }
 
   async #lastReplies(): Promise<void> {

@@ -20,6 +20,8 @@ const SURVEY_WAIT_MS = 200
 export interface ClusterReadiness {
   /** This node's own member record. Undefined while the node is starting. */
   readonly self: MemberReport | undefined
+  /** Whether this node is ready and not leaving. */
+  readonly isServing: boolean
   /** The other members that are ready and not leaving, by name. */
   readonly ready: readonly MemberReport[]
   /** The members that do not respond to this node, but may be running. */
@@ -57,7 +59,13 @@ export function computeReadiness(
   }
   const isCutOff = unseen.length > seenCount || self?.replicas === undefined
   const isServing = isReady && self?.leaving !== true
-  return { self, ready, unseen, place: isServing ? 'here' : ready.length > 0 ? 'ready' : isCutOff ? 'unseen' : 'here' }
+  return {
+    self,
+    isServing,
+    ready,
+    unseen,
+    place: isServing ? 'here' : ready.length > 0 ? 'ready' : isCutOff ? 'unseen' : 'here'
+  }
 }
 
 interface Survey {
@@ -82,20 +90,21 @@ export class ReadinessCache {
    */
   async getCached(): Promise<ClusterReadiness> {
     await this.#refresh()?.waited
-    return this.#currentReadiness()
+    return this.getCurrent()
   }
 
   /** Returns which members are ready, after waiting for a fresh poll of the members, which takes up to a second. */
   async getFresh(): Promise<ClusterReadiness> {
     await this.#refresh()?.ended
-    return this.#currentReadiness()
+    return this.getCurrent()
   }
 
   get #ageMs(): number {
     return performance.now() - (this.#last?.atMs ?? -Infinity)
   }
 
-  #currentReadiness(): ClusterReadiness {
+  /** Returns which members are ready, without a new poll. */
+  getCurrent(): ClusterReadiness {
     const node = this.#node
     return computeReadiness(
       node.readiness().ready,
