@@ -48,4 +48,4 @@ export const describeUntaggedCost = (map: ClusterMap): string =>
 
 /** What an operator confirms before a cluster with untagged transactions gets several partitions. */
 export const buildUntaggedWarning = (map: ClusterMap): string =>
-  `clients have used transactions, scripts or multi-key commands on keys without a common hash tag; with several partitions these ${describeUntaggedCost(map)}, other requests wait for the keys that they lock (also for as long as partition 0 is unavailable), and pipelines keep their order only within a tag (docs/how-to/transactions.md)`
+  `clients have used transactions, scripts or multi-key commands on keys without a common hash tag; with several partitions these ${describeUntaggedCost(map)}, other requests wait for the keys that they lock (also for as long as partition 0 is unavailable), and pipelines keep only part of their order (docs/how-to/transactions.md)`

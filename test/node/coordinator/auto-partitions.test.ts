@@ -57,7 +57,7 @@ suite('a cluster with partitions: auto', ({ test }) => {
     await world.run(300_000)
     expect.is(mapOn(world, 'a').plan, undefined)
     expect.match(reportAt(world, 'a')?.advice ?? '', /^b will get no data: .*"gokeydb scale 16"/)
-    expect.match((await planAt(world, 'b', 16)).warning, /are slower .* unavailable.* pipelines keep their order only/)
+    expect.match((await planAt(world, 'b', 16)).warning, /are slower .* unavailable.* pipelines keep only part/)
     expect.is((await requestScaling(world, 'b', 16))?.code, 'change_rejected')
     world.node('b').driver?.scale(2, { timeoutMs: 1000, isConfirmed: true }, () => {})
     await waitForCount(world, 2)
