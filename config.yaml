@@ -79,7 +79,7 @@ network:
   #   all nodes the same number.
   # redis_timeout: 30s
   #   How long a Redis command waits for its partition to have a master, or for memory: up to 60s, with a unit (5s,
-  #   500ms). Default 30s. Raising it hides longer outages from clients; lowering it gives them TRYAGAIN or UNKNOWN
+  #   500ms). Default 30s. Raising it hides longer outages from clients; lowering it gives them LOADING or UNKNOWN
   #   sooner.
   # require_token: true
   #   With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and

@@ -234,7 +234,7 @@ export const SETTINGS = {
     usedAs: 'redisTimeoutMs',
     ...text(durationMs(TIMEOUT_MS_MAX / 60_000, false)),
     default: REDIS_TIMEOUT_MS_DEFAULT,
-    comment: `How long a Redis command waits for its partition to have a master, or for memory: up to ${TIMEOUT_MS_MAX / 1000}s, with a unit (5s, 500ms). Default ${REDIS_TIMEOUT_MS_DEFAULT / 1000}s. Raising it hides longer outages from clients; lowering it gives them TRYAGAIN or UNKNOWN sooner.`
+    comment: `How long a Redis command waits for its partition to have a master, or for memory: up to ${TIMEOUT_MS_MAX / 1000}s, with a unit (5s, 500ms). Default ${REDIS_TIMEOUT_MS_DEFAULT / 1000}s. Raising it hides longer outages from clients; lowering it gives them LOADING or UNKNOWN sooner.`
   },
   'network.require_token': {
     usedIn: 'src/app/client-ports.ts',

@@ -173,6 +173,10 @@ export class Connection implements ReplyListener {
     return this.#replies.budget.heldBytes
   }
 
+  get isBehind(): boolean {
+    return this.#isBehind
+  }
+
   get isDrained(): boolean {
     return this.#unsentBytes === 0
   }

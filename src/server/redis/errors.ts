@@ -28,6 +28,15 @@ export const REPLY_LOST = errorReply(
   'REPLYLOST the command was executed, but its reply could not be kept; do not send it again'
 )
 export const tryAgain = (reason: string): ErrorReply => errorReply(`TRYAGAIN ${reason}; nothing was changed`)
+
+/**
+ * `LOADING` is the only error that clients such as Celery survive. They take it for a broken connection, and some then
+ * send their whole pipeline again.
+ */
+export const isLoading = (error: ErrorReply): boolean => error.text.startsWith('LOADING ')
+/** The same error for a pipeline that must not be sent again as a whole. */
+export const asTryAgain = (loading: ErrorReply): ErrorReply => errorReply(loading.text.replace('LOADING', 'TRYAGAIN'))
+
 export const NO_CAPACITY_FOR_REPLY = tryAgain('other replies take the memory that this node has for replies')
 export const REPLY_TOO_LARGE = errorReply(
   'LIMIT the reply does not fit into the memory that this node has for replies; request fewer keys at once, use SCAN instead of KEYS, or raise storage.memory'
@@ -37,7 +46,7 @@ export const REPLY_TOO_LARGE = errorReply(
 export const mayHaveChanged = (error: ErrorReply): boolean => error === REPLY_LOST || error.text.startsWith('UNKNOWN')
 
 /** Whether an error comes from the state of the cluster, so that the next command is likely to get it too. */
-export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|MISCONF|UNKNOWN)/.test(error.text)
+export const isTransient = (error: ErrorReply): boolean => /^(?:LOADING|TRYAGAIN|BUSY|MISCONF|UNKNOWN)/.test(error.text)
 
 /** The error for keys that cannot be in one transaction. It begins with Redis Cluster's words, which clients know. */
 export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
@@ -70,7 +79,7 @@ function describeFailure(detail: KvErrorDetail): string {
  * because phpredis raises no exception for `ERR` replies.
  */
 type RejectionPrefix =
-  | 'TRYAGAIN'
+  | 'LOADING'
   | 'BUSY'
   | 'OOM'
   | 'MISCONF'
@@ -94,10 +103,10 @@ const PREFIXES: {
   change_unknown: 'UNKNOWN',
   revocation_unconfirmed: 'UNKNOWN',
   internal: 'UNKNOWN',
-  no_quorum: 'TRYAGAIN',
-  not_ready: 'TRYAGAIN',
-  stopping: 'TRYAGAIN',
-  read_timeout: 'TRYAGAIN',
+  no_quorum: 'LOADING',
+  not_ready: 'LOADING',
+  stopping: 'LOADING',
+  read_timeout: 'LOADING',
   overloaded: 'BUSY',
   client_limited: 'BUSY',
   disk_full: 'OOM',

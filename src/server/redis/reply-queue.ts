@@ -4,7 +4,8 @@ import type { Logger } from '../../base/index.js'
 import { isError, status } from '../../core/redis/index.js'
 import type { ErrorReply, Protocol } from '../../core/redis/index.js'
 import type { StepCheck } from '../../../protocols/kv/index.js'
-import { NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
+import { COMMANDS } from './commands/table.js'
+import { asTryAgain, isLoading, isTransient, mayHaveChanged, NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
 import type { Action } from './execution/action.js'
 import type { RetryingStore } from './execution/retrying-store.js'
 import { ReplyBudget } from './execution/reply-budget.js'
@@ -124,7 +125,17 @@ export class PendingCommand implements CompositeJob {
   }
 }
 
+/** Whether the command is a write whose reply shows that it has taken effect, or may have. */
+function mayHaveWritten({ name, reply, isRejected }: PendingCommand): boolean {
+  if (reply === undefined || reply === QUEUED || reply === NO_REPLY || isRejected) return false
+  if (isError(reply) && isTransient(reply)) return mayHaveChanged(reply)
+  const command = COMMANDS.get(name)
+  return command !== undefined && (command.kind === 'exec' || ('isWrite' in command && command.isWrite))
+}
+
 export interface ReplyListener {
+  /** Whether received input is still waiting to be parsed. */
+  readonly isBehind: boolean
   /** Whether the socket has drained: no written replies are waiting for the client to read them. */
   readonly isDrained: boolean
   /**
@@ -146,6 +157,11 @@ export class ReplyQueue implements ReplyOrder {
   #nextOrder = 0
   /** When a reply was last sent, by `performance.now()`. */
   #sentMs = 0
+  /**
+   * The commands below this sequence number arrived before the reply to an earlier write was sent, so they may be in
+   * its pipeline. Infinity until that input is parsed.
+   */
+  #writtenPipelineEnd = 0
 
   constructor(server: ServerState, session: Session, listener: ReplyListener) {
     this.#server = server
@@ -232,10 +248,18 @@ export class ReplyQueue implements ReplyOrder {
   take(writer: ReplyWriter | undefined, nowMs: number, keepsNewest: boolean): void {
     const { accessLog, statistics } = this.#server
     let count = 0
+    let hasWritten: boolean | undefined
+    if (this.#writtenPipelineEnd === Infinity && !this.#listener.isBehind) this.#writtenPipelineEnd = this.#nextOrder
     for (const command of this.#commands) {
-      const { reply, protocol, heldBytes, name, sinceMs } = command
+      const { protocol, heldBytes, name, sinceMs, order } = command
+      let { reply } = command
       if (reply === undefined || (keepsNewest && count === this.#commands.length - 1)) break
       count++
+      // A client that sends its pipeline again after `LOADING` would repeat the writes that have taken effect.
+      if (isError(reply) && isLoading(reply)) {
+        hasWritten ??= this.#commands.some(mayHaveWritten)
+        if (hasWritten || order < this.#writtenPipelineEnd) reply = asTryAgain(reply)
+      }
       if (command.owesQueued) writer?.add(isError(reply) ? reply : QUEUED, protocol)
       writer?.add(reply, protocol)
       this.budget.hold(-heldBytes)
@@ -247,7 +271,10 @@ export class ReplyQueue implements ReplyOrder {
         this.#server.recordSlowCommand(name, nowMs - sinceMs, this.#session)
     }
     if (count === 0) return
-    this.#commands.splice(0, count)
+    const sent = this.#commands.splice(0, count)
+    const { isBehind } = this.#listener
+    if ((isBehind || this.#commands.length > 0) && sent.some(mayHaveWritten))
+      this.#writtenPipelineEnd = isBehind ? Infinity : this.#nextOrder
     this.#sentMs = nowMs
   }
 

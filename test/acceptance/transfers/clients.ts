@@ -34,7 +34,7 @@ export class RedisConnection {
     if (error === undefined) return replies.at(-1)!
     client.socket.destroy()
     this.#client = undefined
-    const code = /^-?(closed|UNKNOWN|TRYAGAIN|BUSY)\b/.exec(error)?.[1]
+    const code = /^-?(closed|UNKNOWN|LOADING|TRYAGAIN|BUSY)\b/.exec(error)?.[1]
     assert.ok(code !== undefined, `${host} replied to ${commands.join('; ').slice(0, 200)} with ${error}`)
     throw new TemporaryError(code, code === CLOSED || code === 'UNKNOWN' ? 'unknown' : 'unchanged')
   }

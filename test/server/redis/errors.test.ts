@@ -66,10 +66,10 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
     withRedis({ timeoutMs: 1 }, async ({ connect, node }) => {
       const client = connect()
       const table: Array<[KvErrorDetail, RegExp]> = [
-        [NO_QUORUM, /^-TRYAGAIN /],
-        [{ code: 'stopping' }, /^-TRYAGAIN /],
-        [{ code: 'read_timeout', reason: '' }, /^-TRYAGAIN /],
-        [{ code: 'not_ready', reason: '' }, /^-TRYAGAIN /],
+        [NO_QUORUM, /^-LOADING /],
+        [{ code: 'stopping' }, /^-LOADING /],
+        [{ code: 'read_timeout', reason: '' }, /^-LOADING /],
+        [{ code: 'not_ready', reason: '' }, /^-LOADING /],
         [OVERLOADED, /^-BUSY /],
         [{ code: 'disk_full', reason: '' }, /^-OOM command not allowed .*nearly full/],
         [{ code: 'storage_failed', reason: '' }, /^-MISCONF /],
@@ -97,6 +97,57 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       }
     }))
 
+  test('without a quorum, a pipeline gets LOADING only if all of it can be sent again', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.onCall = (call) => {
+        const key = call.program?.steps[0]?.tag
+        if (key === 'down') call.fail(NO_QUORUM)
+        else if (key === 'doubt') call.fail(UNKNOWN)
+        else call.pass()
+      }
+      const client = connect()
+      const table: Array<[commands: string[], codes: string]> = [
+        [['INCR down', 'LLEN down', 'PING'], '-LOADING -LOADING +PONG'],
+        [['LLEN up', 'INCR down'], '0 -LOADING'],
+        [['INCR up', 'INCR down'], '1 -TRYAGAIN'],
+        [['INCR doubt', 'LLEN down'], '-UNKNOWN -TRYAGAIN'],
+        [['INCR up', 'KEYS none', 'WATCH up', 'INCR down', 'UNWATCH'], '2 [] +OK -TRYAGAIN +OK'],
+        [['MULTI', 'INCR up', 'EXEC', 'INCR down'], '+OK +QUEUED [3] -TRYAGAIN'],
+        [['INCR up'], '4'],
+        [['INCR down'], '-LOADING']
+      ]
+      for (const [commands, codes] of table)
+        expect.is((await client.pipeline(commands)).map((reply) => reply.split(' ')[0]).join(' '), codes)
+    }))
+
+  test('a failure that took long is not LOADING if a write before or after it has been executed meanwhile', () =>
+    withRedis({}, async ({ connect, node, redis }) => {
+      const client = connect()
+      node.hold(({ program }) => program?.steps[0]?.tag === 'down')
+      client.send('INCR up', 'INCR down')
+      expect.is(await client.reply(), '1')
+      ;(await node.nextHeld()).fail(NO_QUORUM)
+      expect.match(await client.reply(), /^-TRYAGAIN /)
+
+      const { commandCount } = redis.counts
+      client.send('INCR down', 'INCR up')
+      await until(
+        'the second is done',
+        () => redis.counts.commandCount === commandCount + 2 && redis.held.commandCount === 1
+      )
+      ;(await node.nextHeld()).fail(NO_QUORUM)
+      expect.match((await client.replies(2)).join('\n'), /^-TRYAGAIN .*\n2$/)
+    }))
+
+  test('a blocking command gets LOADING without a quorum', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.store.runBlocking = (_request, _options, callback) => {
+        setImmediate(callback, { kind: 'failed', detail: NO_QUORUM })
+        return () => {}
+      }
+      expect.match(await connect().call('BRPOP jobs 1'), /^-LOADING /)
+    }))
+
   test('a call that the node rejects temporarily is retried', () =>
     withRedis({}, async ({ connect, node }) => {
       const rejections: KvErrorDetail[] = [OVERLOADED, { code: 'not_ready', reason: '' }]
@@ -116,7 +167,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       }
       await converse(connect(), [
         ['MSET a 1 b 2', /^-UNKNOWN 1 of 2 keys were written(?!.*nothing was changed)/],
-        ['MGET a b', /^-TRYAGAIN/],
+        ['MGET a b', /^-LOADING/],
         ['DEL b a', /^-UNKNOWN/]
       ])
       node.onCall = (call) => {
@@ -142,7 +193,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       const client = connect()
       const expectErrors = async (): Promise<void> => {
         const replies = await client.pipeline(['MULTI', 'INCR a', 'INCR a', 'EXEC', 'PING'])
-        expect.is(replies.map((reply) => reply.split(' ')[0]).join(), '+OK,+QUEUED,-TRYAGAIN,-TRYAGAIN,+PONG')
+        expect.is(replies.map((reply) => reply.split(' ')[0]).join(), '+OK,+QUEUED,-LOADING,-LOADING,+PONG')
       }
       await expectErrors()
       const { spend } = TimeSliceScheduler.prototype
@@ -175,7 +226,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       node.onCall = (call) => {
         call.fail(NO_QUORUM)
       }
-      expect.match(await client.call('WATCH a'), /^-TRYAGAIN/)
+      expect.match(await client.call('WATCH a'), /^-LOADING/)
       node.release()
       await converse(client, [
         ['WATCH {a}b', '+OK'],

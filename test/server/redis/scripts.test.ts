@@ -181,13 +181,13 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       })
   })
 
-  test('keep no write if their listing fails with TRYAGAIN, which clients send again', async () => {
+  test('keep no write if their listing fails with LOADING, which clients send again', async () => {
     fixture.node.hold(({ kind }) => kind === 'scan')
     const reply = client.call(withoutKeys("redis.call('incr', 'n') return redis.call('keys', '*')"))
     const scan = await fixture.node.nextHeld()
     fixture.node.release()
     scan.fail({ code: 'no_quorum', partition: 1, reason: 'test' })
-    expect.match(await reply, /^-TRYAGAIN /)
+    expect.match(await reply, /^-LOADING /)
     expect.is(await client.call('GET n'), 'nil')
   })
 

@@ -166,7 +166,7 @@ suite('a pipeline on one partition', ({ test }) => {
           await until('the timeout has passed', () => performance.now() > overdueMs)
           node.release()
           call.fail({ code: 'no_quorum', partition: 0, reason: 'test' })
-          expect.match((await client.replies(5)).join('\n'), /^-TRYAGAIN .*(\n\+OK\n-TRYAGAIN .*too long.*){2}$/)
+          expect.match((await client.replies(5)).join('\n'), /^-LOADING .*(\n\+OK\n-LOADING .*too long.*){2}$/)
         },
         1
       ))

@@ -36,7 +36,7 @@ const RELIST_COUNT_MAX = 8
 const TOO_MANY_CHANGES = tryAgain(
   'the database changes faster than it can be listed; use a pattern with a prefix, or SCAN'
 )
-const OVERDUE = tryAgain('the command has waited too long behind others that failed')
+const OVERDUE = errorReply('LOADING the command has waited too long behind others that failed; nothing was changed')
 const TOO_MANY_SCRIPT_COMMANDS = errorReply(
   `LIMIT a script may call commands such as SCAN, KEYS and INFO at most ${SCRIPT_COMMAND_COUNT_MAX} times; nothing was changed; call them from the client`
 )

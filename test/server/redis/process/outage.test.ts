@@ -19,7 +19,7 @@ suite('Redis clients of three real nodes', ({ test }) => {
       expect.ok((await getKey(cluster.urls[0]!, 'key')).status >= 503)
       const leaver = connect(0)
       leaver.socket.end(encodeCommands('SET key old'))
-      expect.match(await leaver.reply(), /^-TRYAGAIN /)
+      expect.match(await leaver.reply(), /^-LOADING /)
       await converse(other, [['SET key new', '+OK']])
 
       await cluster.heal()
