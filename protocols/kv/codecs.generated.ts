@@ -1809,6 +1809,7 @@ export function writeProgram(writer: Writer, message: Program): void {
     assert(message.callLengths.length <= BATCH_CALL_COUNT_MAX, 'too many callLengths in program')
     for (const item of message.callLengths) writer.uint(15, item)
   }
+  if (message.restrictedToken !== undefined) writeTruncatedString(writer, 16, message.restrictedToken, 1024)
 }
 
 export function readProgram(reader: Reader): Program {
@@ -1828,6 +1829,7 @@ export function readProgram(reader: Reader): Program {
   let collectCount: number | undefined
   let block: Block | undefined
   let replyBytesMax: number | undefined
+  let restrictedToken: string | undefined
   let callLengths: number[] | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
@@ -1877,6 +1879,9 @@ export function readProgram(reader: Reader): Program {
       case 13:
         replyBytesMax = reader.uint()
         break
+      case 16:
+        restrictedToken = reader.string(1024)
+        break
       case 15:
         if (callLengths?.length === BATCH_CALL_COUNT_MAX)
           throw new DecodeError(`too many callLengths in program: more than ${BATCH_CALL_COUNT_MAX}`)
@@ -1908,6 +1913,7 @@ export function readProgram(reader: Reader): Program {
     permissions: permissionsGroup
   }
   if (block !== undefined) message.block = block
+  if (restrictedToken !== undefined) message.restrictedToken = restrictedToken
   if (callLengths !== undefined) message.callLengths = callLengths
   throwIfInvalid(validateProgram(message))
   return message

@@ -304,6 +304,8 @@ export interface Program {
   readonly block?: Block | undefined
   /** The longest reply for which the origin has memory. The program stops before a step with a longer one. */
   readonly replyBytesMax?: number | undefined
+  /** Only for the transaction coordinator: the name of the client's token, if that may not run scripts. */
+  readonly restrictedToken?: string | undefined
   /**
    * Only if the program batches the calls of several clients: the number of steps in each call. Each call gets its own
    * revision.

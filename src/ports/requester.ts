@@ -16,6 +16,8 @@ export interface Requester {
    * token, so a token may not request a recovery that drops half or more of the map's voters.
    */
   readonly hasToken?: boolean
+  /** The name of the client's token, if that may not run scripts. The client may then not lock all of a database. */
+  readonly restrictedToken?: string | undefined
   /**
    * Whether the client has closed its connection. Its requests then do not wait for a master, and are not sent again:
    * it may have continued at another node, and an old write would overwrite its newer ones.

@@ -32,6 +32,7 @@ import type {
 import type { FreeSpace } from '../../../protocols/replication/index.js'
 import { BatchState, UndeclaredKeyError, UnreadableRecordError } from './batch-state.js'
 import type { Footprint } from './footprint.js'
+import { denyLocks } from './lock-permission.js'
 import type { ParticipantSet } from './participant-set.js'
 import { MissingRecordError, type RecordCache } from './record-cache.js'
 import { runTransaction, type RunResult } from './run-transaction.js'
@@ -110,6 +111,7 @@ export class BatchExecutor {
   readonly #state: BatchState
   #bytes = 0
   #passCount = 0
+  #workMax: number = BATCH_MAX.work
   #serveJob: JobServer | undefined
   #jobAttempt: IdempotentStep | undefined
 
@@ -151,7 +153,7 @@ export class BatchExecutor {
         state.rollBack()
       }
       if (outcome === undefined) continue
-      this.outcomes.push(outcome)
+      this.#addOutcome(outcome)
       this.#options.host.counts?.add(counts)
     }
     const { isSpeculative } = state
@@ -159,17 +161,32 @@ export class BatchExecutor {
     return !isSpeculative || this.#endAtLimit()
   }
 
+  /** Records the next request's outcome. If the request needs locks that its client may not take, it fails instead. */
+  #addOutcome(outcome: Outcome): void {
+    const { request, footprint } = this.#requests[this.outcomes.length]!
+    const needsMore = outcome.kind === 'undeclared' || outcome.kind === 'long'
+    const output = needsMore && request.kind === 'program' ? denyLocks(request.program, footprint, outcome.kind) : undefined
+    if (output === undefined) return void this.outcomes.push(outcome)
+    const result = toResult(output, this.revision)
+    this.#bytes += resultSizeGuess(result) + OVERHEAD_BYTES.request
+    this.outcomes.push({ kind: 'result', result })
+  }
+
   /** Ends the batch if it has reached a limit, and its first request has an outcome. @returns whether it has ended */
   #endAtLimit(): boolean {
     const mayFetch = ++this.#passCount < BATCH_MAX.passCount && this.#cache.sizeBytes < BATCH_MAX.cachedBytes
-    if (mayFetch && this.work.spent < BATCH_MAX.work) return false
+    if (mayFetch && this.work.spent < this.#workMax) return false
     if (this.outcomes.length > 0) return true
-    if (this.#options.hasWorker === true && this.#requests[0]?.request.kind === 'program')
-      this.outcomes.push({ kind: 'long' })
-    else if (this.#requests.length > 1) {
+    const { request } = this.#requests[0]!
+    // A restricted token may be denied the worker, so its program has to reach the limits by itself.
+    const isAlone = this.#requests.length === 1
+    if (this.#options.hasWorker === true && request.kind === 'program' && (isAlone || request.program.restrictedToken === undefined))
+      this.#addOutcome({ kind: 'long' })
+    else if (!isAlone) {
       // Later requests may have used up the limits, so the first one starts again without them.
       this.#requests = this.#requests.slice(0, 1)
       this.#passCount = 0
+      this.#workMax = this.work.spent + BATCH_MAX.work
       this.#cache.clear()
     } else if (!mayFetch) this.outcomes.push(TOO_MANY_READS)
     return this.outcomes.length > 0
@@ -272,7 +289,7 @@ export class BatchExecutor {
         return 'missing'
       }
       worker.cancel()
-      this.outcomes.push(toOutcome(error))
+      this.#addOutcome(toOutcome(error))
       return 'done'
     }
     if (result === undefined) return 'running'

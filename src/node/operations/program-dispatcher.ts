@@ -137,7 +137,9 @@ export class ProgramDispatcher {
     callback: (response: ProgramResponse) => void,
     ticket: number | undefined
   ): void {
-    const program = buildProgram(request, request.steps.map(allowAnyKey), ticket)
+    const unrestricted = buildProgram(request, request.steps.map(allowAnyKey), ticket)
+    const restrictedToken = options.requester?.restrictedToken
+    const program = restrictedToken === undefined ? unrestricted : { ...unrestricted, restrictedToken }
     const excess = validateSize(program, sizeLimitsOf(this.#node.cluster.clusterVersion))
     if (excess !== undefined) return callback(failure(excess))
     const beganMs = this.#node.turn.nowMs

@@ -107,8 +107,8 @@ export function guardedApi(
   client: Holder,
   slice: Pick<TimeSliceScheduler, 'charge'>
 ): NodeApi {
-  const { invalidation } = principal
-  const requester: Requester = { client, invalidation, hasToken: isTokenName(principal.name) }
+  const { invalidation, restrictedToken } = principal
+  const requester: Requester = { client, invalidation, hasToken: isTokenName(principal.name), restrictedToken }
   return {
     store: guardedStore(api.store, principal, requester, slice),
     pubsub: guardedPubSub(api.pubsub, principal, requester),

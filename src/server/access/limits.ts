@@ -219,7 +219,7 @@ export class ConnectionPermit {
       client.held[resource] = client.held[resource]! + amount
     }
     this.client = client
-    this.requester = { client, invalidation: principal.invalidation }
+    this.requester = { client, invalidation: principal.invalidation, restrictedToken: principal.restrictedToken }
     this.#principal = principal
     return undefined
   }

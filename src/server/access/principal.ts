@@ -149,6 +149,11 @@ export class Principal {
       : this.forbidden('run scripts; that needs a token made with --scripts')
   }
 
+  /** See `Requester.restrictedToken`. */
+  get restrictedToken(): string | undefined {
+    return this.authorizeScripts() === undefined ? undefined : this.name
+  }
+
   /** The keys that the principal's scripts may access, for the node that runs them. Undefined if unrestricted. */
   scriptPermissions(database: number): ScriptPermissions | undefined {
     if (this.isAdmin) return undefined

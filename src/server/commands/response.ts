@@ -30,6 +30,8 @@ function parseError({ steps: [{ checks }] }: CommandRequest, text: string): KvEr
   const index = Number(position)
   if (code === 'CONFLICT')
     return { code: 'condition_failed', check: index, key: readableKey(checks[index]!.key), revision: Number(reason) }
+  const [, who, what = ''] = /^NOPERM the token (.+?) may not (.*)$/s.exec(reason) ?? []
+  if (who !== undefined) return { code: 'forbidden', who, what }
   if (reason.startsWith('INTERNAL ')) return { code: 'internal', reason }
   if (code === undefined || reason.startsWith('LIMIT '))
     return { code: 'bad_request', field: 'commands', reason: `exceed a limit: ${reason.replace(/^LIMIT /, '')}` }
