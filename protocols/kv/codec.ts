@@ -135,7 +135,7 @@ export function kvMessageSizeGuess(message: KvMessage): number {
 function sideMessageSizeGuess(message: SideMessage): number {
   switch (message.kind) {
     case 'inquiry':
-      return 4 + 8 * message.ids.length
+      return 8 + 8 * (message.ids.length + message.cancelledIds.length)
     case 'inquiry-reply':
       return 8 + 8 * (message.ids.length + message.busyPartitions.length)
     case 'pulled':

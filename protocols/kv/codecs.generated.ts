@@ -641,11 +641,18 @@ export function writeRequestIds(writer: Writer, message: RequestIds): void {
     for (const item of message.ids) writer.varint(item)
     writer.end(begun1)
   }
+  assert(message.cancelledIds.length <= INQUIRY_ID_COUNT_MAX, 'too many cancelledIds in request ids')
+  if (message.cancelledIds.length > 0) {
+    const begun2 = writer.begin(2)
+    for (const item of message.cancelledIds) writer.varint(item)
+    writer.end(begun2)
+  }
 }
 
 export function readRequestIds(reader: Reader): RequestIds {
   let seen = 0
   const ids: number[] = []
+  const cancelledIds: number[] = []
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -655,13 +662,20 @@ export function readRequestIds(reader: Reader): RequestIds {
           ids.push(list.varint())
         }
         break
+      case 2:
+        for (const list = reader.message(); list.remaining > 0;) {
+          if (cancelledIds.length === INQUIRY_ID_COUNT_MAX)
+            throw new DecodeError(`too many cancelledIds in request ids: more than ${INQUIRY_ID_COUNT_MAX}`)
+          cancelledIds.push(list.varint())
+        }
+        break
       default:
         reader.skip()
         continue
     }
     seen = markSeen(seen, field)
   }
-  const message: RequestIds = { kind: 'inquiry', ids }
+  const message: RequestIds = { kind: 'inquiry', ids, cancelledIds }
   return message
 }
 

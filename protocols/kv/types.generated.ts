@@ -92,6 +92,8 @@ export interface KeepHistory {
 export interface RequestIds {
   readonly kind: 'inquiry'
   readonly ids: readonly number[]
+  /** Requests whose results nobody waits for. The receiver rejects those that are programs and not logged yet. */
+  readonly cancelledIds: readonly number[]
 }
 
 export interface InquiryReply {

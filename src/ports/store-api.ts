@@ -54,6 +54,8 @@ export interface StoreOptions extends CallOptions {
    * `untimely` if it may have waited there while this node was paused. Default: 0.
    */
   readonly connectionAgeMs?: number | undefined
+  /** Only for `run` of an API that sets `requester` itself (`guardedApi`): what it adds about the client's connection. */
+  readonly connection?: Pick<Requester, 'hasLeft'>
 }
 
 /**

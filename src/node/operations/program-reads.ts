@@ -10,7 +10,7 @@ import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { KeysQuery, KeyState, Program, ProgramOutput, SizeLimits, WaitQuery } from '../../../protocols/kv/index.js'
 import { isApart } from '../replicas/proposals/blocked-command-table.js'
 import type { PreparedProgram } from '../replicas/proposals/long-program-runner.js'
-import { failed } from '../replicas/proposals/pending-request.js'
+import { CANCELLED, failed } from '../replicas/proposals/pending-request.js'
 import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-request.js'
 import { openAppliedKeyspace, ProgramStateReader } from '../replicas/proposals/program-state-reader.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
@@ -36,6 +36,7 @@ export function readProgram(
   moment: ReadMoment,
   sizeLimits: SizeLimits
 ): void {
+  if (work.isCancelled === true) return work.settle(failed('misrouted', CANCELLED))
   const hasScripts = program.scripts.length > 0
   if (hasScripts && queue.isPaused) return work.settle(failed('misrouted', 'the replica rests after a long script'))
   const { machine, timeMs } = queue

@@ -11,7 +11,6 @@ const POSTPONED_MS_MAX = 300_000
  */
 export class BusyPartitionTracker {
   readonly #busyAtMs = new Map<PartitionId, number>()
-  readonly #postponedMs = new WeakMap<ClientRequest, number>()
   readonly #renewedTimeoutMsMin: number
 
   constructor(renewedTimeoutMsMin: number) {
@@ -35,9 +34,8 @@ export class BusyPartitionTracker {
     const { timeoutMs, deadlineMs, isWait, requester } = request
     if (!this.wasBusySince((request.batchedIn ?? request).partition, deadlineMs - timeoutMs)) return false
     if (timeoutMs < this.#renewedTimeoutMsMin || isWait || requester?.hasLeft?.() === true) return false
-    const postponedMs = (this.#postponedMs.get(request) ?? 0) + timeoutMs
-    if (postponedMs > POSTPONED_MS_MAX) return false
-    this.#postponedMs.set(request, postponedMs)
+    if (request.postponedMs + timeoutMs > POSTPONED_MS_MAX) return false
+    request.postponedMs += nowMs + timeoutMs - deadlineMs
     request.deadlineMs = nowMs + timeoutMs
     return true
   }

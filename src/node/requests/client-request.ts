@@ -23,6 +23,16 @@ import { isReadRequest } from '../../core/transactions/index.js'
  */
 const DETOUR_AFTER_MS = 1000
 
+/**
+ * A request whose client has disconnected is aborted at this age, in ms. Until then it may still be redirected, wait
+ * behind large values, or run.
+ */
+const LEFT_AGE_MS_MAX = 1000
+
+/** Whether a write may be a program, and so may take long. */
+export const isProgram = (write: LoggedWrite | undefined): boolean =>
+  write?.op === 'program' || write?.op === 'coordinate'
+
 export type CommandResponse = { readonly kind: 'command'; readonly result: StoreResult } | Failed
 export type QueryResponse<Kind extends QueryResult['kind'] = QueryResult['kind']> =
   | { readonly kind: 'query'; readonly result: QueryResult & { readonly kind: Kind }; readonly ageMsMax: number }
@@ -51,6 +61,7 @@ export interface RequestOwner {
    * results of earlier writes, which will not be retried.
    */
   readonly floor: number
+  readonly nowMs: number
   /** A replica on this or another node has responded. */
   onSettled(request: ClientRequest, result: RequestResult): void
 }
@@ -100,6 +111,8 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** The time at which the request times out. Only `BusyPartitionTracker` postpones it. */
   deadlineMs: number
   readonly timeoutMs: number
+  /** By how many ms the deadline has been postponed. */
+  postponedMs = 0
   readonly sequence: number
   readonly callback: (callback: GatewayResponse) => void
   /** Set if the client requested tracing. */
@@ -209,6 +222,19 @@ export class ClientRequest implements PendingRead, PendingWrite {
     const { write } = this
     if (write?.op === 'two_phase') return write.request.kind !== 'backup'
     return write !== undefined && (write.op !== 'coordinate' || !isReadRequest(write.request))
+  }
+
+  get isProgram(): boolean {
+    return isProgram(this.write) || this.query?.kind === 'program'
+  }
+
+  /** Whether the request is too old to continue for a client that has left. */
+  get isOld(): boolean {
+    return this.#gateway.nowMs - (this.deadlineMs - this.postponedMs - this.timeoutMs) >= LEFT_AGE_MS_MAX
+  }
+
+  get isCancelled(): boolean {
+    return this.stage === 'done' || (this.isOld && this.requester?.hasLeft?.() === true)
   }
 
   get isBatched(): boolean {

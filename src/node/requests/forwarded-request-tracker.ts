@@ -173,6 +173,12 @@ export class ForwardedRequestTracker {
     else this.#bytes.delete(target)
   }
 
+  /** Tells the receiver of a program that this node no longer waits for its response. */
+  cancel({ id, target, channel, isProgram }: ClientRequest): void {
+    if (isProgram && target !== undefined && this.#node.cluster.isAccepted(target))
+      this.#node.outbox.kv(target, { kind: 'inquiry', ids: [], cancelledIds: [id] }, channel)
+  }
+
   /**
    * For forwarded requests that have been pending for a long time, queries the receiving nodes whether they still have
    * them. To be called at least every `INQUIRE_EVERY_MS`.
@@ -192,8 +198,11 @@ export class ForwardedRequestTracker {
     if (idsByPeer.size > 0) this.#inquireAtMs = nowMs + INQUIRE_EVERY_MS
     for (const [peer, ids] of idsByPeer) {
       for (const channel of ['kv', 'values'] as const) {
-        while (ids[channel].length > 0)
-          this.#node.outbox.kv(peer, { kind: 'inquiry', ids: ids[channel].splice(0, INQUIRY_ID_COUNT_MAX) }, channel)
+        while (ids[channel].length > 0) {
+          const some = ids[channel].splice(0, INQUIRY_ID_COUNT_MAX)
+          const cancelledIds = some.filter((id) => this.#requests.get(id)!.isCancelled)
+          this.#node.outbox.kv(peer, { kind: 'inquiry', ids: some, cancelledIds }, channel)
+        }
       }
     }
   }

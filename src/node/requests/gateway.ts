@@ -51,11 +51,6 @@ const OVERLOAD_RETRY_DELAY_MS = 100
 const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two attempts to reach a master through another node. */
 const DETOUR_EVERY_MS = 1000
-/**
- * A request whose client has disconnected is aborted at this age, in ms. Until then it may still be redirected, or wait
- * behind large values.
- */
-const LEFT_AGE_MS_MAX = 1000
 /** At most this many peers are remembered as unreachable. No cluster has that many members. */
 const UNREACHED_MAX = 1024
 /** Milliseconds between two checks for requests that were forwarded to a node that is no longer the master. */
@@ -142,6 +137,10 @@ export class Gateway implements RequestOwner {
 
   get generation(): Generation {
     return this.#options.generation
+  }
+
+  get nowMs(): number {
+    return this.#nowMs
   }
 
   /** The lowest sequence number among this node's client writes that are still in flight. */
@@ -466,8 +465,7 @@ export class Gateway implements RequestOwner {
     if (request.programBatch !== undefined && request.stage === 'idle')
       for (const member of request.programBatch.members) this.#dropIfLeft(member, hasFailed)
     if (request.stage !== 'idle' || request.requester?.hasLeft?.() !== true) return
-    const ageMs = this.#nowMs - (request.deadlineMs - request.timeoutMs)
-    if (hasFailed || ageMs >= LEFT_AGE_MS_MAX) this.#abort(request, 'the client closed its connection')
+    if (hasFailed || request.isOld) this.#abort(request, 'the client closed its connection')
   }
 
   /** Checks a request's client against the current map, and fails the request if its credential is no longer valid. */
@@ -650,6 +648,7 @@ export class Gateway implements RequestOwner {
    */
   #abandon(request: ClientRequest, reason: string): void {
     this.#forwarded.delete(request)
+    if (!request.isWrite) this.#forwarded.cancel(request) // a write's retry finds the result in its session
     if (!request.wasSent && request.target !== undefined) this.#markUnreached(request.target)
     request.uncertain = true
     if (request.isDetour) this.#detours.delete(request.partition)
@@ -823,6 +822,7 @@ export class Gateway implements RequestOwner {
 
   #abort(request: ClientRequest, cause: string): void {
     const { partition, lastReason: reason, stage, uncertain } = request.batchedIn ?? request
+    if (request.stage === 'forwarded') this.#forwarded.cancel(request)
     if (!request.isWrite) {
       const detail: KvErrorDetail =
         request.stage === 'idle' ? this.#withoutQuorum(partition, reason) : { code: 'read_timeout', reason: cause }

@@ -8,6 +8,7 @@ import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { PeerRequestTable } from '../calls/peer-request-table.js'
 import { PeerRateLimiter } from '../connections/peer-rate-limiter.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
+import { isProgram } from './client-request.js'
 import type { Gateway } from './gateway.js'
 import { buildTrace } from './request-tracer.js'
 import { PendingRequestIds } from './pending-request-ids.js'
@@ -84,9 +85,10 @@ export class PeerRequestHandler {
     this.#relayed.tick(nowMs)
   }
 
-  /** Aborts the writes that were relayed to `master`. They might still be applied later. */
-  onDisconnected(master: PeerId, nowMs: number): void {
-    this.#relayed.tick(nowMs, ({ peer }) => peer === master)
+  /** Cancels the peer's programs, and aborts the writes that were relayed to it. Those might still be applied later. */
+  onDisconnected(lost: PeerId, nowMs: number): void {
+    this.#waiting.cancel(lost)
+    this.#relayed.tick(nowMs, ({ peer }) => peer === lost)
   }
 
   /** Number of forwarded requests that have no response yet. */
@@ -99,7 +101,8 @@ export class PeerRequestHandler {
    * not. Their responses may still be in flight on the `kv` or the `values` stream. So a non-empty reply is sent on
    * both streams, and arrives after any such response.
    */
-  inquiry(from: PeerId, ids: readonly number[]): void {
+  inquiry(from: PeerId, ids: readonly number[], cancelledIds: readonly number[]): void {
+    if (cancelledIds.length > 0) this.#waiting.cancel(from, new Set(cancelledIds))
     const { busyPartitions } = this.#node.events
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids), busyPartitions } as const
     this.#node.outbox.kv(from, reply, 'kv')
@@ -184,6 +187,7 @@ export class PeerRequestHandler {
         deadlineMs,
         settle
       }
+      if (isProgram(command.write)) this.#waiting.attach(slot, work)
       queue.write(work)
       return
     }
@@ -191,6 +195,7 @@ export class PeerRequestHandler {
       request.op === 'get'
         ? { bucket, key: request.key, query: undefined, deadlineMs, settle }
         : { bucket, key: NO_KEY, query: request.query, deadlineMs, settle }
+    if (work.query?.kind === 'program') this.#waiting.attach(slot, work)
     if (request.consistency === 'local') queue.readLocal(work, nowMs)
     else if (queue.sendsReadsToMaster(nowMs))
       settle(failed('not_master', 'this replica does not keep up', queue.replica.master))

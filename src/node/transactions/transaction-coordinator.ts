@@ -246,7 +246,8 @@ export class TransactionCoordinator {
       this.#node.replicas.queues.transactionMeter.recordCommit(results.length, nowMs)
       return this.#endBatch(batch)
     }
-    const progress = batch.advance(nowMs)
+    // The next batch rejects a cancelled request.
+    const progress = batch.isLong && batch.requests[0]!.work.isCancelled === true ? 'failed' : batch.advance(nowMs)
     if (progress === 'waiting') return
     if (progress === 'failed') batch.outcomes.clear()
     // Reads need a commit record too. It proves that no newer coordinator has released their locks.

@@ -168,12 +168,12 @@ function guardedStore(
 ): StoreApi {
   // Copies the options and adds `requester`. Avoids object spread, which takes V8 microseconds if it has to add a
   // field.
-  const own = ({ timeoutMs, consistency = 'linearizable', onTrace, connectionAgeMs }: StoreOptions): StoreOptions => ({
+  const own = ({ timeoutMs, consistency = 'linearizable', onTrace, connectionAgeMs }: StoreOptions, caller = requester): StoreOptions => ({
     timeoutMs,
     consistency,
     onTrace,
     connectionAgeMs,
-    requester
+    requester: caller
   })
   const rejectIfError = (error: KvErrorDetail | undefined, callback: (failure: Failed) => void): boolean => {
     const detail = principal.invalidation?.() ?? error
@@ -199,7 +199,7 @@ function guardedStore(
         slice.charge(commands.length * COST_MS.command + checks.length * COST_MS.operation)
       store.run(
         { ...request, steps: request.steps.map((step) => scopeStep(principal, request.database, step)) },
-        own(options),
+        own(options, { ...requester, ...options.connection }),
         callback
       )
     },

@@ -29,6 +29,9 @@ import type { HttpShared } from './shared.js'
 /** The status of a request whose client has disconnected. It is never sent, only counted and logged, as in nginx. */
 const CLIENT_GONE = 499
 
+/** No Redis command begins for a client that has left once its request is this many ms old. */
+const LEFT_AGE_MS_MAX = 1000
+
 /** An HTTP response, ready to be written to a connection. */
 export interface HttpResponse {
   readonly status: number
@@ -128,6 +131,19 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   /** Whether the exchange has a response or was abandoned. */
   get settled(): boolean {
     return this.#settled
+  }
+
+  /** Whether the client has closed or half-closed the connection. A socket cannot tell these apart. */
+  hasLeft(): boolean {
+    const { socket } = this.connection
+    return socket.destroyed || socket.readableEnded
+  }
+
+  /** The error for Redis commands that must not begin any more, because they may be long and their client has left. */
+  checkClientLeft(): KvErrorDetail | undefined {
+    if (!this.hasLeft() || performance.now() - this.#readAtMs < LEFT_AGE_MS_MAX) return undefined
+    const reason = 'the client closed its side of the connection while the request had to wait'
+    return { code: 'overloaded', reason, retryAfterSeconds: 1 }
   }
 
   get clientAddress(): string | undefined {

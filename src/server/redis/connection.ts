@@ -304,7 +304,7 @@ export class Connection implements ReplyListener {
 
   /**
    * Handles the client's disconnect. Commands that were already read still run, since a client need not wait for
-   * replies. But once one of them fails or takes long, the remaining writes are dropped.
+   * replies. But once one of them fails or takes long, the remaining ones are dropped.
    */
   #onClientLeft(): void {
     this.#session.presence.hasLeft = true

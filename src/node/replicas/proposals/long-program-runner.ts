@@ -3,7 +3,7 @@ import type { JobResult, JobServer, ProgramJob, ProgramWorker } from '../../../c
 import type { PartitionId } from '../../../base/index.js'
 import { CLUSTER_VERSION_LONG_PROGRAMS } from '../../../../protocols/kv/index.js'
 import type { ByteString, Program } from '../../../../protocols/kv/index.js'
-import { failed } from './pending-request.js'
+import { CANCELLED, failed } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
 import { ProgramStateReader } from './program-state-reader.js'
 import type { ProposingQueue } from './write-admission.js'
@@ -115,6 +115,8 @@ export class LongProgramRunner {
   /** Continues the running program, or starts the next one. To be called in each turn, before writes are proposed. */
   poll(): void {
     if (this.#programs.size === 0) return
+    for (const [queue, { work }] of this.#programs)
+      if (work.isCancelled === true) this.reject(queue, failed('misrouted', CANCELLED))
     this.#run?.queue.replica.tick(this.#services.nowMs) // an idle replica's clock is out of date
     if (this.#run !== undefined) this.#continue(this.#run)
     for (const [queue, program] of this.#programs) {

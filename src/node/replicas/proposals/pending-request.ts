@@ -64,6 +64,8 @@ export interface PendingWrite {
    * (`RoutingBatcher`).
    */
   readonly isBatched?: boolean | undefined
+  /** Whether nobody waits for the result (`../../requests/DESIGN.md`, "Cancellation"). */
+  readonly isCancelled?: boolean
   readonly deadlineMs: number
   settle(result: RequestResult): void
 }
@@ -91,6 +93,8 @@ export interface PendingRead {
    * (`ExpiryReadBarrier`).
    */
   isTimeLogged?: boolean
+  /** As in `PendingWrite`. */
+  readonly isCancelled?: boolean
   readonly deadlineMs: number
   settle(result: RequestResult): void
 }
@@ -119,6 +123,9 @@ export function notMaster(master: MemberId | undefined): RequestResult {
 
 /** The reason that is given for a request whose key does not belong to the partition that got the request. */
 export const MOVED = 'the key has moved to another partition, or is about to move'
+
+/** The reason that is given for a cancelled program. Its origin retries it if its client still waits. */
+export const CANCELLED = 'the command was cancelled, because its client had left'
 
 /**
  * Handles a request whose key cannot be read from the disk. If only one record is unreadable, the request waits until

@@ -9,7 +9,7 @@ import type { FreeSpace } from '../../../ports/index.js'
 import { isDrained } from './long-program-runner.js'
 import type { LongProgram, LongProgramRunner } from './long-program-runner.js'
 import type { ProposalTracker } from './proposal-tracker.js'
-import { failed, MOVED, notMaster } from './pending-request.js'
+import { CANCELLED, failed, MOVED, notMaster } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
 import type { ProgramThrottle } from './program-throttle.js'
 import {
@@ -502,13 +502,14 @@ export class ProgramQueue {
   }
 
   #checkAdmission(
-    { peer, generation, floor }: PendingWrite,
+    { peer, generation, floor, isCancelled }: PendingWrite,
     hasOutput: boolean,
     bytes: number,
     nowMs: number
   ): Admission {
     const { state } = this.#queue.machine
     if (!state.acceptsCommandsFrom(peer)) return { kind: 'repeat', result: { kind: 'expired' } }
+    if (isCancelled === true) return reject('misrouted', CANCELLED)
     const session = state.session(peer)
     if (
       hasOutput &&

@@ -105,6 +105,8 @@ function run(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number
   const untaggedKeys = apart && ([readableKey(apart[0]), readableKey(apart[1])] as const)
   if (untaggedKeys !== undefined && !exchange.api.allowsUntaggedKeys())
     return exchange.fail({ code: 'keys_apart', keys: untaggedKeys })
+  const error = exchange.checkClientLeft()
+  if (error !== undefined) return exchange.fail(error)
   const { responses } = exchange.shared
   const { client } = exchange
   const isWrite = hasWrites(steps)
@@ -113,7 +115,7 @@ function run(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number
   if (heldBytes > 0 && !responses.takeOrAll(client, heldBytes)) return exchange.fail(responsesOverloaded)
   exchange.api.store.run(
     { ...commands, replyBytesMax },
-    { timeoutMs, connectionAgeMs: exchange.connectionAgeMs },
+    { timeoutMs, connectionAgeMs: exchange.connectionAgeMs, connection: { hasLeft: () => exchange.hasLeft() } },
     exchange.awaitResponse((response) => {
       responses.release(client, heldBytes)
       if (response.kind === 'failed') return exchange.fail(response.detail)

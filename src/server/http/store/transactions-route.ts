@@ -256,6 +256,8 @@ class TransactionBatchRunner implements StreamOwner {
     const exchange = this.#exchange
     const { client } = exchange
     const { requests } = exchange.shared.gate.limits
+    const error = 'steps' in transaction ? exchange.checkClientLeft() : undefined
+    if (error !== undefined) return this.#writeError(index, error)
     const leftMs = Math.ceil(this.#deadlineMs - nowMs)
     if (leftMs <= 0 || !requests.take(client, 1)) return this.#writeError(index, requestsOverloaded)
     this.#runningCount++
@@ -272,7 +274,7 @@ class TransactionBatchRunner implements StreamOwner {
     if ('steps' in transaction)
       store.run(
         transaction,
-        options,
+        { ...options, connection: { hasLeft: () => exchange.hasLeft() } },
         exchange.awaitResponse((response) => {
           if (!exchange.settled) this.#writeReplies(index, transaction, decodeCommandResponse(transaction, response))
           this.#complete(isReading)

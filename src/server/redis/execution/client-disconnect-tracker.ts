@@ -6,20 +6,20 @@ export class ClientDisconnectTracker {
   /** The client has closed or half-closed the connection. Its commands continue, but do not wait for a master. */
   hasLeft = false
   /**
-   * Whether the client has disconnected, and one of its commands has since failed or been slow. Its remaining writes
+   * Whether the client has disconnected, and one of its commands has since failed or been slow. Its remaining commands
    * are then not sent to the store.
    */
   isAbandoned = false
 
   /**
    * Called when a command has failed or is taking long. If the client has already closed the connection, no further
-   * writes are sent to the store.
+   * commands are sent to the store.
    */
   recordDelay(): void {
     this.isAbandoned = this.hasLeft
   }
 
-  /** Stops further writes, because the pending commands were failed without waiting for the store. */
+  /** Stops further commands, because the pending commands were failed without waiting for the store. */
   abandon(): void {
     this.hasLeft = this.isAbandoned = true
   }

@@ -1,4 +1,3 @@
-import { hasWrites } from '../../../core/redis/index.js'
 import type {
   BlockingRequest,
   ClearResponse,
@@ -15,7 +14,6 @@ import type {
   ScriptChangeResponse,
   TransactionResponse
 } from '../../../ports/index.js'
-import { isReadOnly } from '../../../../protocols/kv/index.js'
 import type { Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT } from '../errors.js'
 import type { RedisNode } from '../options.js'
@@ -105,7 +103,7 @@ export class RetryingStore {
   }
 
   clear(request: ClearRequest, callback: (reply: ClearResponse) => void): void {
-    this.#call(this.#clear, request, callback)
+    this.#call((requested, options, onResult) => this.#node.store.clear(requested, options, onResult), request, callback)
   }
 
   count(database: number, callback: (reply: CountResponse) => void): void {
@@ -124,25 +122,14 @@ export class RetryingStore {
     )
   }
 
-  readonly #write: Send<WriteOperation, KvResponse> = (operation, options, callback) => {
-    if (this.presence.isAbandoned) drop(callback)
-    else this.#node.write(operation, options, callback)
-  }
+  readonly #write: Send<WriteOperation, KvResponse> = (operation, options, callback) =>
+    this.#node.write(operation, options, callback)
 
-  readonly #run: Send<ProgramRequest, ProgramResponse> = (request, options, callback) => {
-    if (this.presence.isAbandoned && hasWrites(request.steps)) drop(callback)
-    else this.#node.store.run(request, options, callback)
-  }
+  readonly #run: Send<ProgramRequest, ProgramResponse> = (request, options, callback) =>
+    this.#node.store.run(request, options, callback)
 
-  readonly #clear: Send<ClearRequest, ClearResponse> = (request, options, callback) => {
-    if (this.presence.isAbandoned) drop(callback)
-    else this.#node.store.clear(request, options, callback)
-  }
-
-  readonly #transact: Send<Transaction, TransactionResponse> = (transaction, options, callback) => {
-    if (this.presence.isAbandoned && !isReadOnly(transaction)) drop(callback)
-    else this.#node.store.transact(transaction, options, callback)
-  }
+  readonly #transact: Send<Transaction, TransactionResponse> = (transaction, options, callback) =>
+    this.#node.store.transact(transaction, options, callback)
 
   #call<Request, Reply extends { readonly kind: string }>(
     send: Send<Request, Reply>,
@@ -151,6 +138,7 @@ export class RetryingStore {
     options = this.#options,
     rejectedAtMs?: number
   ): void {
+    if (this.presence.isAbandoned) return drop(callback as (reply: Reply | Failed) => void) // every call can fail
     send(request, options, (given) => {
       if (!isFailed(given)) return callback(given)
       const { code } = given.detail
@@ -175,8 +163,8 @@ export class RetryingStore {
 const isFailed = (reply: { readonly kind: string }): reply is Failed => reply.kind === 'failed'
 
 /**
- * Fails a write whose client has disconnected. Calls back asynchronously, because the callback starts the next queued
- * write, and a long queue of such writes would overflow the stack.
+ * Fails a call whose client has disconnected. Calls back asynchronously, because the callback starts the next queued
+ * call, and a long queue of such calls would overflow the stack.
  */
 function drop(callback: (reply: Failed) => void): void {
   setImmediate(callback, { kind: 'failed', detail: CLIENT_LEFT })
