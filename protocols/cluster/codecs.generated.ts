@@ -94,6 +94,8 @@ import type {
   Invite,
   InviteCertificate,
   InviteProof,
+  KillReply,
+  KillRequest,
   MapAddInvite,
   MapAddToken,
   MapAdmission,
@@ -6324,6 +6326,79 @@ export function readEpochReply(reader: Reader): EpochReply {
 
 export const epochReplyCodec = messageCodec('epoch reply', writeEpochReply, readEpochReply)
 
+export function writeKillRequest(writer: Writer, message: KillRequest): void {
+  writer.uint(1, message.id)
+  if (message.owner !== undefined) {
+    assert(Buffer.byteLength(message.owner) <= CLIENT_TEXT_SIZE_BYTES_MAX, 'owner out of range')
+    writer.string(2, message.owner)
+  }
+  assert(message.filters.length <= 16, 'too many filters in kill request')
+  for (const item of message.filters) {
+    assert(Buffer.byteLength(item) <= CLIENT_TEXT_SIZE_BYTES_MAX, 'filters out of range')
+    writer.string(3, item)
+  }
+}
+
+export function readKillRequest(reader: Reader): KillRequest {
+  let seen = 0
+  let id = 0
+  let owner: string | undefined
+  const filters: string[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        owner = reader.string(CLIENT_TEXT_SIZE_BYTES_MAX)
+        break
+      case 3:
+        if (filters.length === 16) throw new DecodeError(`too many filters in kill request: more than ${16}`)
+        filters.push(reader.string(CLIENT_TEXT_SIZE_BYTES_MAX))
+        continue
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('kill request', seen, 0b10)
+  const message: KillRequest = { kind: 'kill-request', id, owner, filters }
+  return message
+}
+
+export const killRequestCodec = messageCodec('kill request', writeKillRequest, readKillRequest)
+
+export function writeKillReply(writer: Writer, message: KillReply): void {
+  writer.uint(1, message.id)
+  writer.uint(2, message.count)
+}
+
+export function readKillReply(reader: Reader): KillReply {
+  let seen = 0
+  let id = 0
+  let count = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        count = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('kill reply', seen, 0b110)
+  const message: KillReply = { kind: 'kill-reply', id, count }
+  return message
+}
+
+export const killReplyCodec = messageCodec('kill reply', writeKillReply, readKillReply)
+
 export function writeWatchUpdate(writer: Writer, message: WatchUpdate): void {
   writer.string(1, message.to)
   assert(message.body.length <= WATCH_UPDATE_BYTES_MAX, 'body out of range')
@@ -6587,6 +6662,8 @@ const fieldByForwardableMessageKind = {
   'clients-reply': 73,
   'epoch-request': 74,
   'epoch-reply': 75,
+  'kill-request': 90,
+  'kill-reply': 91,
   'watch-update': 80,
   'route-report': 40,
   sightings: 41
@@ -6672,7 +6749,18 @@ const forwardableMessageDecoders: FrameCodec<ForwardableMessage>['decoders'] = [
   undefined,
   undefined,
   undefined,
-  readWatchUpdate
+  readWatchUpdate,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readKillRequest,
+  readKillReply
 ]
 
 export function writeForwardableMessage(writer: Writer, message: ForwardableMessage): void {
@@ -6845,6 +6933,18 @@ export function writeForwardableMessage(writer: Writer, message: ForwardableMess
       writer.end(begun75)
       break
     }
+    case 'kill-request': {
+      const begun90 = writer.begin(90)
+      writeKillRequest(writer, message)
+      writer.end(begun90)
+      break
+    }
+    case 'kill-reply': {
+      const begun91 = writer.begin(91)
+      writeKillReply(writer, message)
+      writer.end(begun91)
+      break
+    }
     case 'watch-update': {
       const begun80 = writer.begin(80)
       writeWatchUpdate(writer, message)
@@ -6985,6 +7085,14 @@ export const forwardableMessageCodec = {
         }
         case 'epoch-reply': {
           writeEpochReply(writer, message)
+          break
+        }
+        case 'kill-request': {
+          writeKillRequest(writer, message)
+          break
+        }
+        case 'kill-reply': {
+          writeKillReply(writer, message)
           break
         }
         case 'watch-update': {
@@ -7295,6 +7403,8 @@ const fieldByClusterMessageKind = {
   'clients-reply': 73,
   'epoch-request': 74,
   'epoch-reply': 75,
+  'kill-request': 90,
+  'kill-reply': 91,
   'watch-update': 80,
   'route-report': 40,
   'bootstrap-status': 30,
@@ -7387,7 +7497,18 @@ const clusterMessageDecoders: FrameCodec<ClusterMessage>['decoders'] = [
   undefined,
   undefined,
   undefined,
-  readWatchUpdate
+  readWatchUpdate,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readKillRequest,
+  readKillReply
 ]
 
 export function writeClusterMessage(writer: Writer, message: ClusterMessage): void {
@@ -7632,6 +7753,18 @@ export function writeClusterMessage(writer: Writer, message: ClusterMessage): vo
       writer.end(begun75)
       break
     }
+    case 'kill-request': {
+      const begun90 = writer.begin(90)
+      writeKillRequest(writer, message)
+      writer.end(begun90)
+      break
+    }
+    case 'kill-reply': {
+      const begun91 = writer.begin(91)
+      writeKillReply(writer, message)
+      writer.end(begun91)
+      break
+    }
     case 'watch-update': {
       const begun80 = writer.begin(80)
       writeWatchUpdate(writer, message)
@@ -7826,6 +7959,14 @@ export const clusterMessageCodec = {
         }
         case 'epoch-reply': {
           writeEpochReply(writer, message)
+          break
+        }
+        case 'kill-request': {
+          writeKillRequest(writer, message)
+          break
+        }
+        case 'kill-reply': {
+          writeKillReply(writer, message)
           break
         }
         case 'watch-update': {

@@ -1504,6 +1504,25 @@ export interface EpochReply {
   readonly epoch: Epoch
 }
 
+/** `SCRIPT KILL` or `CLIENT KILL`. It is sent only once, because a retry could end something else. */
+export interface KillRequest {
+  readonly kind: 'kill-request'
+  readonly id: number
+  /** The token whose script or connections may be ended. Absent for an administrator. */
+  readonly owner: string | undefined
+  /**
+   * The valid arguments of `CLIENT KILL`, as pairs of a filter in lower case and its value. None for `SCRIPT KILL`.
+   */
+  readonly filters: readonly string[]
+}
+
+export interface KillReply {
+  readonly kind: 'kill-reply'
+  readonly id: number
+  /** How many scripts or connections the sender has ended. */
+  readonly count: number
+}
+
 /**
  * A client's update of its stream of watches, for the node that serves the stream. A receiver other than `to` passes it
  * on. Sent from cluster version 5 on.
@@ -1581,6 +1600,8 @@ export type ForwardableMessage =
   | ClientsReply
   | EpochRequest
   | EpochReply
+  | KillRequest
+  | KillReply
   | WatchUpdate
   | RouteReport
   | Sightings
@@ -1681,6 +1702,8 @@ export type ClusterMessage =
   | ClientsReply
   | EpochRequest
   | EpochReply
+  | KillRequest
+  | KillReply
   | WatchUpdate
   | RouteReport
   | BootstrapStatus

@@ -23,6 +23,7 @@ interface Run {
   readonly job: ProgramJob
   readonly readAtUs: number
   readonly endAtUs: number
+  readonly error?: LimitError
   result?: JobResult
 }
 
@@ -36,6 +37,10 @@ export class VirtualProgramWorker implements ProgramWorker {
 
   constructor(options: Options) {
     this.#options = options
+  }
+
+  get runningProgram(): ProgramJob['program'] | undefined {
+    return this.#run?.error === undefined ? this.#run?.job.program : undefined
   }
 
   start(job: ProgramJob): void {
@@ -52,12 +57,18 @@ export class VirtualProgramWorker implements ProgramWorker {
     const { events, scripts, msMax } = this.#options
     const run = this.#run!
     const checkLimits = (stepWork: number): void => {
+      if (run.error !== undefined) throw run.error
       if (stepWork > 1000 * msMax) throw new LimitError('the step runs too long', 'let it do less', 'time')
     }
     if (events.nowUs >= run.readAtUs) run.result ??= runJob(run.job, serve, { bucketOf, tagOf, scripts, checkLimits })
     if (events.nowUs < run.endAtUs) return undefined
     this.#run = undefined
     return run.result
+  }
+
+  fail(error: LimitError): void {
+    this.#run = { job: this.#run!.job, readAtUs: 0, endAtUs: 0, error }
+    this.#options.requestTurn()
   }
 
   cancel(): void {

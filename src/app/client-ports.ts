@@ -57,6 +57,7 @@ export interface ClientPorts {
   readonly redisUrl: string | undefined
   /** The Redis connections that have a name, oldest first. */
   readonly namedClients: () => Iterable<NamedClient>
+  readonly killClients: RedisServer['killClients']
   readonly onWatchUpdate: (body: Uint8Array) => void
   readonly recentLimitErrorCount: () => number
   /** Makes clients reconnect to other nodes. */
@@ -74,6 +75,7 @@ const NO_PORTS: ClientPorts = {
   url: '',
   redisUrl: undefined,
   namedClients: () => [],
+  killClients: () => 0,
   onWatchUpdate: () => {},
   recentLimitErrorCount: () => 0,
   drain: () => {},
@@ -149,6 +151,7 @@ export async function openClientPorts(
     url: port === undefined ? '' : urlOf(settings, port),
     redisUrl: redisPort === undefined ? undefined : urlOf(settings, redisPort).replace('http', 'redis'),
     namedClients: () => redis.namedClients(),
+    killClients: (target, position) => redis.killClients(target, position),
     onWatchUpdate: (body) => http.onWatchUpdate(body),
     recentLimitErrorCount: () => redis.counts.limitErrors.countRecent(performance.now()),
     drain: () => {

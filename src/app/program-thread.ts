@@ -61,11 +61,15 @@ export class ProgramThread implements ProgramWorker {
     return this.#thread !== undefined
   }
 
+  get runningProgram(): ProgramJob['program'] | undefined {
+    return this.#outcome === undefined ? this.#job?.program : undefined
+  }
+
   start(job: ProgramJob): void {
     this.#job = job
     this.#rerunCount = 0
     this.#outcome = undefined
-    this.#setTimer(this.#options.msMax + GRACE_MS, () => this.#fail(timeExceeded(this.#options)))
+    this.#setTimer(this.#options.msMax + GRACE_MS, () => this.fail(timeExceeded(this.#options)))
     try {
       this.#thread ??= this.#startThread()
       this.#thread.worker.postMessage(job, [])
@@ -147,12 +151,12 @@ export class ProgramThread implements ProgramWorker {
   }
 
   #onError({ code, message }: NodeJS.ErrnoException): void {
-    if (code === 'ERR_WORKER_OUT_OF_MEMORY') return this.#fail(memoryExceeded(this.#options))
+    if (code === 'ERR_WORKER_OUT_OF_MEMORY') return this.fail(memoryExceeded(this.#options))
     this.#options.log.error('the thread for long Redis commands has failed', { error: message })
-    this.#fail(new LimitError("the master's thread for long commands has failed", "see that node's log", 'work'))
+    this.fail(new LimitError("the master's thread for long commands has failed", "see that node's log", 'work'))
   }
 
-  #fail(error: LimitError): void {
+  fail(error: LimitError): void {
     this.#outcome ??= error
     this.#endThread()
     this.#options.requestTurn()

@@ -229,7 +229,7 @@ async function open(
     departure.abort()
     ends.onDeparted()
   }
-  const { namedClients, onWatchUpdate, recentLimitErrorCount } = clients
+  const { namedClients, killClients, onWatchUpdate, recentLimitErrorCount } = clients
   const started: NodeDriver = new NodeDriver(
     options,
     boot,
@@ -241,6 +241,7 @@ async function open(
       programWorker,
       memory: settings.memory,
       namedClients,
+      killClients,
       onWatchUpdate,
       recentLimitErrorCount
     },

@@ -15,6 +15,7 @@ import type { NodeContext, NodePorts } from './context/node-context.js'
 import type { NodeEvents } from './context/node-events.js'
 import { ActivitySurvey } from './status/activity-survey.js'
 import { WatchUpdateForwarder } from './watches/update-forwarder.js'
+import { KillService } from './operations/kill-service.js'
 import { ClientSurvey } from './status/client-survey.js'
 import { ReplicaTransferProgress } from './status/transfer-progress.js'
 import { IntegrityReporter } from './status/integrity-reporter.js'
@@ -133,6 +134,7 @@ export class NodeParts implements StoreContext {
   readonly activity: ActivitySurvey
   readonly watchUpdates: WatchUpdateForwarder
   readonly clientSurvey: ClientSurvey
+  readonly kills: KillService
   readonly changeParts: SeenChangeParts
   readonly scriptReplicator: ScriptReplicator
   readonly gateway: Gateway
@@ -246,6 +248,7 @@ export class NodeParts implements StoreContext {
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
     this.watchUpdates = new WatchUpdateForwarder(this, this.calls, ports.onWatchUpdate)
     this.clientSurvey = new ClientSurvey(this, this.calls, ports.namedClients)
+    this.kills = new KillService(this, this.calls, ports)
     const locations = new ReplicaDirectory(options.peer, this.cluster, this.rebalancer.reports, this.peerManager)
     this.gateway = new Gateway(this, locations)
     const { cluster, rebalancer, mapWatches, gateway } = this

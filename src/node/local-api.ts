@@ -152,6 +152,9 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     },
     namedClients: (_request, callback, nowMs) => {
       this.parts.clientSurvey.request(nowMs, callback)
+    },
+    kill: ([target], callback, nowMs) => {
+      this.parts.kills.request(target, nowMs, callback)
     }
   }
 

@@ -18,7 +18,7 @@ import type { Counters } from './counters.js'
 import type { Measurements, ReplicaRole } from './measurements.js'
 import type { PubSubApi } from './pubsub-api.js'
 import type {
-  KeyspaceResponse,
+  KeyspaceResponse, KillReport, KillTarget,
   LoadedScripts,
   NamedClientsReport,
   ScriptChange,
@@ -728,7 +728,12 @@ export const CALLS = {
    * Queries the other members for their Redis connections that have a name. Members that stay silent for a second are
    * left out. Completes within two seconds, with at most 4 MiB.
    */
-  namedClients: call<[], NamedClientsReport>({ permission: 'admin', rejection: () => ({ ownName: '', members: [] }) })
+  namedClients: call<[], NamedClientsReport>({ permission: 'admin', rejection: () => ({ ownName: '', members: [] }) }),
+  /**
+   * Ends the running long programs of all members and this node, or the matching Redis connections of the other members.
+   * Completes within two seconds.
+   */
+  kill: call<[target: KillTarget], KillReport>({ permission: 'admin', rejection: () => ({ count: 0, isComplete: false }) })
 }
 
 /**

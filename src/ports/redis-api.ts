@@ -1,5 +1,5 @@
 /** The requests and responses of the `NodeApi` calls that only the Redis front end makes. */
-import type { ClusterMap, MapScript, NamedClient } from '../../protocols/cluster/messages.js'
+import type { ClusterMap, KillRequest, MapScript, NamedClient } from '../../protocols/cluster/messages.js'
 import type { DatabaseSummary } from '../../protocols/kv/index.js'
 import type { Failed } from './store-api.js'
 
@@ -9,6 +9,16 @@ export interface NamedClientsReport {
   readonly ownName: string
   /** All members, in the order of the map. The serving node and unresponsive members are listed without clients. */
   readonly members: ReadonlyArray<{ readonly name: string; readonly clients: readonly NamedClient[] }>
+}
+
+/** The long program or the Redis connections to end. */
+export type KillTarget = Omit<KillRequest, 'kind' | 'id'>
+
+export interface KillReport {
+  /** How many programs or connections were ended. */
+  readonly count: number
+  /** Whether all reachable members have responded. */
+  readonly isComplete: boolean
 }
 
 /** The scripts of `SCRIPT LOAD`, and the epoch of the last `SCRIPT FLUSH`. */

@@ -615,6 +615,8 @@ export const clusterSamples: readonly ClusterMessage[] = [
   { kind: 'epoch-request', id: 15, epoch: toEpoch(7) },
   { kind: 'epoch-reply', id: 15, epoch: toEpoch(8) },
   { kind: 'watch-update', to: peerA, body: Buffer.from('{}') },
+  { kind: 'kill-request', id: 16, owner: 'web', filters: ['skipme', 'yes'] },
+  { kind: 'kill-reply', id: 16, count: 2 },
   { kind: 'clients-request', id: 14, bytesMax: 1000 },
   {
     kind: 'clients-reply',

@@ -11,7 +11,8 @@ import type {
   TimeEstimate,
   TransportReader,
   Turn,
-  WallClock
+  WallClock,
+  KillTarget
 } from '../../ports/index.js'
 import type { NamedClient } from '../../../protocols/cluster/index.js'
 import type { Outbox } from '../connections/outbox.js'
@@ -51,6 +52,11 @@ export interface NodePorts {
   readonly recentLimitErrorCount?: () => number
   /** This node's Redis connections that have a name, oldest first. They are only reported to members on request. */
   readonly namedClients?: () => Iterable<NamedClient>
+  /**
+   * Closes this node's Redis connections that match, and returns their number.
+   * @param position this node's among the members, from 1. `CLIENT LIST` derives the ids from it
+   */
+  readonly killClients?: (target: KillTarget, position: number) => number
   /** Receives what another node was given with `NodeApi.forwardWatchUpdate`. */
   readonly onWatchUpdate?: (body: Uint8Array) => void
   /** The node cannot continue: the process must exit and be restarted. */

@@ -142,6 +142,12 @@ export class Connection implements ReplyListener {
     this.#dispatcher = new CommandDispatcher(server, this.#session, this.#replies)
     this.#ahead = new ReadAheadBuffer(server.readAhead)
     this.#overdraft = new CommandOverdraft(server.overdraft)
+    this.#session.kill = () => {
+      server.sessions.delete(this.#session)
+      this.#session.presence.abandon()
+      this.#end()
+      this.destroy()
+    }
     server.sessions.add(this.#session)
     socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS).on('end', this.#onEnd).on('close', this.#onClose)
     void new SocketReader(socket, this.#onData)

@@ -20,6 +20,7 @@ export interface RedisNode extends Pick<
   | 'members'
   | 'surveyMembers'
   | 'namedClients'
+  | 'kill'
   | 'keyspace'
   | 'recoveryCount'
   | 'loadedScripts'

@@ -5,6 +5,8 @@ import type { Logger } from '../../base/index.js'
 import { listen } from '../../net/sockets/index.js'
 import type { Destination, OtherProtocol } from '../../net/sockets/index.js'
 import type { NamedClient } from '../../../protocols/cluster/index.js'
+import type { KillTarget } from '../../ports/index.js'
+import { closeMatching } from './commands/kill.js'
 import { clientOf } from './commands/client-list.js'
 import { Connection, STALLED_CHECK_COUNT, WAIT_CHECK_MS } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
@@ -83,6 +85,11 @@ export class RedisServer implements OtherProtocol {
   /** The connections that have a name, oldest first. */
   *namedClients(): Iterable<NamedClient> {
     for (const session of this.#state.sessions) if (session.name !== '') yield clientOf(session)
+  }
+
+  /** Serves another node's `CLIENT KILL` (`NodePorts.killClients`). */
+  killClients(target: KillTarget, position: number): number {
+    return closeMatching(this.#state.sessions, target, position)
   }
 
   claims(bytes: Buffer): boolean | undefined {

@@ -114,6 +114,8 @@ export class Session {
    * connection. Set only while such a command waits.
    */
   unblock: ((reply?: Reply) => void) | undefined
+  /** Closes the connection at once, and drops its commands. */
+  kill = (): void => {}
   /** No further command is read. The connection is closed after the last reply. */
   isEnding = false
 

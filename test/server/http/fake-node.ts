@@ -406,6 +406,8 @@ export class FakeNode implements NodeApi {
 
   readonly forwardWatchUpdate: NodeApi['forwardWatchUpdate'] = (_to, _body, callback) => callback(undefined)
 
+  readonly kill: NodeApi['kill'] = (_target, callback) => callback({ count: 0, isComplete: true })
+
   namedClients(callback: Parameters<NodeApi['namedClients']>[0]): void {
     callback({ ownName: 'node1', members: [] })
   }

@@ -137,6 +137,10 @@ export class InterceptingNode implements RedisNode {
     })
   }
 
+  readonly kill: NodeApi['kill'] = (target, callback) => {
+    this.#call('count', undefined, {}, callback, (told) => this.#driver.kill(target, told))
+  }
+
   readonly keyspace: NodeApi['keyspace'] = (options, callback) => {
     this.#call('count', undefined, options, callback, (told) => this.#driver.keyspace(options, told))
   }

@@ -2,6 +2,7 @@
 import type { Bucket } from '../../../base/index.js'
 import type { ByteString, Program, ProgramMessage, ProgramOutput, Words } from '../../../../protocols/kv/index.js'
 import type { Journal, ProgramCounters } from '../commands/command.js'
+import type { LimitError } from '../errors.js'
 import type { Conditions } from '../run.js'
 import type { ProgramTime } from '../storage/clocks.js'
 import type { Changes } from '../storage/keyspace.js'
@@ -64,6 +65,8 @@ export type JobServer = <Name extends keyof JobCalls>(
  * loop whenever `poll` has work to do.
  */
 export interface ProgramWorker {
+  /** The job's program, until that has a result. */
+  readonly runningProgram: Program | undefined
   start(job: ProgramJob): void
   /**
    * Serves the running job's calls for a few ms. `serve` is called at no other time.
@@ -71,6 +74,8 @@ export interface ProgramWorker {
    * @throws what `serve` throws. The caller then cancels the job, or polls again to repeat that call
    */
   poll(serve: JobServer): JobResult | undefined
+  /** Ends the running job. Its long step is undone, and replies with `error`. */
+  fail(error: LimitError): void
   /** Discards the running job. */
   cancel(): void
 }

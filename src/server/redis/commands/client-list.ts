@@ -12,7 +12,7 @@ import type { Args, Context, ExclusiveContext } from './command.js'
  * The size of each node's range of connection ids in `CLIENT LIST`. Every node counts from 1, so other nodes' ids are
  * offset by a multiple of this. With 512 members, ids are still safe integers.
  */
-const IDS_PER_NODE = 1e12
+export const IDS_PER_NODE = 1e12
 
 /** Describes a connection for `CLIENT LIST`, whether it has a name or not. */
 export function clientOf(session: Session, nowMs = performance.now()): NamedClient {
@@ -37,9 +37,12 @@ export function clientOf(session: Session, nowMs = performance.now()): NamedClie
   }
 }
 
-/** Formats one line of `CLIENT LIST`, without the line break. A client without a token is the user `default`. */
+/** A client without a token is the user `default`. */
+export const userOf = (principalName: string): string => (principalName.startsWith('(') ? 'default' : principalName)
+
+/** Formats one line of `CLIENT LIST`, without the line break. */
 export const fieldsOf = ({ id, address, name, details, user }: NamedClient): string =>
-  `id=${id} addr=${address} name=${name} ${details} user=${user.startsWith('(') ? 'default' : user}`
+  `id=${id} addr=${address} name=${name} ${details} user=${userOf(user)}`
 
 /**
  * Returns what `principal` may see of a `CLIENT LIST` entry, or undefined if nothing. Administrators and the

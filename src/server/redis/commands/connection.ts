@@ -11,6 +11,7 @@ import { databaseNumber, required, truncateArg, subcommands, word } from './argu
 import { clientOf, fieldsOf, listClients, unblockClient } from './client-list.js'
 import { control, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
+import { killClients } from './kill.js'
 import { anyToken } from './permissions.js'
 
 const PONG = status('PONG')
@@ -98,6 +99,8 @@ function auth(args: Args, context: Context): Reply {
   return OK
 }
 
+const CLUSTER_SUBCOMMANDS = new Map(Object.entries({ list: listClients, kill: killClients }))
+
 const client = subcommands(
   'client',
   {
@@ -125,7 +128,7 @@ const client = subcommands(
     unblock: [1, 2, unblockClient],
     info: [0, 0, (_args, { session }) => new VerbatimReply(`${fieldsOf(clientOf(session))}\n`)]
   },
-  ['list']
+  [...CLUSTER_SUBCOMMANDS.keys()]
 )
 
 export const CONNECTION_COMMANDS: readonly Command[] = [
@@ -173,13 +176,13 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
   },
   {
     ...local(
-      'CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|UNBLOCK id|INFO|LIST',
+      'CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|UNBLOCK id|INFO|LIST|KILL filter value ...',
       -2,
-      'Names a connection, and lists those of this node and the named ones of all nodes',
+      'Names, lists and closes connections',
       anyToken,
       client
     ),
-    isCostly: ([subcommand]) => word(subcommand) === 'list',
-    alone: ([subcommand]) => (word(subcommand) === 'list' ? listClients : undefined)
+    isCostly: ([subcommand]) => CLUSTER_SUBCOMMANDS.has(word(subcommand)),
+    alone: ([subcommand]) => CLUSTER_SUBCOMMANDS.get(word(subcommand))
   }
 ]

@@ -10,12 +10,12 @@ import { latin1 } from '../resp/reply-writer.js'
 import { required, subcommands, word } from './arguments.js'
 import { local } from './command.js'
 import type { Args, Command, Context, ExclusiveContext } from './command.js'
+import { killScript } from './kill.js'
 import { anyToken, mayRunScripts } from './permissions.js'
 
 export const SCRIPT_CALLS: ReadonlySet<string> = new Set(['eval', 'evalsha', 'eval_ro', 'evalsha_ro'])
 
 const NO_FUNCTIONS = 'UNSUPPORTED GoKeyDB has no functions; send the script with EVAL'
-const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 
 /**
  * Builds the action for `EVAL`, `EVALSHA` or their `_RO` forms. Each is sent to the master as `EVALSHA` or
@@ -85,7 +85,7 @@ function flush([, ...args]: Args, command: ExclusiveContext): void {
   })
 }
 
-const CLUSTER_SUBCOMMANDS = new Map(Object.entries({ load, exists, flush }))
+const CLUSTER_SUBCOMMANDS = new Map(Object.entries({ load, exists, flush, kill: killScript }))
 
 function checkFlush(args: Args): typeof OK {
   if (!args.every((arg) => word(arg) === 'sync' || word(arg) === 'async')) throw new CommandError(SYNTAX)
@@ -99,8 +99,7 @@ export const SCRIPT_COMMANDS: readonly Command[] = [
       -2,
       'Manages the scripts that the cluster knows',
       mayRunScripts,
-      // No script can be killed: one that runs too long is aborted automatically.
-      subcommands('script', { kill: [0, 0, () => NOT_BUSY] }, [...CLUSTER_SUBCOMMANDS.keys()])
+      subcommands('script', {}, [...CLUSTER_SUBCOMMANDS.keys()])
     ),
     alone: ([subcommand]) => CLUSTER_SUBCOMMANDS.get(word(subcommand))
   },

@@ -1,0 +1,68 @@
+import { Prng } from '../../base/index.js'
+import { LimitError } from '../../core/redis/index.js'
+import type { KillReport, KillTarget } from '../../ports/index.js'
+import { BroadcastRpc } from '../calls/broadcast-rpc.js'
+import { createIdGenerator } from '../calls/pending-call-table.js'
+import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
+import type { NodePorts } from '../context/node-context.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { selectMembersToSurvey } from '../status/survey.js'
+
+/** How long the members have to reply, in ms. A master may first have to finish a step on its event loop. */
+const ROUND_MS_MAX = 2000
+
+type Ports = Pick<NodePorts, 'programWorker' | 'killClients'>
+
+/** Executes `SCRIPT KILL` and `CLIENT KILL` at all members, so that it does not matter which node a client has reached. */
+export class KillService {
+  readonly #node: ClusterContext
+  readonly #ports: Ports
+  readonly #rpc: BroadcastRpc<'kill'>
+
+  constructor(node: ClusterContext, calls: RpcDispatcher, ports: Ports) {
+    this.#node = node
+    this.#ports = ports
+    this.#rpc = new BroadcastRpc(node, calls, 'kill', {
+      from: 'trusted',
+      cost: 'own',
+      nextId: createIdGenerator(new Prng(`${node.options.seed}/kill`).uint32() + 1),
+      everyMs: Infinity,
+      startMode: 'at-once',
+      callback: (target, _from, reply) =>
+        reply({ count: target.filters.length === 0 ? this.#killProgram(target) : this.#killClients(target) })
+    })
+  }
+
+  request(target: KillTarget, nowMs: number, callback: (report: KillReport) => void): void {
+    const { map } = this.#node.cluster
+    const awaited = new Set(map && selectMembersToSurvey(this.#node, 'members', map))
+    let count = target.filters.length === 0 ? this.#killProgram(target) : 0
+    this.#rpc.request(
+      {
+        deadlineMs: nowMs + ROUND_MS_MAX,
+        awaited,
+        attempt: (send) => {
+          for (const member of awaited) send(member, target)
+        },
+        take: (_member, reply) => (count += reply.count),
+        end: () => callback({ count, isComplete: awaited.size === 0 })
+      },
+      nowMs
+    )
+  }
+
+  /** The program's step fails as it would at its time limit. Only a program with scripts names its token. */
+  #killProgram({ owner }: KillTarget): number {
+    const worker = this.#ports.programWorker
+    const program = worker?.runningProgram
+    if (program === undefined || (owner !== undefined && program.permissions?.who !== owner)) return 0
+    worker!.fail(new LimitError('Script killed by user with SCRIPT KILL', 'let it do less in one call', 'time'))
+    return 1
+  }
+
+  #killClients(target: KillTarget): number {
+    const { map, selfMember } = this.#node.cluster
+    const index = map?.members.findIndex(({ id }) => id === selfMember) ?? -1
+    return index < 0 ? 0 : (this.#ports.killClients?.(target, index + 1) ?? 0)
+  }
+}
