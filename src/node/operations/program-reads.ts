@@ -69,11 +69,14 @@ function prepareLongRead(
     time: { passedMs: moment.isLocal ? timeMs : machine.counts.timeMs, timeMs, aheadMs: 0 },
     conditions,
     isAwaited: () => false,
-    finish({ output, firstExpiryMs }) {
-      // Whether no key that was read had expired when the read began. The read is linearized at that time, so later
-      // expiries do not matter.
-      const hasOnlyLiveKeys = isTimeKnown && (firstExpiryMs ?? Infinity) > timeMs
-      respond(queue, work, moment, output as ProgramOutput, hasOnlyLiveKeys ? undefined : firstExpiryMs)
+    finish({ output, firstExpiryMs, counts }) {
+      const outcome = output as ProgramOutput
+      // The read is linearized at its beginning, so only a key that had expired by then matters. The time may have been
+      // logged since, so `respond` cannot tell.
+      const mayBeStale = firstExpiryMs !== undefined && (!isTimeKnown || firstExpiryMs <= timeMs)
+      const isKilledOrLate = outcome.replies.length === 1 && counts.limitsExceeded.time > 0
+      if (mayBeStale && !isKilledOrLate && !moment.isLocal && work.isTimeLogged !== true) queue.readAgainAfterTime(work)
+      else respond(queue, work, moment, outcome, undefined)
     }
   }
 }

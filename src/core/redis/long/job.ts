@@ -28,7 +28,7 @@ export interface JobResult {
   readonly changes: Changes
   /** Whether the program has removed a key or an element, and added none. */
   readonly hasOnlyRemoved: boolean
-  /** The earliest expiry among the keys read, as Unix time in ms. Undefined if the program goes into the Raft log. */
+  /** The earliest expiry among the unexpired keys read, as Unix time in ms. */
   readonly firstExpiryMs: number | undefined
   readonly counts: Omit<ProgramCounters, 'add'>
 }

@@ -45,10 +45,16 @@ export function runJob(job: ProgramJob, serve: JobServer, environment: JobEnviro
       else call('reportDefect', (error instanceof Error ? error.stack : undefined) ?? String(error))
     }
   }
-  const readClock = job.conditions.isLogged ? undefined : new ReadClock(job.time)
+  const clock = job.conditions.isLogged ? writeClock(job.time) : new ReadClock(job.time)
+  let firstExpiryMs: number | undefined
+  const hasPassed = (expiresAtMs: number): boolean => {
+    if (clock.hasPassed(expiresAtMs)) return true
+    firstExpiryMs = Math.min(expiresAtMs, firstExpiryMs ?? Infinity)
+    return false
+  }
   const work = new WorkMeter(environment.checkLimits)
   // Allow byte-level patches (`true`). Jobs run only from cluster version 4 on, where all replicas support them.
-  const keys = new Keyspace(source, readClock ?? writeClock(job.time), work, true)
+  const keys = new Keyspace(source, { hasPassed, timeMs: () => clock.timeMs(), aheadMs: clock.aheadMs }, work, true)
   keys.beginProgram(job.revision, job.program.bucket)
   let output: JobResult['output'] = 'unknown-time'
   try {
@@ -62,5 +68,5 @@ export function runJob(job: ProgramJob, serve: JobServer, environment: JobEnviro
     if (!(error instanceof UnknownTimeError)) throw error
   }
   const { hasOnlyRemoved } = keys
-  return { output, changes: keys.takeChanges(), hasOnlyRemoved, firstExpiryMs: readClock?.firstExpiryMs, counts }
+  return { output, changes: keys.takeChanges(), hasOnlyRemoved, firstExpiryMs, counts }
 }

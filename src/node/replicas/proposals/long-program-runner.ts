@@ -22,8 +22,8 @@ export interface PreparedProgram extends Pick<ProgramJob, 'time' | 'conditions'>
   /** Whether a blocked command waits to pop from a key. */
   readonly isAwaited: (key: ByteString) => boolean
   /**
-   * Must respond to the request or propose its changes. Called only if the Raft term and log have not changed since
-   * `prepare`.
+   * Must respond to the request or propose its changes. Called only if the Raft term is that of `prepare`, and the log
+   * is applied and has got nothing but timestamps since.
    */
   finish(result: JobResult): void
 }
@@ -31,9 +31,12 @@ export interface PreparedProgram extends Pick<ProgramJob, 'time' | 'conditions'>
 interface Run {
   readonly queue: ProposingQueue
   readonly term: number
-  readonly lastIndex: number
+  /** The log's last index, apart from entries that the runner does not know of. */
+  lastIndex: number
   readonly prepared: PreparedProgram
   readonly serve: JobServer
+  /** Set once the job has ended, until the log is applied. */
+  result?: JobResult | undefined
 }
 
 /** Whether a replica has applied its whole log. Only then may programs run at a master. */
@@ -52,6 +55,8 @@ export class LongProgramRunner {
   readonly #inlineWorkMax: number
   /** The program of each partition that has one, oldest first. */
   readonly #programs = new Map<ProposingQueue, LongProgram>()
+  /** The programs that had to start again because of a timestamp. No further one is logged until they have ended. */
+  readonly #restarted = new WeakSet<LongProgram>()
   #run: Run | undefined
   #isAcquired = false
 
@@ -80,8 +85,9 @@ export class LongProgramRunner {
     return Array.from(this.#programs.keys(), ({ machine }) => machine.partition)
   }
 
-  /** Whether `poll` would start a program. */
+  /** Whether `poll` would start or finish a program. */
   get wantsTurn(): boolean {
+    if (this.#run?.result !== undefined) return isDrained(this.#run.queue)
     return this.#programs.size > 0 && this.#isWorkerFree && [...this.#programs.keys()].some(isDrained)
   }
 
@@ -105,6 +111,19 @@ export class LongProgramRunner {
 
   add(queue: ProposingQueue, program: LongProgram): void {
     this.#programs.set(queue, program)
+  }
+
+  /**
+   * Lets `propose` log a timestamp although the partition has a program, if that is possible now. To be called after
+   * `poll`, so that timestamps cannot keep the program from starting or finishing.
+   */
+  logTime(queue: ProposingQueue, propose: () => void): void {
+    const program = this.#programs.get(queue)
+    if (program === undefined || this.#restarted.has(program) || !isDrained(queue)) return
+    const { group } = queue.replica
+    const run = this.#run?.queue === queue && this.#run.lastIndex === group.lastIndex ? this.#run : undefined
+    propose()
+    if (run !== undefined) run.lastIndex = group.lastIndex
   }
 
   /** Discards a partition's program, if it has one, and responds with `response`. */
@@ -147,18 +166,22 @@ export class LongProgramRunner {
     })
   }
 
-  #continue({ queue, term, lastIndex, prepared, serve }: Run): void {
+  #continue(run: Run): void {
+    const { queue, term, lastIndex, prepared, serve } = run
     const { replica } = queue
     const isSameMaster = replica.isMaster && replica.serves && replica.group.term === term
     if (!isSameMaster || replica.group.lastIndex !== lastIndex) return this.#cancel() // `poll` restarts or rejects it
-    let result: JobResult | undefined
     try {
-      result = this.#worker!.poll(serve)
+      run.result ??= this.#worker!.poll(serve)
     } catch (error) {
       return this.#remove(queue)!.onReadError(error)
     }
-    if (result === undefined) return
+    const { result } = run
+    if (result === undefined || !isDrained(queue)) return
     this.#run = undefined
+    // Reads may have reported a key as expired that the program has seen. Its changes would come after those reads.
+    if (result.changes.keys.length > 0 && (result.firstExpiryMs ?? Infinity) <= queue.machine.counts.timeMs)
+      return void this.#restarted.add(this.#programs.get(queue)!)
     this.#programs.delete(queue)
     this.#services.programHost.counts?.add(result.counts)
     prepared.finish(result)

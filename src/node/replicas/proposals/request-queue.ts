@@ -174,7 +174,7 @@ export class RequestQueue implements ReplicaListener {
     return this.#writes.programs.count > 0
   }
 
-  /** Whether a program runs in the worker thread, or is about to. Any new log entry would make it start again. */
+  /** Whether a program runs in the worker thread, or is about to. A log entry would make it start again. */
   get hasLongProgram(): boolean {
     return this.#writes.programs.hasLongProgram
   }
@@ -357,6 +357,11 @@ export class RequestQueue implements ReplicaListener {
     this.#writes.submit(nowMs)
   }
 
+  /** See `WriteProposer.submitTimestamps`. */
+  submitTimestamps(nowMs: number): void {
+    this.#writes.submitTimestamps(nowMs)
+  }
+
   /** Requests a single Raft read index for all the reads that have queued up since the last call. */
   submitReads(nowMs: number): void {
     if (this.#reads.length === 0) return
@@ -486,6 +491,11 @@ export class RequestQueue implements ReplicaListener {
     if (work.isTimeLogged === true || !this.mayHaveExpired(expiresAtMs)) return false
     this.#expiryBarrier.add(work)
     return true
+  }
+
+  /** Serves a linearizable read again once the master has logged the current time. */
+  readAgainAfterTime(work: PendingRead): void {
+    this.#expiryBarrier.add(work)
   }
 
   /** Whether a key may have expired by the current time, although the log's latest timestamp is before its expiry. */

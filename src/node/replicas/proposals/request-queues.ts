@@ -118,6 +118,7 @@ export class RequestQueues implements RequestQueueOwner {
     for (const queue of this.#busy) {
       if (queue.locks.count > 0) queue.locks.release()
       if (queue.hasPrograms) queue.tickPrograms(nowMs)
+      if (queue.hasLongProgram) queue.submitTimestamps(nowMs)
       if (queue.holdsWrites(nowMs)) this.#holdEndsMs = nowMs + HELD_CHECK_MS
       else writesWaiting += queue.writesWaiting
     }

@@ -36,6 +36,8 @@ type WritingQueue = ProposingQueue & {
   awaitUnlock(work: PendingWrite, resume: () => void): void
 }
 
+const isTimestamp = ({ operation }: PendingWrite): boolean => operation.op === 'time'
+
 const FORGOTTEN = 'the partition has forgotten the writes of that time'
 
 /**
@@ -47,6 +49,7 @@ export class WriteProposer implements ProgramProposer {
   readonly #queue: WritingQueue
   readonly admission: WriteAdmission
   readonly #throttle: ProgramLimits['programThrottle']
+  readonly #longPrograms: ProgramLimits['longPrograms']
   #writes: PendingWrite[] = []
   /** Bulk writes (blocks) wait here until the background throttle releases them into `#writes`. */
   #blocks: PendingWrite[] = []
@@ -64,6 +67,7 @@ export class WriteProposer implements ProgramProposer {
     this.admission = new WriteAdmission(queue, limits, this.proposed)
     this.programs = new ProgramQueue(queue, limits, this)
     this.#throttle = limits.programThrottle
+    this.#longPrograms = limits.longPrograms
   }
 
   /** The number of writes that `submit` would propose. */
@@ -170,6 +174,17 @@ export class WriteProposer implements ProgramProposer {
       const accepted = this.#proposeSome(nowMs)
       if (!accepted) return
     }
+  }
+
+  /** While a long program holds back the writes, proposes the timestamps among them, because reads wait for those. */
+  submitTimestamps(nowMs: number): void {
+    if (!this.#writes.some(isTimestamp)) return
+    this.#longPrograms.logTime(this.#queue, () => {
+      const others = this.#writes.filter((work) => !isTimestamp(work))
+      this.#writes = this.#writes.filter(isTimestamp)
+      this.#proposeSome(nowMs)
+      this.#writes = this.#writes.concat(others)
+    })
   }
 
   /**
