@@ -23,6 +23,11 @@ export interface Requester {
    * it may have continued at another node, and an old write would overwrite its newer ones.
    */
   readonly hasLeft?: () => boolean
+  /**
+   * Whether the client learns that its request is still pending, and leaves when it has waited enough. Its timeouts
+   * then restart behind a long program however short they are, so that it does not send a running program again.
+   */
+  readonly getsKeepAlives?: boolean
 }
 
 /** The options of every call that waits for other nodes. */

@@ -55,7 +55,7 @@ export interface StoreOptions extends CallOptions {
    */
   readonly connectionAgeMs?: number | undefined
   /** Only for `run` of an API that sets `requester` itself (`guardedApi`): what it adds about the client's connection. */
-  readonly connection?: Pick<Requester, 'hasLeft'>
+  readonly connection?: Pick<Requester, 'hasLeft' | 'getsKeepAlives'>
 }
 
 /**

@@ -64,6 +64,12 @@ export const shortenTimeout = (options: StoreOptions, elapsedMs: number): StoreO
   timeoutMs: Math.max(1, options.timeoutMs - TIMEOUT_STEP_MS * Math.floor(elapsedMs / TIMEOUT_STEP_MS))
 })
 
+/** The options for the next stage of a call. Its timeout restarts if the earlier ones may have waited for a long program. */
+export function remainingOptions({ gateway, turn }: StoreContext, options: StoreOptions, beganMs: number): StoreOptions {
+  const restarts = gateway.busy.lastBusyMs > beganMs && !gateway.busy.isFirm(options)
+  return restarts ? options : shortenTimeout(options, turn.nowMs - beganMs)
+}
+
 /** Returns an error if a key prefix or range bound is too long. Unlike a key, it may be empty. */
 export function validateBound(field: string, key: Uint8Array | undefined): KvErrorDetail | undefined {
   if (key === undefined || key.length <= KEY_SIZE_BYTES_MAX) return undefined

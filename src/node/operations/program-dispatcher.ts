@@ -16,7 +16,7 @@ import type { Program, ProgramStep, SizeLimits, StoreResult } from '../../../pro
 import { validateDatabase } from '../../ports/index.js'
 import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../ports/index.js'
 import type { CommandResponse } from '../requests/client-request.js'
-import { checkMapKnown, failure, hasTwoPhaseCommit, openUntaggedGate, shortenTimeout } from './bucket-requests.js'
+import { checkMapKnown, failure, hasTwoPhaseCommit, openUntaggedGate, remainingOptions, shortenTimeout } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from './transact.js'
@@ -127,8 +127,7 @@ export class ProgramDispatcher {
 
   /** The options for a program's next stage. Only a firm timeout is shortened: others have to outlast long programs. */
   #optionsSince(beganMs: number, options: StoreOptions): StoreOptions {
-    const isFirm = options.timeoutMs < this.#node.options.tuning.renewedTimeoutMsMin
-    return isFirm ? shortenTimeout(options, this.#node.turn.nowMs - beganMs) : options
+    return this.#node.gateway.busy.isFirm(options) ? shortenTimeout(options, this.#node.turn.nowMs - beganMs) : options
   }
 
   #coordinate(
@@ -241,7 +240,7 @@ export class ProgramDispatcher {
     const beganMs = turn.nowMs
     this.#sendWithoutScripts(program, 'read', { ...options, consistency: 'linearizable' }, (response) => {
       if (response.kind === 'failed' || response.stop?.kind !== 'full') return callback(response)
-      const remaining = shortenTimeout(options, turn.nowMs - beganMs)
+      const remaining = remainingOptions(this.#node, options, beganMs)
       this.#dispatch({ ...request, isOrdered: true }, program.steps, remaining, callback, program.ticket)
     })
   }

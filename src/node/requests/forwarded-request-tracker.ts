@@ -22,8 +22,6 @@ const INQUIRE_EVERY_MS = 200
  * twice `INQUIRE_EVERY_MS`.
  */
 const SILENT_AFTER_MS = 500
-/** A partition counts as busy with a long program for this many ms after its master has last said so. */
-const BUSY_MS = 2000
 /** A request that was forwarded to another node may be resent if it has had no response for this many ms. */
 const RESEND_AFTER_MS = 1000
 /**
@@ -264,7 +262,7 @@ export class ForwardedRequestTracker {
     // A responsive peer that keeps a write or blocking command pending must be the master, so resending would not help.
     if ((write !== undefined || request.isWait) && this.#repliedMs.has(target)) return true
     // A read-only program may be running in the master's worker thread, where a retry would run a second time.
-    if (request.query?.kind === 'program' && this.#busy.wasBusySince(partition, this.#node.turn.nowMs - BUSY_MS))
+    if (request.query?.kind === 'program' && this.#busy.isBusy(partition, this.#node.turn.nowMs))
       return true
     const replica = replicas.queueAt(bucket)?.replica
     if (replica !== undefined)

@@ -6,7 +6,7 @@ import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf, encodeReply, errorReply, PROGRAM_BUDGET, replyTooLarge } from '../../core/redis/index.js'
 import type { ProgramRequest, ProgramResponse, StoreOptions } from '../../ports/index.js'
-import { failure, inParallel, shortenTimeout, type StepDone, type StoreContext } from '../operations/bucket-requests.js'
+import { failure, inParallel, remainingOptions, type StepDone, type StoreContext } from '../operations/bucket-requests.js'
 import type { OptimisticReader } from '../operations/program-dispatcher.js'
 
 const ATTEMPT_COUNT_MAX = 2
@@ -149,7 +149,7 @@ class OptimisticRead {
       gateway.query(
         names[0]!.bucket,
         { kind: 'keys', names, bytesMax },
-        shortenTimeout(this.#options, turn.nowMs - this.#beganMs),
+        remainingOptions(this.#node, this.#options, this.#beganMs),
         (response) => {
           if (response.kind === 'failed') return end(response.detail)
           const { states, revision: since } = response.result

@@ -10,6 +10,12 @@ const PROBE = { kind: 'abort', lockId: { partition: 0, term: 0, index: 0 } } as 
 /** The share of a partition's timeout that remains after a fast prepare. A fetch says nothing about its log. */
 const TIMEOUT_DECAY = 7 / 8
 
+interface Blocker {
+  readonly reason: string
+  /** Whether the partitions that do not respond only run long programs. */
+  readonly isBusy: boolean
+}
+
 interface Unresponsive {
   readonly range: BucketRange
   readonly reason: string
@@ -51,15 +57,17 @@ export class ParticipantMonitor {
   }
 
   /** Why a request cannot run now, or undefined if it can. Probes the partitions that it waits for. */
-  findBlocker({ buckets }: Pick<Footprint, 'buckets'>): string | undefined {
-    let reason: string | undefined
+  findBlocker({ buckets }: Pick<Footprint, 'buckets'>): Blocker | undefined {
+    const { cluster, gateway, turn } = this.#node
+    let blocker: Blocker | undefined
     for (const [bucket, each] of this.#unresponsive) {
       const { first, last } = each.range
       if (buckets !== 'all' && ![...buckets].some((needed) => needed >= first && needed <= last)) continue
       this.#probe(bucket, each)
-      reason ??= each.reason
+      if (blocker?.isBusy === false) continue
+      blocker = { reason: each.reason, isBusy: gateway.busy.isBusy(partitionAt(cluster.map!, bucket).id, turn.nowMs) }
     }
-    return reason
+    return blocker
   }
 
   #probe(bucket: Bucket, partition: Unresponsive): void {

@@ -85,6 +85,8 @@ export class TransactionCoordinator {
   #lastRecordIndex = 0
   #committedMs = -Infinity
   #hasInput = false
+  /** Whether a request was left out of the last batch, because a partition that it needs runs a long program. */
+  #hasBusyParticipant = false
 
   constructor(node: StoreContext, queue: RequestQueue) {
     this.queue = queue
@@ -111,9 +113,9 @@ export class TransactionCoordinator {
     return this.#requests.size
   }
 
-  /** Whether the current batch is a long program. */
+  /** Whether requests wait for a long program: the current batch, or one of a participant. */
   get isBusy(): boolean {
-    return this.#batch?.isLong === true
+    return this.#batch?.isLong === true || this.#hasBusyParticipant
   }
 
   /** Whether something has happened since the last `advance` that it has to act on. */
@@ -158,7 +160,7 @@ export class TransactionCoordinator {
   /** Presumed abort: a lock is aborted unless a commit for it exists, or may yet be decided. */
   statusOf({ batch, lockId }: LockStatusRequest): LockStatus {
     if (!this.#isReady() || batch.term > this.#term) return 'wait'
-    if (isSameBatch(this.#batch?.id, batch)) return this.isBusy ? 'busy' : 'wait'
+    if (isSameBatch(this.#batch?.id, batch)) return this.#batch!.isLong ? 'busy' : 'wait'
     const isPending = this.queue.machine.counts.pendingCommits.some((each) => isSameLock(each.lockId, lockId))
     return isPending ? 'wait' : 'abort'
   }
@@ -190,6 +192,7 @@ export class TransactionCoordinator {
   }
 
   #beginBatch(nowMs: number): void {
+    this.#hasBusyParticipant = false
     const isBackup = this.#admitBackup(nowMs)
     const requests: QueuedRequest[] = []
     let isLong = false
@@ -211,14 +214,14 @@ export class TransactionCoordinator {
   /** Rejects the backups that cannot run now. @returns whether one is left for the next batch */
   #admitBackup(nowMs: number): boolean {
     for (const work of this.#backups.splice(0)) {
-      const blocker = work.deadlineMs <= nowMs ? TOO_LATE : this.#monitor.findBlocker({ buckets: 'all' })
+      const blocker = work.deadlineMs <= nowMs ? TOO_LATE : this.#monitor.findBlocker({ buckets: 'all' })?.reason
       if (blocker === undefined) this.#backups.push(work)
       else work.settle(failed('misrouted', blocker))
     }
     return this.#backups.length > 0
   }
 
-  /** Decides whether a request may be in the next batch. If not, it gets its response. */
+  /** Decides whether a request may be in the next batch. If not, it gets its response, or waits for a long program. */
   #admit(queued: QueuedRequest, nowMs: number): boolean {
     const { id, work, request } = queued
     if (!this.queue.programs.admitCoordinated(work, queued.isAdmitted, nowMs)) {
@@ -228,8 +231,9 @@ export class TransactionCoordinator {
     queued.isAdmitted = true
     if (scriptsOf(request).some(({ sum }) => this.#undeclaredScripts.has(sum))) this.#escalate(queued)
     const isLate = work.deadlineMs <= nowMs
-    const blocker = isLate ? TOO_LATE : this.#monitor.findBlocker(queued.footprint)
-    if (blocker !== undefined) this.#respond(queued, failed('misrouted', blocker))
+    const blocker = isLate ? { reason: TOO_LATE, isBusy: false } : this.#monitor.findBlocker(queued.footprint)
+    if (blocker?.isBusy === true) this.#hasBusyParticipant = true
+    else if (blocker !== undefined) this.#respond(queued, failed('misrouted', blocker.reason))
     return blocker === undefined
   }
 

@@ -180,6 +180,10 @@ class TransactionBatchRunner implements StreamOwner {
     const timer = setTimeout(
       exchange.awaitResponse<void>(() => {
         this.#flush()
+        // A client takes silence beyond the timeout for a failure, and would send a long command again while it runs.
+        // A space before a line is valid JSON.
+        const keepAlive = setInterval(() => this.#stream?.writeIfIdle(' '), Math.max(COLLECT_MS, this.#options.timeoutMs / 2))
+        exchange.whenSettled(() => clearInterval(keepAlive))
       }),
       COLLECT_MS
     )
@@ -274,7 +278,7 @@ class TransactionBatchRunner implements StreamOwner {
     if ('steps' in transaction)
       store.run(
         transaction,
-        { ...options, connection: { hasLeft: () => exchange.hasLeft() } },
+        { ...options, connection: { hasLeft: () => exchange.hasLeft(), getsKeepAlives: true } },
         exchange.awaitResponse((response) => {
           if (!exchange.settled) this.#writeReplies(index, transaction, decodeCommandResponse(transaction, response))
           this.#complete(isReading)
