@@ -10,6 +10,7 @@ export type Tier = 'quick' | 'slow' | 'long'
 const SLOW: readonly string[] = [
   'server/access/fuzz.',
   'server/access/process/',
+  'server/redis/process/long-commands.',
   'server/http/collections.',
   'core/redis/cost.',
   'architecture/runner.',

@@ -76,7 +76,8 @@ export class FrameDispatcher {
             if (message.kind === 'request') this.#parts.receivedRequests.request(peer, message.request, nowMs)
             else if (message.kind === 'response') {
               if (!calls.onResponse(peer, message.response)) this.#parts.gateway.response(peer, message.response)
-            } else if (message.kind === 'inquiry') this.#parts.receivedRequests.inquiry(peer, message.ids, message.cancelledIds)
+            } else if (message.kind === 'inquiry')
+              this.#parts.receivedRequests.inquiry(peer, message.ids, message.cancelledIds)
             else if (message.kind === 'inquiry-reply') {
               this.#parts.gateway.busy.record(message.busyPartitions, nowMs)
               this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)

@@ -18,7 +18,9 @@ import type { Counters } from './counters.js'
 import type { Measurements, ReplicaRole } from './measurements.js'
 import type { PubSubApi } from './pubsub-api.js'
 import type {
-  KeyspaceResponse, KillReport, KillTarget,
+  KeyspaceResponse,
+  KillReport,
+  KillTarget,
   LoadedScripts,
   NamedClientsReport,
   ScriptChange,
@@ -733,7 +735,10 @@ export const CALLS = {
    * Ends the running long programs of all members and this node, or the matching Redis connections of the other members.
    * Completes within two seconds.
    */
-  kill: call<[target: KillTarget], KillReport>({ permission: 'admin', rejection: () => ({ count: 0, isComplete: false }) })
+  kill: call<[target: KillTarget], KillReport>({
+    permission: 'admin',
+    rejection: () => ({ count: 0, isComplete: false })
+  })
 }
 
 /**

@@ -6,7 +6,7 @@ import { BUCKET_COUNT } from '../../src/base/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import { keysOfCommand, type Reply } from '../../src/core/redis/index.js'
 import type { RequestQueue } from '../../src/node/replicas/proposals/request-queue.js'
-import type { ProgramRequest } from '../../src/ports/index.js'
+import type { ProgramRequest, StoreOptions } from '../../src/ports/index.js'
 import { expect } from '../harness.js'
 import { OPTIONS, partsOf, queuesOf, replyOf, stepOf } from './program-world.js'
 import { startGrownCluster, type ClusterOptions } from './scaling-world.js'
@@ -69,7 +69,7 @@ export interface Call {
 }
 
 /** Sends a command without running the world. */
-export function send(world: World, at: string, words: Words, options = OPTIONS): Call {
+export function send(world: World, at: string, words: Words, options: StoreOptions = OPTIONS): Call {
   const call: Call = {}
   world.node(at).driver!.store.run(requestOf(words), options, (response) => (call.reply = replyOf(response)))
   return call

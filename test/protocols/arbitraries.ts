@@ -464,7 +464,11 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
     ids: fc.array(count, { maxLength: 40, size: 'max' }),
     busyPartitions: fc.array(partition, { maxLength: 3 })
   }),
-  fc.record({ kind: fc.constant('inquiry' as const), ids: fc.array(count, { maxLength: 40, size: 'max' }), cancelledIds: fc.array(count, { maxLength: 3 }) }),
+  fc.record({
+    kind: fc.constant('inquiry' as const),
+    ids: fc.array(count, { maxLength: 40, size: 'max' }),
+    cancelledIds: fc.array(count, { maxLength: 3 })
+  }),
   fc.record({
     kind: fc.constant('records-request' as const),
     id: count,
@@ -947,7 +951,12 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     to: peer,
     body: fc.uint8Array().map((each) => Buffer.from(each))
   }),
-  fc.record({ kind: fc.constant('kill-request' as const), id: count, owner: fc.option(fc.string(), { nil: undefined }), filters: fc.array(fc.string(), { maxLength: 12 }) }),
+  fc.record({
+    kind: fc.constant('kill-request' as const),
+    id: count,
+    owner: fc.option(fc.string(), { nil: undefined }),
+    filters: fc.array(fc.string(), { maxLength: 12 })
+  }),
   fc.record({ kind: fc.constant('kill-reply' as const), id: count, count: fc.nat() }),
   fc.record({ kind: fc.constant('clients-request' as const), id: count, bytesMax: fc.nat(256 * 1024) }),
   fc.record({

@@ -165,7 +165,8 @@ export class BatchExecutor {
   #addOutcome(outcome: Outcome): void {
     const { request, footprint } = this.#requests[this.outcomes.length]!
     const needsMore = outcome.kind === 'undeclared' || outcome.kind === 'long'
-    const output = needsMore && request.kind === 'program' ? denyLocks(request.program, footprint, outcome.kind) : undefined
+    const output =
+      needsMore && request.kind === 'program' ? denyLocks(request.program, footprint, outcome.kind) : undefined
     if (output === undefined) return void this.outcomes.push(outcome)
     const result = toResult(output, this.revision)
     this.#bytes += resultSizeGuess(result) + OVERHEAD_BYTES.request
@@ -180,7 +181,11 @@ export class BatchExecutor {
     const { request } = this.#requests[0]!
     // A restricted token may be denied the worker, so its program has to reach the limits by itself.
     const isAlone = this.#requests.length === 1
-    if (this.#options.hasWorker === true && request.kind === 'program' && (isAlone || request.program.restrictedToken === undefined))
+    if (
+      this.#options.hasWorker === true &&
+      request.kind === 'program' &&
+      (isAlone || request.program.restrictedToken === undefined)
+    )
       this.#addOutcome({ kind: 'long' })
     else if (!isAlone) {
       // Later requests may have used up the limits, so the first one starts again without them.

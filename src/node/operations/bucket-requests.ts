@@ -65,7 +65,11 @@ export const shortenTimeout = (options: StoreOptions, elapsedMs: number): StoreO
 })
 
 /** The options for the next stage of a call. Its timeout restarts if the earlier ones may have waited for a long program. */
-export function remainingOptions({ gateway, turn }: StoreContext, options: StoreOptions, beganMs: number): StoreOptions {
+export function remainingOptions(
+  { gateway, turn }: StoreContext,
+  options: StoreOptions,
+  beganMs: number
+): StoreOptions {
   const restarts = gateway.busy.lastBusyMs > beganMs && !gateway.busy.isFirm(options)
   return restarts ? options : shortenTimeout(options, turn.nowMs - beganMs)
 }

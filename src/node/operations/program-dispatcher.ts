@@ -16,7 +16,14 @@ import type { Program, ProgramStep, SizeLimits, StoreResult } from '../../../pro
 import { validateDatabase } from '../../ports/index.js'
 import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../ports/index.js'
 import type { CommandResponse } from '../requests/client-request.js'
-import { checkMapKnown, failure, hasTwoPhaseCommit, openUntaggedGate, remainingOptions, shortenTimeout } from './bucket-requests.js'
+import {
+  checkMapKnown,
+  failure,
+  hasTwoPhaseCommit,
+  openUntaggedGate,
+  remainingOptions,
+  shortenTimeout
+} from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from './transact.js'

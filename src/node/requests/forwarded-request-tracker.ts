@@ -262,8 +262,7 @@ export class ForwardedRequestTracker {
     // A responsive peer that keeps a write or blocking command pending must be the master, so resending would not help.
     if ((write !== undefined || request.isWait) && this.#repliedMs.has(target)) return true
     // A read-only program may be running in the master's worker thread, where a retry would run a second time.
-    if (request.query?.kind === 'program' && this.#busy.isBusy(partition, this.#node.turn.nowMs))
-      return true
+    if (request.query?.kind === 'program' && this.#busy.isBusy(partition, this.#node.turn.nowMs)) return true
     const replica = replicas.queueAt(bucket)?.replica
     if (replica !== undefined)
       return replica.serves && replica.group.isMember && consistency !== 'local' && this.#masterOf(request) === target

@@ -6,7 +6,13 @@ import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf, encodeReply, errorReply, PROGRAM_BUDGET, replyTooLarge } from '../../core/redis/index.js'
 import type { ProgramRequest, ProgramResponse, StoreOptions } from '../../ports/index.js'
-import { failure, inParallel, remainingOptions, type StepDone, type StoreContext } from '../operations/bucket-requests.js'
+import {
+  failure,
+  inParallel,
+  remainingOptions,
+  type StepDone,
+  type StoreContext
+} from '../operations/bucket-requests.js'
 import type { OptimisticReader } from '../operations/program-dispatcher.js'
 
 const ATTEMPT_COUNT_MAX = 2

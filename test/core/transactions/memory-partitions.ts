@@ -205,7 +205,8 @@ export class MemoryCluster {
     const worker: ProgramWorker = {
       start: (given) => (job = given),
       poll: (serve) => runJob(job, serve, { bucketOf, tagOf, scripts, checkLimits: () => {} }),
- runningProgram: undefined, fail: () => {},
+      runningProgram: undefined,
+      fail: () => {},
       cancel: () => {}
     }
     return this.runBatch([request], (executor) => executor.pollJob(worker) === 'done')[0]!

@@ -2,7 +2,8 @@ import type { World } from '../../../sim/world/world.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
 import { OK, STEP_WORK_MAX } from '../../../src/core/redis/index.js'
 import type { Reply } from '../../../src/core/redis/index.js'
-import { defaultTuning } from '../../../src/ports/index.js'
+import { defaultTuning, ownHolder } from '../../../src/ports/index.js'
+import type { KillReport } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { masterOf, OPTIONS, queuesOf, replyOf, run, stepOf } from '../program-world.js'
 import { requestScaling, startGrownCluster } from '../scaling-world.js'
@@ -20,28 +21,40 @@ async function start(names: string, partitions = 1): Promise<{ world: World; mas
   return { world, master, others: names.split('').filter((name) => name !== master) }
 }
 
+interface Call {
+  reply?: Reply
+  /** Set by the test. */
+  hasLeft?: boolean
+}
+
 /** Sends a command, and lets it reach its master. */
 async function send(
   world: World,
   at: string,
   words: string[],
   { timeoutMs = 5000, database = 1, hasUntaggedKeys = false } = {}
-): Promise<{ reply?: Reply }> {
-  const call: { reply?: Reply } = {}
+): Promise<Call> {
+  const call: Call = {}
+  const requester = { client: ownHolder(), invalidation: undefined, hasLeft: () => call.hasLeft === true }
   const steps = [{ ...stepOf(words), tag: database === 0 ? words[1] : undefined }]
-  world.node(at).driver!.store.run({ database, protocol: 2, steps, hasUntaggedKeys }, { timeoutMs }, (response) => {
-    call.reply = response.kind === 'ran' && response.stop !== undefined ? response.stop.kind : replyOf(response)
-  })
+  world
+    .node(at)
+    .driver!.store.run({ database, protocol: 2, steps, hasUntaggedKeys }, { timeoutMs, requester }, (response) => {
+      call.reply = response.kind === 'ran' && response.stop !== undefined ? response.stop.kind : replyOf(response)
+    })
   await world.run(100)
   return call
 }
 
-async function awaitReplies(world: World, ...calls: Array<{ reply?: Reply }>): Promise<unknown[]> {
+async function awaitReplies(world: World, ...calls: Call[]): Promise<unknown[]> {
   await world.until(() => calls.every(({ reply }) => reply !== undefined), 60_000)
   return calls.map(({ reply }) => reply)
 }
 
 const countRuns = (world: World): number => world.running().reduce((sum, node) => sum + node.longProgramCount, 0)
+/** Whether a write with a firm timeout of 3 s succeeds. */
+const isWritable = async (world: World, at: string): Promise<boolean> =>
+  typeof (await awaitReplies(world, await send(world, at, ['incr', 'probe'], { timeoutMs: 3000 })))[0] === 'number'
 const termsOf = (world: World, at: string): number[] =>
   [...queuesOf(world, at).all()].map(({ replica }) => replica.group.term)
 
@@ -128,5 +141,150 @@ suite('a long program', ({ test }) => {
     world.node('a').driver!.store.runBlocking(request, OPTIONS, (response) => (blocked.reply = replyOf(response)))
     await send(world, 'a', LONG_PUSH)
     expect.equal(await awaitReplies(world, blocked, await send(world, 'a', ['lpop', 'q'])), [['q', 'e0'], 'e1'])
+  })
+})
+
+suite('a long program that nobody waits for', ({ test }) => {
+  for (const words of [LONG_READ, LONG_PUSH])
+    test(`ends when its client leaves, at any node: ${words[0]}`, async () => {
+      const { world, master } = await start('abcd')
+      for (const at of 'abcd') {
+        const runCount = countRuns(world)
+        const calls = [await send(world, at, words), await send(world, at, words)]
+        await world.run(1000)
+        for (const call of calls) call.hasLeft = true
+        expect.ok(await isWritable(world, master), at)
+        expect.equal(
+          [await awaitReplies(world, ...calls), countRuns(world) - runCount],
+          [['no_quorum', 'no_quorum'], 1],
+          at
+        )
+      }
+      expect.is(await run(world, master, 'llen', 'q'), 0)
+    })
+
+  test('ends at its firm timeout', async () => {
+    const { world, master } = await start('abc')
+    for (const at of 'abc') {
+      await send(world, at, LONG_PUSH, { timeoutMs: 300 })
+      expect.ok(await isWritable(world, master), at)
+    }
+  })
+
+  test('ends when its origin crashes', async () => {
+    const { world, master, others } = await start('abc')
+    await send(world, others[0]!, LONG_PUSH)
+    world.crash(others[0]!)
+    expect.ok(await isWritable(world, master))
+    expect.is(await run(world, master, 'llen', 'q'), 0)
+  })
+
+  test('is killed through any node by an administrator, but not by a token', async () => {
+    const { world, master, others } = await start('abc')
+    const kill = async (at: string, owner?: string): Promise<KillReport | undefined> => {
+      let report: KillReport | undefined
+      world.node(at).driver!.kill({ owner, filters: [] }, (found) => (report = found))
+      await world.until(() => report !== undefined, 5000)
+      return report
+    }
+    for (const at of 'abc') {
+      const push = await send(world, others[0]!, ['rpush', 'q', 'x'.repeat(500_000)])
+      expect.equal(
+        [await kill(at, 'web'), await kill(at)],
+        [0, 1].map((count) => ({ count, isComplete: true }))
+      )
+      expect.match(JSON.stringify(await awaitReplies(world, push)), 'LIMIT Script killed by user')
+    }
+    expect.is(await run(world, master, 'llen', 'q'), 0)
+    world.pause(others[0]!, 10_000_000)
+    expect.equal(await kill(master), { count: 0, isComplete: false })
+  })
+})
+
+suite('a key that expires during a long program', ({ test }) => {
+  /** Starts a long program, and returns once the key `lease` has expired. */
+  async function expireDuring(world: World, at: string, words: string[]): Promise<Call> {
+    await run(world, at, 'set', 'lease', 'x', 'px', '1000')
+    const call = await send(world, at, words)
+    await world.run(1000)
+    return call
+  }
+
+  for (const [words, reply] of [
+    [LONG_PUSH, 2000],
+    [[...LONG_READ, 'lease'], 1]
+  ] as const)
+    test(`is missing for reads, which neither wait for the program nor restart it: ${words[0]}`, async () => {
+      const { world, master } = await start('abcd')
+      for (const at of 'abcd') {
+        await run(world, master, 'del', 'q')
+        const call = await expireDuring(world, master, [...words])
+        expect.equal([await run(world, at, 'get', 'lease'), call.reply], [null, undefined], at)
+        expect.equal(await awaitReplies(world, call), [reply])
+      }
+      expect.is(countRuns(world), 4)
+    })
+
+  test('exists for a write to its end, unless a read has found it missing', async () => {
+    const { world } = await start('a')
+    const words = ['append', 'lease', 'y'.repeat(20_000)]
+    expect.equal(await awaitReplies(world, await expireDuring(world, 'a', words)), [20_001])
+    const append = await expireDuring(world, 'a', words)
+    expect.equal([await run(world, 'a', 'get', 'lease'), append.reply], [null, undefined])
+    expect.equal([await awaitReplies(world, append), await run(world, 'a', 'ttl', 'lease')], [[20_000], -1])
+  })
+
+  test('restarts a write only once, however many of its keys expire', async () => {
+    const { world } = await start('a')
+    const keys = ELEMENTS.slice(0, 40)
+    for (const [at, key] of keys.entries()) await run(world, 'a', 'set', key, 'x', 'px', String(1000 * (at + 1)))
+    const call = await send(world, 'a', ['del', ...keys])
+    for (const key of keys) {
+      if (call.reply !== undefined) break
+      await world.run(1000)
+      await run(world, 'a', 'get', key)
+    }
+    expect.equal([typeof call.reply, countRuns(world)], ['number', 2])
+  })
+
+  test('is missing for a long read that began later, also if the time is logged meanwhile', async () => {
+    const { world } = await start('a')
+    await run(world, 'a', 'set', 'q', 'x', 'px', '5')
+    await world.run(10)
+    const call = await send(world, 'a', LONG_READ)
+    expect.equal([await run(world, 'a', 'get', 'q'), await awaitReplies(world, call)], [null, [0]])
+  })
+})
+
+suite('long programs', ({ test }) => {
+  test('of two partitions take turns at one node', async () => {
+    const { world } = await start('a', 2)
+    const keys = [0, 1].map((half) => ELEMENTS.find((key) => bucketOf(Buffer.from(key)) >> 9 === half)!)
+    const calls: Call[] = []
+    for (const key of keys) calls.push(await send(world, 'a', ['rpush', key, ...ELEMENTS], { database: 0 }))
+    expect.equal([countRuns(world), await awaitReplies(world, ...calls), countRuns(world)], [1, [2000, 2000], 2])
+  })
+
+  test('postpone a timeout by five minutes at most', async () => {
+    const { world } = await start('a')
+    world.node('a').longProgramMs = 400_000
+    const calls = [await send(world, 'a', LONG_PUSH), await send(world, 'a', ['incr', 'n'])]
+    await world.run(295_000)
+    expect.equal(calls, [{}, {}])
+    await world.run(15_000)
+    expect.ok(calls.every(({ reply }) => reply !== undefined) && (await isWritable(world, 'a')))
+  })
+
+  test('make no clear time out', async () => {
+    const { world, master, others } = await start('abc')
+    await run(world, master, 'set', 'q0', 'x')
+    await send(world, master, LONG_PUSH)
+    const kinds: string[] = []
+    for (const prefix of [undefined, Buffer.from('q')])
+      world
+        .node(others[0]!)
+        .driver!.store.clear({ database: 1, prefix }, { timeoutMs: 5000 }, ({ kind }) => kinds.push(kind))
+    await world.until(() => kinds.length === 2, 60_000)
+    expect.equal(kinds, ['cleared', 'cleared'])
   })
 })

@@ -1,6 +1,7 @@
 import { OK } from '../../../src/core/redis/index.js'
+import { ownHolder } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
-import { OPTIONS } from '../program-world.js'
+import { OPTIONS, queuesOf } from '../program-world.js'
 import {
   awaitNoLocks,
   awaitReplies,
@@ -48,6 +49,33 @@ suite('a long script across partitions', ({ test }) => {
     expect.equal(await awaitReplies(world, long, ...calls), [1, 2, 1, OK])
   })
 
+  test('leaves an MGET that waits for it time for its second pass', async () => {
+    const world = await startPartitioned('abc', { tuning })
+    const { coordinator, third, key } = rolesIn(world)
+    world.node(coordinator).longProgramMs = 9000
+    send(world, third, ['eval', `${LONG} return redis.call('incr', KEYS[2])`, '2', K0, key])
+    await world.run(500)
+    expect.equal(await awaitReplies(world, send(world, third, ['mget', K0, key], { timeoutMs: 5000 })), [[null, '1']])
+  })
+
+  test('ends when its client leaves, and releases its locks', async () => {
+    const world = await startPartitioned('abc', { tuning })
+    const { coordinator, third, key } = rolesIn(world)
+    world.node(coordinator).longProgramMs = 9000
+    for (const at of [coordinator, third]) {
+      let hasLeft = false
+      const options = {
+        ...OPTIONS,
+        requester: { client: ownHolder(), invalidation: undefined, hasLeft: () => hasLeft }
+      }
+      const long = send(world, at, ['eval', `${LONG} return redis.call('incr', KEYS[2])`, '2', K0, key], options)
+      await world.run(500)
+      hasLeft = true
+      const read = send(world, at, ['strlen', key], { timeoutMs: 3000 })
+      expect.equal(await awaitReplies(world, long, read), ['no_quorum', 0], at)
+    }
+  })
+
   test("shares the worker with a participant's long programs", async () => {
     const world = await startPartitioned('a', { tuning })
     world.node('a').longProgramMs = 100
@@ -62,6 +90,17 @@ suite('a long script across partitions', ({ test }) => {
 suite("a partition's long programs", ({ test }) => {
   const tuning = { inlineWorkMax: 100, commitDelayMsMax: 0 }
   const keysWith = (tag: string): string[] => Array.from({ length: 20 }, (_, at) => `{${tag}}${at}`)
+
+  test('make no transaction across partitions time out', async () => {
+    const world = await startPartitioned('abc', { tuning })
+    const { participant, third, key } = rolesIn(world)
+    world.node(participant).longProgramMs = 19_000
+    const request = { ...requestOf(['del', ...keysWith(key)]), hasUntaggedKeys: false }
+    world.node(third).driver!.store.run({ ...request, steps: [{ ...request.steps[0]!, tag: key }] }, OPTIONS, () => {})
+    await world.run(500)
+    const calls = [...'abc'].map((at) => send(world, at, ['mset', K0, '1', key, '1'], { timeoutMs: 5000 }))
+    expect.equal(await awaitReplies(world, ...calls), [OK, OK, OK])
+  })
 
   for (const name of ['exists', 'del'])
     for (const keys of [[K0], [K1], [K0, K3]])
@@ -81,4 +120,34 @@ suite("a partition's long programs", ({ test }) => {
         ])
           expect.equal(await awaitReplies(world, send(world, 'a', words, { timeoutMs: 3000 })), [OK], `${words.length}`)
       })
+})
+
+suite('a token without the permission for scripts', ({ test }) => {
+  const requester = { client: ownHolder(), invalidation: undefined, restrictedToken: 'web' }
+  const restricted = { ...OPTIONS, requester }
+  const keysOf = (count: number): string[] => Array.from({ length: count }, (_, at) => `key${at}`)
+
+  test('sorts by a pattern only if that has a tag', async () => {
+    const world = await startPartitioned('abc')
+    const { coordinator, third } = rolesIn(world)
+    await execute(world, third, 'rpush', K1, '1', '2')
+    await execute(world, third, 'mset', 'w1', '2', 'w2', '1', '{t}1', '2', '{t}2', '1')
+    const calls = ['w*', '{t}*'].map((pattern) => send(world, third, ['sort_ro', K1, 'by', pattern], restricted))
+    const [untagged, tagged] = await awaitReplies(world, ...calls)
+    expect.match(JSON.stringify(untagged), 'NOPERM the token web may not lock all of database 0')
+    expect.equal([tagged, queuesOf(world, coordinator).transactionMeter.totals.batchesLockingAll], [['2', '1'], 0])
+    expect.equal(await execute(world, third, 'sort_ro', K1, 'by', 'w*'), ['2', '1'])
+  })
+
+  test('runs a long command on few buckets only, unless its size bounds its work', async () => {
+    const world = await startPartitioned('a', { tuning: { inlineWorkMax: 100 } })
+    const commands = [
+      ['sunion', ...keysOf(200)],
+      ['sunion', ...keysOf(50)],
+      ['del', ...keysOf(200)]
+    ]
+    const [wide, ...others] = await awaitReplies(world, ...commands.map((words) => send(world, 'a', words, restricted)))
+    expect.match(JSON.stringify(wide), 'NOPERM the token web may not lock more than 64 buckets')
+    expect.equal([others, world.node('a').longProgramCount], [[[], 0], 2])
+  })
 })

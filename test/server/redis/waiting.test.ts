@@ -20,7 +20,7 @@ suite('a Redis client that leaves', ({ test }) => {
       expect.equal(await client.replies(3), ['+OK', '"1"', '2'])
     }))
 
-  test('loses the writes behind one that has found no master', () =>
+  test('loses the commands behind one that has found no master', () =>
     withRedis({ database: 1 }, async ({ connect, node }) => {
       node.hold()
       const client = connect()
@@ -29,7 +29,7 @@ suite('a Redis client that leaves', ({ test }) => {
       const call = await node.nextHeld()
       node.release()
       call.fail({ code: 'no_quorum', partition: 0, reason: 'test' })
-      expect.equal((await client.replies(4)).slice(1), ['nil', DROPPED, DROPPED])
+      expect.equal((await client.replies(4)).slice(1), [DROPPED, DROPPED, DROPPED])
     }))
 
   test('is noticed although its connection was paused, and loses the writes behind a slow one', () =>
@@ -40,7 +40,7 @@ suite('a Redis client that leaves', ({ test }) => {
       client.socket.end(encodeCommands('SET a 3'))
       await hasLeft(node)
       node.release()
-      expect.equal(await client.replies(4), ['+OK', '1', DROPPED, DROPPED])
+      expect.equal(await client.replies(4), ['+OK', DROPPED, DROPPED, DROPPED])
       expect.is(await connect().call('GET a'), '"1"')
     }))
 

@@ -182,7 +182,10 @@ class TransactionBatchRunner implements StreamOwner {
         this.#flush()
         // A client takes silence beyond the timeout for a failure, and would send a long command again while it runs.
         // A space before a line is valid JSON.
-        const keepAlive = setInterval(() => this.#stream?.writeIfIdle(' '), Math.max(COLLECT_MS, this.#options.timeoutMs / 2))
+        const keepAlive = setInterval(
+          () => this.#stream?.writeIfIdle(' '),
+          Math.max(COLLECT_MS, this.#options.timeoutMs / 2)
+        )
         exchange.whenSettled(() => clearInterval(keepAlive))
       }),
       COLLECT_MS

@@ -53,8 +53,10 @@ function parseFilters(args: Args): string[] {
   for (let at = 0; at < args.length; at += 2) {
     const [name, arg] = [word(args[at]), required(args[at + 1])]
     const value = name === 'type' || name === 'skipme' ? word(arg) : truncateArg(arg)
-    if (name === 'id' && (parseInteger(arg) ?? 0n) < 1n) throw new CommandError('ERR client-id should be greater than 0')
-    if (name === 'type' && !TYPES.includes(value)) throw new CommandError(`ERR Unknown client type '${truncateArg(arg)}'`)
+    if (name === 'id' && (parseInteger(arg) ?? 0n) < 1n)
+      throw new CommandError('ERR client-id should be greater than 0')
+    if (name === 'type' && !TYPES.includes(value))
+      throw new CommandError(`ERR Unknown client type '${truncateArg(arg)}'`)
     if (name === 'skipme' ? value !== 'yes' && value !== 'no' : !FILTERS.has(name)) throw new CommandError(SYNTAX)
     filters.set(name, value)
   }
@@ -77,7 +79,8 @@ export function killScript(args: Args, command: ExclusiveContext): void {
   if (args.length > 1) throw new CommandError(wrongArity('script|kill'))
   const { server, session } = command
   server.node.kill({ owner: ownerOf(session), filters: [] }, ({ count, isComplete }) => {
-    if (count === 0) return command.done(isComplete ? errorReply('NOTBUSY No scripts in execution right now.') : INCOMPLETE)
+    if (count === 0)
+      return command.done(isComplete ? errorReply('NOTBUSY No scripts in execution right now.') : INCOMPLETE)
     session.audit('SCRIPT KILL', 'done')
     command.done(OK)
   })

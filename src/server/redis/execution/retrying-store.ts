@@ -103,7 +103,11 @@ export class RetryingStore {
   }
 
   clear(request: ClearRequest, callback: (reply: ClearResponse) => void): void {
-    this.#call((requested, options, onResult) => this.#node.store.clear(requested, options, onResult), request, callback)
+    this.#call(
+      (requested, options, onResult) => this.#node.store.clear(requested, options, onResult),
+      request,
+      callback
+    )
   }
 
   count(database: number, callback: (reply: CountResponse) => void): void {
