@@ -168,13 +168,10 @@ function guardedStore(
 ): StoreApi {
   // Copies the options and adds `requester`. Avoids object spread, which takes V8 microseconds if it has to add a
   // field.
-  const own = ({ timeoutMs, consistency = 'linearizable', onTrace, connectionAgeMs }: StoreOptions, caller = requester): StoreOptions => ({
-    timeoutMs,
-    consistency,
-    onTrace,
-    connectionAgeMs,
-    requester: caller
-  })
+  const own = (
+    { timeoutMs, consistency = 'linearizable', onTrace, connectionAgeMs }: StoreOptions,
+    caller = requester
+  ): StoreOptions => ({ timeoutMs, consistency, onTrace, connectionAgeMs, requester: caller })
   const rejectIfError = (error: KvErrorDetail | undefined, callback: (failure: Failed) => void): boolean => {
     const detail = principal.invalidation?.() ?? error
     if (detail !== undefined) callback(failed(detail))

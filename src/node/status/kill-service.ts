@@ -6,7 +6,7 @@ import { createIdGenerator } from '../calls/pending-call-table.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import type { NodePorts } from '../context/node-context.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { selectMembersToSurvey } from '../status/survey.js'
+import { selectMembersToSurvey } from './survey.js'
 
 /** How long the members have to reply, in ms. A master may first have to finish a step on its event loop. */
 const ROUND_MS_MAX = 2000
