@@ -35,16 +35,6 @@ const STAY_MS = 100
  */
 const READ_CHECK_MS = RESEND_AFTER_MS / 2
 /**
- * A forwarded scan may be slow because it waits for other scans and for the disk. To avoid needless retries, each
- * attempt waits this many ms longer for its response than the one before.
- */
-const SCAN_BACKOFF_MS = 1000
-/**
- * Caps the extra time that a forwarded scan waits before it is resent. That time grows with each attempt, and while a
- * partition has no master there are hundreds of rejected attempts.
- */
-const SCAN_BACKOFF_MS_MAX = 5000
-/**
  * The most bytes of large values that can arrive from a peer before a given response is complete: the peer's whole send
  * queue, plus the frame that it was sending.
  */
@@ -153,8 +143,6 @@ export class ForwardedRequestTracker {
     request.sentAtMs = nowMs
     request.resendAtMs =
       nowMs + (fetchesValues(request) ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
-    if (request.query?.kind === 'scan')
-      request.resendAtMs += Math.min(SCAN_BACKOFF_MS_MAX, request.attempts * SCAN_BACKOFF_MS)
     request.arrived = undefined
     request.absentOn = undefined
     this.#requests.set(id, request)
@@ -257,10 +245,13 @@ export class ForwardedRequestTracker {
    */
   #stays(request: ClientRequest): boolean {
     const { target, write, bucket, partition, consistency, isDetour } = request
-    const { cluster, replicas } = this.#node
+    const { cluster, replicas, health } = this.#node
     if (target === undefined || isDetour || !cluster.isAccepted(target)) return false
     // A responsive peer that keeps a write or blocking command pending must be the master, so resending would not help.
     if ((write !== undefined || request.isWait) && this.#repliedMs.has(target)) return true
+    // A scan or a program may just be slow. Its receiver rejects it if its replica falls behind.
+    const member = request.query?.kind === 'scan' || request.isProgram ? cluster.memberOf(target) : undefined
+    if (member !== undefined && this.#repliedMs.has(target) && !health.isHanging(member)) return true
     // A read-only program may be running in the master's worker thread, where a retry would run a second time.
     if (request.query?.kind === 'program' && this.#busy.isBusy(partition, this.#node.turn.nowMs)) return true
     const replica = replicas.queueAt(bucket)?.replica

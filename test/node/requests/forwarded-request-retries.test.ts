@@ -1,8 +1,10 @@
-import type { ChannelName, KvResponse } from '../../../src/ports/index.js'
+import type { ChannelName, KvResponse, ScanResponse } from '../../../src/ports/index.js'
 import { decodeKvFrame } from '../../../protocols/kv/index.js'
 import { namedOrigin } from '../../../sim/world/identities.js'
 import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
+import { OPTIONS, partsOf } from '../program-world.js'
+import { callStore } from '../store-world.js'
 
 const NAMES = ['a', 'b', 'c', 'd']
 const LARGE = 'v'.repeat(200_000)
@@ -45,6 +47,18 @@ suite('a forwarded request', ({ test }) => {
       expect.equal(receivers, ['a'])
     })
   }
+
+  test('is sent once while a replica works on it: a scan', async () => {
+    const { world, receivers } = await started()
+    for (const name of ['a', 'b', 'c']) {
+      const { scans } = partsOf(world, name).queries
+      const respond = scans.respond.bind(scans)
+      scans.respond = (scan) => void world.events.after(3_500_000, () => respond(scan))
+    }
+    const request = { database: 1, order: 'bytes', reverse: false, withValues: false, limit: 10 } as const
+    const page = await callStore<ScanResponse>(world, 'd', (store, callback) => store.scan(request, OPTIONS, callback))
+    expect.equal([page.kind, receivers.length], ['page', 1])
+  })
 
   test('is sent once while the only replica is paused', async () => {
     const { world, receivers } = await started(['a'])
