@@ -42,8 +42,17 @@ export const longProgramMutants: readonly Mutant[] = [
     id: 'long-read-sees-expired-key',
     about: 'A long read does not have the master log the time.',
     file: 'src/node/operations/program-reads.ts',
-    find: '(firstExpiryMs ?? Infinity) > timeMs',
-    replace: '(firstExpiryMs ?? Infinity) > 0'
+    find: 'firstExpiryMs <= timeMs',
+    replace: 'firstExpiryMs <= 0'
+  },
+  {
+    ...DIRECTED,
+    id: 'long-write-revives-expired-key',
+    about: 'A long write is committed although a read has found one of its keys expired meanwhile.',
+    breaks: ATOMIC.breaks,
+    file: RUNNER,
+    find: 'result.changes.keys.length > 0 &&',
+    replace: 'result.changes.keys.length < 0 &&'
   },
   {
     ...DIRECTED,
