@@ -77,7 +77,7 @@ export const twoPhaseDirectedMutants: readonly Mutant[] = [
     id: 'open-batch-presumed-aborted',
     about: 'The coordinator has a lock of its open batch aborted.',
     file: 'src/node/transactions/transaction-coordinator.ts',
-    find: "this.isBusy ? 'busy' : 'wait'",
+    find: "this.#batch!.isLong ? 'busy' : 'wait'",
     replace: "'abort'"
   },
   {

@@ -23,8 +23,8 @@ export const twoPhaseLivenessMutants: readonly Mutant[] = [
     breaks: 'a dead participant delays only one batch',
     liveness: true,
     file: `${FOLDER}/participant-monitor.ts`,
-    find: 'reason ??= each.reason',
-    replace: ''
+    find: 'blocker?.isBusy === false',
+    replace: 'blocker?.isBusy !== true'
   },
   {
     ...DIRECTED,

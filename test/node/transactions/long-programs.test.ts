@@ -55,6 +55,7 @@ suite('a long script across partitions', ({ test }) => {
     world.node(coordinator).longProgramMs = 9000
     send(world, third, ['eval', `${LONG} return redis.call('incr', KEYS[2])`, '2', K0, key])
     await world.run(500)
+    world.network.setLink(world.node(third).address, world.node(coordinator).address, { delayUs: 50_000 })
     expect.equal(await awaitReplies(world, send(world, third, ['mget', K0, key], { timeoutMs: 5000 })), [[null, '1']])
   })
 
