@@ -36,7 +36,11 @@ suite('MGET and EXISTS across partitions', ({ test }) => {
     await execute(world, 'a', 'rpush', K2, 'element')
     await world.run(500)
     const { gateway } = partsOf(world, 'a')
-    const count = async (words: string[], reply: unknown, consistency = 'linearizable'): Promise<number> => {
+    const count = async (
+      words: string[],
+      reply: unknown,
+      consistency: 'linearizable' | 'local' = 'linearizable'
+    ): Promise<number> => {
       const [before, options] = [gateway.counts.succeeded, { ...OPTIONS, consistency }]
       expect.equal(await awaitReplies(world, send(world, 'a', words, options)), [reply])
       return gateway.counts.succeeded - before
