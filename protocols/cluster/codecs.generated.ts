@@ -14,6 +14,7 @@ import {
   INVITE_COUNT_MAX,
   INVITE_SECRET_SIZE_BYTES_MAX,
   INVITE_SEED_SIZE_BYTES,
+  KILL_FILTER_WORD_COUNT_MAX,
   LATENCY_BOUNDS_MS,
   MAP_CHANGE_COUNT_MAX,
   MAP_GROUP_COUNT_MAX,
@@ -6332,7 +6333,7 @@ export function writeKillRequest(writer: Writer, message: KillRequest): void {
     assert(Buffer.byteLength(message.owner) <= CLIENT_TEXT_SIZE_BYTES_MAX, 'owner out of range')
     writer.string(2, message.owner)
   }
-  assert(message.filters.length <= 16, 'too many filters in kill request')
+  assert(message.filters.length <= KILL_FILTER_WORD_COUNT_MAX, 'too many filters in kill request')
   for (const item of message.filters) {
     assert(Buffer.byteLength(item) <= CLIENT_TEXT_SIZE_BYTES_MAX, 'filters out of range')
     writer.string(3, item)
@@ -6353,7 +6354,8 @@ export function readKillRequest(reader: Reader): KillRequest {
         owner = reader.string(CLIENT_TEXT_SIZE_BYTES_MAX)
         break
       case 3:
-        if (filters.length === 16) throw new DecodeError(`too many filters in kill request: more than ${16}`)
+        if (filters.length === KILL_FILTER_WORD_COUNT_MAX)
+          throw new DecodeError(`too many filters in kill request: more than ${KILL_FILTER_WORD_COUNT_MAX}`)
         filters.push(reader.string(CLIENT_TEXT_SIZE_BYTES_MAX))
         continue
       default:

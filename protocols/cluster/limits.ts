@@ -205,6 +205,9 @@ export const LATENCY_BOUNDS_MS: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e5, 
 export const SIGHTING_COUNT_MAX = 8
 export const SIGHTING_ADDRESS_COUNT_MAX = 4
 
+/** The most names and values in the filters of one `CLIENT KILL`. It has six kinds of filter. */
+export const KILL_FILTER_WORD_COUNT_MAX = 12
+
 /** Limits of a member's report of the keys and prefixes that its clients watch: their number, and their total bytes. */
 export const WATCHED_COUNT_MAX = 4096
 export const WATCHED_BYTES_MAX = 128 * 1024

@@ -53,7 +53,7 @@ suite('a forwarded request', ({ test }) => {
     for (const name of ['a', 'b', 'c']) {
       const { scans } = partsOf(world, name).queries
       const respond = scans.respond.bind(scans)
-      scans.respond = (scan) => void world.events.after(3_500_000, () => respond(scan))
+      scans.respond = (scan) => world.events.after(3_500_000, () => respond(scan))
     }
     const request = { database: 1, order: 'bytes', reverse: false, withValues: false, limit: 10 } as const
     const page = await callStore<ScanResponse>(world, 'd', (store, callback) => store.scan(request, OPTIONS, callback))
