@@ -172,6 +172,12 @@ suite('the golden bytes', ({ test, after }) => {
     decodeMapCommand
   )
   golden(
+    'cluster kill-request of an administrator',
+    [{ kind: 'kill-request', id: 16, owner: undefined, filters: [] }],
+    encodeClusterFrame,
+    decodeClusterFrame
+  )
+  golden(
     'cluster settings-request without a file',
     [{ kind: 'settings-request', id: 13, file: undefined }],
     encodeClusterFrame,

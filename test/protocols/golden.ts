@@ -134,6 +134,7 @@ export const goldenBytes: Readonly<Record<string, string>> = {
     '0a3d82053a0a34313244334b6f6f57477a787a4b5a597665485874704736417372554a4263577848424653324873456f4754' +
     '78724d4c764b58746612027b7d',
   'cluster kill-request': '0a17d20514081012037765621a06736b69706d651a03796573',
+  'cluster kill-request of an administrator': '0a05d205020810',
   'cluster kill-reply': '0a07da050408101002',
   'cluster clients-request': '0a08c20405080e10e807',
   'cluster clients-reply': '0a1cca0419080e121508021203683a311a017720012a0175320464623d31',

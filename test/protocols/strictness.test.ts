@@ -40,6 +40,7 @@ const MAY_BE_ABSENT = new Set([
   'ScalePlan.cancelledByOperator',
   'MapCancelling.byOperator',
   'SettingsRequest.file',
+  'KillRequest.owner',
   'SettingRequest.node',
   'MapPartition.recovery',
   'GroupRecovery.isEmpty',
