@@ -65,7 +65,7 @@ export class HandoverPoller {
     if (turn.nowMs >= this.#deadlineMs && response?.shouldWait !== false)
       log.warn(
         `this node stops before its handover is complete, so partitions may have no quorum: ${advice}. For more time, raise tuning.stop_grace_ms, or let the node leave`,
-        this.#describe(response)
+        { ...this.#describe(response), warningCode: 'GOKEYDB_HANDOVER_INCOMPLETE' }
       )
     else if (response !== undefined)
       log.info(
