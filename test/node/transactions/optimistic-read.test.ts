@@ -41,8 +41,8 @@ suite('MGET and EXISTS across partitions', ({ test }) => {
       reply: unknown,
       consistency: 'linearizable' | 'local' = 'linearizable'
     ): Promise<number> => {
-      const [before, options] = [gateway.counts.succeeded, { ...OPTIONS, consistency }]
-      expect.equal(await awaitReplies(world, send(world, 'a', words, options)), [reply])
+      const before = gateway.counts.succeeded
+      expect.equal(await awaitReplies(world, send(world, 'a', words, { ...OPTIONS, consistency })), [reply])
       return gateway.counts.succeeded - before
     }
     const { nextSequence } = gateway
