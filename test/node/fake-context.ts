@@ -21,6 +21,7 @@ export const fakeContext = (parts: Fake<ClusterContext> = {}): ClusterContext =>
   fake({
     log: silentLogger,
     turn: { nowMs: 0 },
+    otherClusters: {},
     ...parts,
     options: { ...parts.options, tuning: { ...defaultTuning, ...parts.options?.tuning } }
   })

@@ -363,15 +363,14 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
     expect.equal(await world.delete('b', 'k'), { kind: 'delete', deleted: true, revision: 2 })
   })
 
-  test('a node of another cluster is rejected with the reason, and neither cluster changes', async () => {
+  test('a node of another cluster is rejected and refuses to serve, and the cluster that it was told to join does not change', async () => {
     const world = await three('foreign')
     world.add('x', { kind: 'lone', partitions: 2, replicas: 3 }, [world.node('a').address])
     world.start('x')
     await world.run(10_000)
     expect.is.not(world.node('x').driver?.status().clusterId, world.node('a').driver?.status().clusterId)
-    await world.set('x', 'k', 'mine')
+    expect.is(text(await world.set('x', 'k', 'mine')), 'not_ready')
     await world.set('a', 'k', 'theirs')
-    expect.is(text(await world.get('x', 'k')), 'mine')
     expect.is(text(await world.get('b', 'k')), 'theirs')
     expect.not.ok(
       world
