@@ -144,7 +144,7 @@ const ROWS = [
     name: 'scale-ins',
     help: 'the cluster grows, and its oldest nodes are stopped gracefully and lose their disks; at least 15s',
     generate: scaleInScenario,
-    seeds: 4,
+    seeds: 6,
     isCostly: true,
     nodesMin: 3,
     excludes: { damage: LAST_REPLICA }
