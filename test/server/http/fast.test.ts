@@ -214,8 +214,10 @@ async function compare(said: Talk): Promise<void> {
   )
   await Promise.all(fixtures.map(({ server }) => server.stop(0)))
   expect.is(heard[0], heard[1])
+  // The two connections differ in age, but both paths must report one.
+  const withoutAge = (key: string, value: unknown): unknown => (key === 'connectionAgeMs' ? typeof value : value)
   const calls = fixtures.map(({ node }) =>
-    [...node.calls, ...node.scripted.calls].map((call) => JSON.stringify(call)).sort()
+    [...node.calls, ...node.scripted.calls].map((call) => JSON.stringify(call, withoutAge)).sort()
   )
   expect.equal(calls[0], calls[1])
   expect.is(fixtures[0]?.log.length, fixtures[1]?.log.length)
