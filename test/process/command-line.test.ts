@@ -31,6 +31,7 @@ const stopLines = (log: string): string[] =>
     .map(({ msg, reason }) => (reason === undefined ? msg : `${msg} (${reason})`))
 
 const STOP_STEPS = [
+  'checking that no quorum depends on this node',
   'transferring leadership',
   'closing the connections of clients',
   'finishing requests',

@@ -227,6 +227,9 @@ async function fuzzHttp(target: FuzzTarget, prng: Prng): Promise<void> {
   }
 }
 
+/** The replies to a valid `CLIENT KILL` or `SCRIPT KILL` that finds no target. */
+const NOTHING_TO_KILL = /^-(ERR No such client|NOTBUSY )/
+
 async function fuzzRedis(target: FuzzTarget, prng: Prng): Promise<void> {
   const mutator = new RequestMutator(prng)
   const random = new RandomCommandGenerator(String(prng.uint32()), {
@@ -240,7 +243,7 @@ async function fuzzRedis(target: FuzzTarget, prng: Prng): Promise<void> {
       await target.prepare(template)
       const replies = await target.request(redisBytes(sample, form, TOKENS.admin))
       expect.ok(
-        replies !== '' && replies.split('\r\n').every((line) => !line.startsWith('-')),
+        replies !== '' && replies.split('\r\n').every((line) => !line.startsWith('-') || NOTHING_TO_KILL.test(line)),
         `${template} is not valid: ${replies}`
       )
     }
