@@ -17,5 +17,5 @@ export interface ClusterContext extends NodeContext {
   readonly fitnessMonitor: FitnessMonitor
   readonly routes: RelayManager
   /** `DuplicateClusterDetector`. */
-  readonly otherClusters: { readonly refusal: string | undefined }
+  readonly otherClusters: { readonly rejection: string | undefined }
 }

@@ -60,7 +60,7 @@ export class DuplicateClusterDetector {
   /** Until when this node may still wait for its seeds. Undefined once it no longer does. */
   #searchUntilMs: number | undefined
   /** Why this node rejects clients' requests. Undefined while it serves them. */
-  refusal: string | undefined
+  rejection: string | undefined
 
   constructor(node: ClusterContext, peers: PeerManager) {
     this.#node = node
@@ -69,7 +69,7 @@ export class DuplicateClusterDetector {
     // An instance that ran alone before must not take writes in the moment before it meets the others.
     if (cluster.memberCount === 1 && (options.join.length > 0 || options.mdns === true)) {
       this.#searchUntilMs = turn.nowMs + SEARCH_MS_MAX
-      this.refusal = SEARCHING
+      this.rejection = SEARCHING
     }
   }
 
@@ -150,7 +150,7 @@ export class DuplicateClusterDetector {
   }
 
   tick(nowMs: number): void {
-    if (this.#seen.size > 0 || this.refusal !== undefined) this.#decide(nowMs)
+    if (this.#seen.size > 0 || this.rejection !== undefined) this.#decide(nowMs)
     for (const [peer, atMs] of this.#displaced) {
       if (nowMs < atMs) continue
       this.#displaced.delete(peer)
@@ -171,14 +171,15 @@ export class DuplicateClusterDetector {
     if (nowMs >= (this.#searchUntilMs ?? 0) || events.findUnsearchedAddress() === undefined)
       this.#searchUntilMs = undefined
     const rival = this.#findRival()
-    const wasRefusing = this.refusal !== undefined && this.refusal !== SEARCHING
+    const wasRejecting = this.rejection !== undefined && this.rejection !== SEARCHING
     if (rival === undefined) {
-      if (wasRefusing) log.info('this node serves again: the other cluster is gone or smaller')
-      this.refusal = this.#searchUntilMs === undefined ? undefined : SEARCHING
+      if (wasRejecting) log.info('this node serves again: the other cluster is gone or smaller')
+      this.rejection = this.#searchUntilMs === undefined ? undefined : SEARCHING
       return
     }
-    this.refusal = `it was told to join or to expect other nodes, but ${rival.name} belongs to a second cluster named "${cluster.map?.clusterName}", with other data: ${HOW_TO_RESOLVE}`
-    if (!wasRefusing) log.error(`this node refuses to serve: ${this.refusal}`, { warningCode: 'GOKEYDB_SPLIT_BRAIN' })
+    this.rejection = `it was told to join or to expect other nodes, but ${rival.name} belongs to a second cluster named "${cluster.map?.clusterName}", with other data: ${HOW_TO_RESOLVE}`
+    if (!wasRejecting)
+      log.error(`this node refuses to serve: ${this.rejection}`, { warningCode: 'GOKEYDB_SPLIT_BRAIN' })
   }
 
   /** A node of another cluster that this node was told to meet, if that cluster is at least as large as this one. */

@@ -417,8 +417,8 @@ export class Gateway implements RequestOwner {
 
   #checkAdmission(partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
     if (this.#closed) return { code: 'stopping' }
-    const { refusal } = this.#node.otherClusters
-    if (refusal !== undefined) return { code: 'not_ready', reason: refusal }
+    const { rejection } = this.#node.otherClusters
+    if (rejection !== undefined) return { code: 'not_ready', reason: rejection }
     const { requestsMax } = this.#options
     const isFull =
       this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasCapacity(requester.client, 1))

@@ -28,9 +28,9 @@ export function readinessReport(view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
   const map = cluster.map
   const broken = replicas.all.filter((replica) => replica.failure !== undefined)
-  const { refusal } = view.otherClusters
+  const { rejection } = view.otherClusters
   const decisive = [
-    ...(refusal === undefined ? [] : [{ name: 'unique', ok: false, detail: refusal }]),
+    ...(rejection === undefined ? [] : [{ name: 'unique', ok: false, detail: rejection }]),
     {
       name: 'cluster',
       ok: map !== undefined,
