@@ -43,7 +43,7 @@ import type { CheckedOptions, Logger, OpenOptions } from './options.js'
 
 /**
  * How long a thread that failed to open may take to stop before it is terminated. The timeouts of the shutdown steps
- * add up to 9 s.
+ * add up to 9 s, without a handover, which is cut short: the node has not served, and its directory is kept.
  */
 const ABORT_TIMEOUT_MS = 10_000
 
