@@ -5,7 +5,7 @@ import { sendHttp, eventually, NodeProcess, temporaryDirectory } from '../../pro
 import { ApplicationProcess } from '../embedded/applications.js'
 import { IncrementWorkload } from '../embedded/increment-workload.js'
 import type { CallEvent } from '../embedded/increment-workload.js'
-import { workOnJobs } from '../embedded/job-workload.js'
+import { workOnJobs } from '../embedded/job-worker.js'
 
 export const INSTANCE_COUNT = 3
 /**

@@ -7,7 +7,7 @@ import { open } from '../../../src/index.js'
 import type { OpenOptions } from '../../../src/index.js'
 import { IncrementWorkload } from './increment-workload.js'
 import type { CallEvent } from './increment-workload.js'
-import { workOnJobs } from './job-workload.js'
+import { workOnJobs } from './job-worker.js'
 
 export type ApplicationCommand =
   | 'count'

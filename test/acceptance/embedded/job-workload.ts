@@ -4,24 +4,12 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { startClosedLoop } from '../../support/closed-loop.js'
 import { pause } from '../../waiting.js'
+import { QUEUE } from './job-worker.js'
 
-const QUEUE = 'jobs'
 /** Jobs take longer than the pause between them, so that a stop usually meets a running one. */
-const JOB_MS = 2000
 const ADD_EVERY_MS = 700
 /** A job whose worker was stopped runs again only after its lease has expired. */
 const COMPLETION_MS_MAX = 120_000
-
-/** Runs jobs until the database is closed. */
-export function workOnJobs(db: Database): void {
-  db.queue<number>(QUEUE).work(
-    async ({ data }, tx) => {
-      await pause(JOB_MS)
-      tx.incr(`job:${data}`)
-    },
-    { concurrency: 2, onError() {} }
-  )
-}
 
 /**
  * Adds jobs until the returned function is called. That function waits for all acknowledged jobs, checks that each
