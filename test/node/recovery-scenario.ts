@@ -41,6 +41,13 @@ export async function expectWritable(world: World, names: readonly string[]): Pr
       )
     )}`
   )
+  // The only member of a cluster first checks its seed addresses for a second cluster.
+  const isSearching = (name: string): boolean =>
+    world
+      .node(name)
+      .driver?.readiness()
+      .checks.some((check) => check.name === 'unique') === true
+  expect.ok(await world.until(() => !names.some(isSearching), 6000))
   for (const name of names)
     for (let i = 0; i < KEY_COUNT; i++)
       expect.is((await world.set(name, `after ${i}`, name, 20_000)).kind, 'set', `${i} through ${name}`)
