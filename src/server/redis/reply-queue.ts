@@ -125,10 +125,10 @@ export class PendingCommand implements CompositeJob {
   }
 }
 
-/** Whether the command is a write whose reply shows that it has taken effect, or may have. */
+/** Whether the command is a write that has taken effect, may have, or still may. */
 function mayHaveWritten({ name, reply, isRejected }: PendingCommand): boolean {
-  if (reply === undefined || reply === QUEUED || reply === NO_REPLY || isRejected) return false
-  if (isError(reply) && isTransient(reply)) return mayHaveChanged(reply)
+  if (reply === QUEUED || reply === NO_REPLY || isRejected) return false
+  if (reply !== undefined && isError(reply) && isTransient(reply)) return mayHaveChanged(reply)
   const command = COMMANDS.get(name)
   return command !== undefined && (command.kind === 'exec' || ('isWrite' in command && command.isWrite))
 }

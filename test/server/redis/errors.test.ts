@@ -139,6 +139,18 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       expect.match((await client.replies(2)).join('\n'), /^-TRYAGAIN .*\n2$/)
     }))
 
+  test('a failure is not LOADING while a write behind it is in flight', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const client = connect()
+      node.hold(() => true)
+      client.send('LLEN down', 'INCR up')
+      const [read, write] = [await node.nextHeld(), await node.nextHeld()]
+      read.fail(NO_QUORUM)
+      expect.match(await client.reply(), /^-TRYAGAIN /)
+      write.pass()
+      expect.is(await client.reply(), '1')
+    }))
+
   test('a blocking command gets LOADING without a quorum', () =>
     withRedis({}, async ({ connect, node }) => {
       node.store.runBlocking = (_request, _options, callback) => {
