@@ -80,8 +80,8 @@ export interface TopicCount {
 export interface PubSubApi {
   /**
    * Subscribes to the topics. `done` is called once every reachable member has confirmed the subscription and any
-   * requested keyspace notifications are active, but after 2 s at the latest. Messages may be delivered before that. A
-   * failure means that a limit was reached, and that none of the topics was added.
+   * requested keyspace notifications are active, but after 2 s at the latest. Messages may be delivered before that. After a
+   * failure, none of the topics was added.
    */
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void
   /**

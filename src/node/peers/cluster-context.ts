@@ -1,3 +1,4 @@
+import type { KvErrorDetail } from '../../base/index.js'
 import type { ClusterTime } from '../cluster/cluster-time.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -17,5 +18,5 @@ export interface ClusterContext extends NodeContext {
   readonly fitnessMonitor: FitnessMonitor
   readonly routes: RelayManager
   /** `DuplicateClusterDetector`. */
-  readonly otherClusters: { readonly rejection: string | undefined }
+  readonly otherClusters: { readonly rejection: string | undefined; readonly conflict: KvErrorDetail | undefined }
 }

@@ -1,5 +1,5 @@
 import { isPeerId, withoutPeer, withPeer } from '../../base/index.js'
-import type { ClusterId, Multiaddr, PeerId } from '../../base/index.js'
+import type { ClusterId, KvErrorDetail, Multiaddr, PeerId } from '../../base/index.js'
 import { isClosed } from '../../core/cluster-map/index.js'
 import { quorumOf } from '../../core/replication/index.js'
 import { SIGHTING_ADDRESS_COUNT_MAX, SIGHTING_COUNT_MAX } from '../../../protocols/cluster/index.js'
@@ -71,6 +71,12 @@ export class DuplicateClusterDetector {
       this.#searchUntilMs = turn.nowMs + SEARCH_MS_MAX
       this.rejection = SEARCHING
     }
+  }
+
+  /** The error for a new watch, subscription or publication, which would silently miss the other cluster's clients. */
+  get conflict(): KvErrorDetail | undefined {
+    const reason = this.rejection
+    return reason === undefined || reason === SEARCHING ? undefined : { code: 'not_ready', reason }
   }
 
   get all(): OtherCluster[] {
@@ -171,7 +177,7 @@ export class DuplicateClusterDetector {
     if (nowMs >= (this.#searchUntilMs ?? 0) || events.findUnsearchedAddress() === undefined)
       this.#searchUntilMs = undefined
     const rival = this.#findRival()
-    const wasRejecting = this.rejection !== undefined && this.rejection !== SEARCHING
+    const wasRejecting = this.conflict !== undefined
     if (rival === undefined) {
       if (wasRejecting) log.info('this node serves again: the other cluster is gone or smaller')
       this.rejection = this.#searchUntilMs === undefined ? undefined : SEARCHING
@@ -179,7 +185,7 @@ export class DuplicateClusterDetector {
     }
     this.rejection = `it was told to join or to expect other nodes, but ${rival.name} belongs to a second cluster named "${cluster.map?.clusterName}", with other data: ${HOW_TO_RESOLVE}`
     if (!wasRejecting)
-      log.error(`this node refuses to serve: ${this.rejection}`, { warningCode: 'GOKEYDB_SPLIT_BRAIN' })
+      log.error(`this node rejects requests: ${this.rejection}`, { warningCode: 'GOKEYDB_SPLIT_BRAIN' })
   }
 
   /** A node of another cluster that this node was told to meet, if that cluster is at least as large as this one. */

@@ -61,6 +61,17 @@ suite('a node that meets a second cluster', ({ test }) => {
       world.node('a').driver?.getNearby(request, (given) => (values = given))
       await world.run(100)
       expect.equal(values, [undefined])
+      const { pubsub, store } = world.node('a').driver!
+      const [name, results] = [Buffer.from('news'), new Array<unknown>()]
+      const record = (result: unknown): boolean => results.push(result) > 0
+      pubsub.subscribe({ deliver: record, gap: record }, [{ kind: 'channel', name }], record)
+      pubsub.publish({ kind: 'channel', channel: name, payload: name }, { timeoutMs: 1000 }, record)
+      store.watch(
+        { targets: [{ database: 0, kind: 'key', key: name }], withPrevious: false, latestOnly: false },
+        { event: record }
+      )
+      await world.run(100)
+      expect.is(JSON.stringify(results).match(/"not_ready"/g)?.length, 3)
 
       for (const name of 'bc') world.wipe(name)
       start(world, 'bc', origin, 'abc')
