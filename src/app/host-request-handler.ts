@@ -2,7 +2,7 @@ import type { KvErrorDetail } from '../base/index.js'
 import { isTemporary, backoffMs, unchangedError, TIMEOUT_MS_DEFAULT } from '../client/database/index.js'
 import type { ChannelEvent, SubscribeRequest, WatchRequest } from '../client/database/index.js'
 import type { Command, Notice } from '../embedded/index.js'
-import { UNREAD_MESSAGES_BYTES_MAX } from '../ports/index.js'
+import { ownHolder, UNREAD_MESSAGES_BYTES_MAX } from '../ports/index.js'
 import type { Subscriber, WatchEvent, WatchHandle } from '../ports/index.js'
 import { nowMs } from '../runtime/index.js'
 import { callNode, toStoreEvent, toFailure, toMessageEvent, topicsOf, toWatchRequest } from './host-shapes.js'
@@ -32,6 +32,7 @@ export class HostRequestHandler {
   readonly #node: RunningNode
   readonly #send: (notice: Notice) => void
   readonly #open = new Map<number, OpenRequest>()
+  readonly #client = ownHolder()
 
   constructor(node: RunningNode, send: (notice: Notice) => void) {
     this.#node = node
@@ -40,12 +41,17 @@ export class HostRequestHandler {
 
   call({ id, call, timeoutMs, consistency = 'linearizable' }: Extract<Command, { kind: 'call' }>): void {
     const { endMs } = this.#begin(id, timeoutMs)
+    // Only a program may be long, so only that has to end when the host aborts the call.
+    const requester =
+      call.method === 'run'
+        ? { client: this.#client, invalidation: undefined, hasLeft: () => !this.#open.has(id) }
+        : undefined
     // The node itself retries a write across failovers, and makes sure that it is applied at most once.
     const attempt = (): void => {
       callNode(
         this.#node,
         call,
-        { timeoutMs: Math.max(1, Math.ceil(endMs - nowMs())), consistency, allowsFastPath: true },
+        { timeoutMs: Math.max(1, Math.ceil(endMs - nowMs())), consistency, allowsFastPath: true, requester },
         (result) => {
           if (this.#open.delete(id)) this.#send({ kind: 'response', id, result })
         },

@@ -12,6 +12,7 @@ import type {
   KeyBound,
   NodeApi,
   Publication,
+  Requester,
   ScannedKey,
   Topic,
   WatchEvent,
@@ -30,6 +31,7 @@ interface Options {
   readonly timeoutMs: number
   readonly consistency: Consistency
   readonly allowsFastPath: true
+  readonly requester: Requester | undefined
 }
 
 /** Executes a `Backend` method call on the node, without retries. `callback` gets that method's result. */
