@@ -1,9 +1,12 @@
 /** `docs/reference/redis.md`, "Long commands", with real threads and sockets. */
 import { connect as connectSocket } from 'node:net'
+import { MIB } from '../../../../src/base/index.js'
 import { connect } from '../../../../src/index.js'
+import { computeMemoryBudgets, MEMORY_BYTES_MIN } from '../../../../src/ports/index.js'
 import { startCluster } from '../../../../src/testing.js'
 import { expect, suite } from '../../../harness.js'
 import { eventually } from '../../../process/processes.js'
+import { Cluster } from '../../../support/cluster.js'
 import { converse } from '../fixture.js'
 import { CLOSED, RespClient } from '../resp-client.js'
 import type { Word } from '../resp-client.js'
@@ -160,6 +163,17 @@ suite('a long command on three real nodes', (hooks) => {
     expect.is((await count('program_long_runs_total')) - runCount, 2)
   })
 
+  test("has 96 to 512 MiB of memory, depending on its node's limit", async () => {
+    const mibAt = (limitBytes: number): number =>
+      Math.floor(computeMemoryBudgets(limitBytes)!.longProgramBytesMax / MIB)
+    expect.equal([mibAt(MEMORY_BYTES_MIN), mibAt(1024 * 1024 * MIB)], [96, 512])
+    const text = "local value = ('x'):rep(1e5) for i = 1, 1e4 do redis.call('set', 'large' .. i, value) end"
+    await converse(await redis(0), [
+      [['EVAL', text, 1, 'large1'], new RegExp(`^-LIMIT .* more than ${mibAt(512 * MIB)} MiB of memory`)],
+      ['EXISTS large1', '0']
+    ])
+  })
+
   test('changes at most 100,000 keys, and LCS has its own limit', async () => {
     const text = (length: number): Word => 'x'.repeat(length)
     await converse(await redis(0), [
@@ -171,6 +185,20 @@ suite('a long command on three real nodes', (hooks) => {
       [['MSET', 'left', text(12_500), 'right', text(12_001)], '+OK'],
       ['LCS left right LEN', /^-LIMIT/]
     ])
+  })
+})
+
+suite('nodes with different time limits', ({ test }) => {
+  test("apply the master's", async () => {
+    const cluster = new Cluster()
+    await cluster.configure(2, 1)
+    await Promise.all([700, 120_000].map((ms, at) => cluster.launch(at, { flags: [`--command-ms-max=${ms}`] }).ready()))
+    try {
+      await eventually('the first node is the master', async () => (await cluster.masterOf(0)) === 0)
+      await converse(new RespClient(cluster.ports[1]!), [[['EVAL', ENDLESS, 1, 'k'], /^-LIMIT .*more than 700 ms/]])
+    } finally {
+      await cluster.stop()
+    }
   })
 })
 
