@@ -5,7 +5,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
-import { temporaryDirectory } from '../../process/processes.js'
+import { eventually, temporaryDirectory } from '../../process/processes.js'
+import { Cluster } from '../../support/cluster.js'
+import { ExternalProcess } from '../../support/programs.js'
 import { examplesUnder, installPython, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
 
 const environment = await installPython()
@@ -20,6 +22,26 @@ async function example(heading: string, addresses: readonly string[]): Promise<s
   return `prints ${printed}`
 }
 
+/** Kills both slaves while the guide's worker has a backlog, so that one of its writes gets `UNKNOWN`. */
+async function outage(): Promise<string> {
+  const cluster = await Cluster.start(3, 1)
+  const options = { cwd: temporaryDirectory(), environment }
+  writeFileSync(join(options.cwd, 'tasks.py'), examplesUnder('Celery', [new URL(cluster.at(0)).host])[0]!)
+  const python = (code: string) => runApplication('python', ['-c', `from tasks import add\n${code}`], options)
+  await python('for n in range(1000): add.delay(n, n)')
+  const worker = new ExternalProcess('celery', '-A tasks worker --pool threads -c 1 -l info'.split(' '), options)
+  try {
+    await eventually('the worker is busy', () => worker.output.includes('succeeded'), 60_000)
+    await cluster.kill(1, 2)
+    await eventually('a write is in doubt', () => worker.output.includes('ResponseError: UNKNOWN'), 120_000)
+    await Promise.all([cluster.revive(1), cluster.revive(2)])
+    expect.is(await python('print(add.delay(2, 3).get())'), '5')
+    return 'it takes tasks again'
+  } finally {
+    await Promise.all([worker.stop(), cluster.stop()])
+  }
+}
+
 await runOnThreeNodes('python-queues', (addresses) => {
   const application = (file: string) => () => runApplication('python', [file, ...urlsOf(addresses)], { environment })
   return {
@@ -27,6 +49,7 @@ await runOnThreeNodes('python-queues', (addresses) => {
     rq: ['RQ', application('rq_app.py')],
     lock: ["redis-py's lock", application('lock_app.py')],
     'guide-celery': ["the guide's example of Celery", () => example('Celery', addresses)],
+    'celery-outage': ["the guide's Celery worker outlives a lost quorum while it is busy", outage],
     'guide-rq': ["the guide's example of RQ", () => example('RQ', addresses)]
   }
 })
