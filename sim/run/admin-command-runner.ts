@@ -99,7 +99,7 @@ export class AdminCommandRunner {
         return
       }
       wasLeaving ||= found?.leaving === true
-      this.#world.events.after(wasLeaving ? CHECK_EVERY_US : LEAVING_CHECK_EVERY_US, check)
+      this.#world.pollAfter(wasLeaving ? CHECK_EVERY_US : LEAVING_CHECK_EVERY_US, check)
     }
     check()
   }

@@ -277,7 +277,7 @@ export class InviteRevokeSimulator {
       else continue
       this.#leftUntilUs.set(node, nowUs + RETRY_US)
     }
-    world.events.after(CHECK_EVERY_US, () => {
+    world.pollAfter(CHECK_EVERY_US, () => {
       this.#poll()
     })
   }

@@ -685,7 +685,7 @@ export class StepExecutor {
    * original.
    */
   #watchCopy(copy: VirtualNode, sinceUs: number): void {
-    const { events } = this.#context.world
+    const { world } = this.#context
     const check = (): void => {
       if (copy.driver?.readiness().ready === true)
         this.#context.violate(
@@ -693,7 +693,7 @@ export class StepExecutor {
           `the copy of ${copy.name} that was started at ${ms(sinceUs)} is ready`,
           copy.name
         )
-      else events.after(CHECK_EVERY_US, check)
+      else world.pollAfter(CHECK_EVERY_US, check)
     }
     check()
   }

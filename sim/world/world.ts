@@ -394,6 +394,12 @@ export class World {
     node.pausedUntilUs = Math.max(node.pausedUntilUs, this.events.nowUs + forUs)
   }
 
+  /** Runs `check` after `delayUs`, but not while all nodes are paused: nothing changes then, and it may last for hours. */
+  pollAfter(delayUs: number, check: () => void): void {
+    const resumeUs = Math.min(...[...this.nodes.values(), ...this.copies].map(({ pausedUntilUs }) => pausedUntilUs))
+    this.events.after(Math.max(delayUs, resumeUs - this.events.nowUs), check)
+  }
+
   /**
    * Gives a node a new address, as if a router had reassigned it or the node had moved to another network. Its
    * connections die silently, and nothing responds at the old address.
