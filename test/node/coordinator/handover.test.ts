@@ -61,6 +61,18 @@ suite('a graceful stop that would take a quorum away', ({ test }) => {
   )
 
   test(
+    'keeps three voters of the cluster map if the only successor does not respond',
+    async () => {
+      const world = await start('frozen successor', 'abcd')
+      await stop(world, 'a')
+      world.pause('d', 3_600_000_000)
+      await stop(world, 'b')
+      expect.is(mapOn(world, 'c').systemVoters.length, 3)
+    },
+    LIMIT
+  )
+
+  test(
     'gives the vote to the other of two replicas, and moves no data',
     async () => {
       const world = await start('two replicas', 'abc', { replicas: 2 })
