@@ -48,14 +48,19 @@ suite('where the clients of a node belong', ({ test }) => {
   for (const [when, isReady, b, c, expected] of cases)
     test(`if ${when}`, () => {
       const members = [member('a'), member('b', b), member('c', c)]
-      const { place, ready } = computeReadiness(isReady, members, members)
+      const { place, ready } = computeReadiness({ ready: isReady, checks: [] }, members, members)
       expect.is(`${place} ${ready.map(({ name }) => name).join()}`, expected)
     })
 
+  test('if it rejects requests because of a second cluster', () => {
+    const checks = [{ name: 'unique', ok: false, detail: '' }]
+    expect.is(computeReadiness({ ready: false, checks }, [member('a')], undefined).place, 'unseen')
+  })
+
   test('if it leaves, and the survey is late', () => {
     const members = [member('a', { leaving: true }), member('b', { reached: false }), member('c')]
-    expect.equal(computeReadiness(true, members, undefined).ready, [members[2]])
-    expect.is(computeReadiness(true, members, undefined).place, 'ready')
+    expect.equal(computeReadiness({ ready: true, checks: [] }, members, undefined).ready, [members[2]])
+    expect.is(computeReadiness({ ready: true, checks: [] }, members, undefined).place, 'ready')
   })
 })
 

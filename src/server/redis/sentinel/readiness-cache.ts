@@ -1,5 +1,5 @@
 /** Decides which node this node's clients should use (`../DESIGN.md`, "Sentinel"). */
-import type { MemberReport, SurveyedMember } from '../../../ports/index.js'
+import type { MemberReport, ReadinessReport, SurveyedMember } from '../../../ports/index.js'
 import type { RedisNode } from '../options.js'
 
 /**
@@ -28,8 +28,8 @@ export interface ClusterReadiness {
   readonly unseen: readonly MemberReport[]
   /**
    * Where clients should connect. `here`: to this node, which is also the fallback if no node can serve. `ready`: to a
-   * ready member. `unseen`: to a member that this node cannot reach, if this node is isolated from most members or has
-   * no cluster.
+   * ready member. `unseen`: to a member that this node cannot reach, if this node is isolated from most members, has
+   * no cluster, or rejects requests because of a second cluster.
    */
   readonly place: 'here' | 'ready' | 'unseen'
 }
@@ -40,7 +40,7 @@ export interface ClusterReadiness {
  * then count as ready
  */
 export function computeReadiness(
-  isReady: boolean,
+  { ready: isReady, checks }: Pick<ReadinessReport, 'ready' | 'checks'>,
   members: readonly MemberReport[],
   surveyed: readonly SurveyedMember[] | undefined
 ): ClusterReadiness {
@@ -57,7 +57,9 @@ export function computeReadiness(
     else seenCount++
     if (reply === true && !member.leaving) ready.push(member)
   }
-  const isCutOff = unseen.length > seenCount || self?.replicas === undefined
+  // Clients would wait here in vain, while their other sentinels may belong to the cluster that serves.
+  const isDuplicate = checks.some(({ name, ok }) => name === 'unique' && !ok)
+  const isCutOff = unseen.length > seenCount || self?.replicas === undefined || isDuplicate
   const isServing = isReady && self?.leaving !== true
   return {
     self,
@@ -106,11 +108,7 @@ export class ReadinessCache {
   /** Returns which members are ready, without a new poll. */
   getCurrent(): ClusterReadiness {
     const node = this.#node
-    return computeReadiness(
-      node.readiness().ready,
-      node.members(),
-      this.#ageMs < USABLE_MS ? this.#last?.members : undefined
-    )
+    return computeReadiness(node.readiness(), node.members(), this.#ageMs < USABLE_MS ? this.#last?.members : undefined)
   }
 
   #refresh(): Survey | undefined {
