@@ -10,7 +10,7 @@ import {
   resolveStart,
   runCommandLine,
   startFailureText,
-  STOP_SIGNALS,
+  onStopSignal,
   ShutdownController,
   surviveClosedOutput
 } from '../cli/index.js'
@@ -139,10 +139,7 @@ async function runNode(options: Options): Promise<number> {
     log.info('stopped before the start was complete', { reason: signal })
     process.exit(STOPPED)
   }
-  for (const signal of STOP_SIGNALS)
-    process.on(signal, () => {
-      onSignal(signal)
-    })
+  onStopSignal((signal) => onSignal(signal))
   process.on('uncaughtException', (error) => {
     fail(error.stack ?? String(error))
   })

@@ -14,11 +14,6 @@ export { startFailureText } from './start/port-in-use.js'
 export { resolveStart } from './start/resolve-start.js'
 export type { ReadFile, StartResult, StartSettings } from './start/resolve-start.js'
 export { printStartLines } from './start/start-lines.js'
-export {
-  DECISION_MS_MAX,
-  drainMsOf,
-  LEAVE_MS_MAX,
-  STOP_SIGNALS,
-  ShutdownController
-} from './start/shutdown-controller.js'
-export type { StoppableNode, StopIo, StopSignal } from './start/shutdown-controller.js'
+export { DECISION_MS_MAX, drainMsOf, LEAVE_MS_MAX, ShutdownController } from './start/shutdown-controller.js'
+export type { StoppableNode, StopIo } from './start/shutdown-controller.js'
+export { onStopSignal, type StopSignal } from './start/stop-signals.js'

@@ -17,7 +17,7 @@ import { surviveClosedOutput } from '../output/closed-output.js'
 import { defineCommand } from '../parsing/command.js'
 import { readOptions, START_EXIT_TEXT, START_FLAGS, startFlagsWithout } from '../start/options.js'
 import type { Options } from '../start/options.js'
-import { STOP_SIGNALS } from '../start/shutdown-controller.js'
+import { onStopSignal } from '../start/stop-signals.js'
 
 const after: Clock['after'] = (delayMs, body) => {
   const timer = setTimeout(body, delayMs)
@@ -121,12 +121,12 @@ export async function runLocal(
     if (signal !== 'SIGHUP' || !supervisor.isStopping) supervisor.stop()
   }
   surviveClosedOutput([process.stdout, process.stderr])
-  for (const signal of STOP_SIGNALS) process.on(signal, stop)
+  const stopListening = onStopSignal(stop)
   try {
     return await supervisor.start()
   } finally {
     lab.stop()
-    for (const signal of STOP_SIGNALS) process.off(signal, stop)
+    stopListening()
   }
 }
 

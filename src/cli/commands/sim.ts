@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { EXIT } from '../data/exit-codes.js'
 import { defineCommand } from '../parsing/command.js'
-import { STOP_SIGNALS } from '../start/shutdown-controller.js'
+import { STOP_SIGNALS } from '../start/stop-signals.js'
 
 export const simCommand = defineCommand({
   usage: 'sim [options]',

@@ -1,6 +1,7 @@
 import { describeKvError } from '../../base/index.js'
 import type { KvErrorDetail, Logger } from '../../base/index.js'
 import { SETTINGS } from '../../config/index.js'
+import type { StopSignal } from './stop-signals.js'
 
 /** How long the node gets to stop beyond its grace period, in ms. After that the process exits in any case. */
 const STOP_MS_MAX = 10_000
@@ -19,10 +20,6 @@ export const LEAVE_MS_MAX = 30 * 60_000
 
 /** How often a leaving node checks that the cluster still allows it to leave, in ms. */
 const CHECK_EVERY_MS = 1000
-
-/** The signals that stop a node or the `gokeydb local` command. A process gets SIGHUP when its terminal is closed. */
-export const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
-export type StopSignal = (typeof STOP_SIGNALS)[number]
 
 /** What `ShutdownController` needs from the node. */
 export interface StoppableNode {

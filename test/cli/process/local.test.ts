@@ -123,7 +123,7 @@ suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
     await until(run.output, () => run.output().includes('2 of 2 nodes are running'))
     run.process.kill('SIGINT')
     await until(run.output, () => run.output().includes('stopping'))
-    run.process.kill('SIGINT')
+    run.process.kill('SIGTERM')
     expect.is(await run.ended, 0)
   })
 

@@ -1,0 +1,12 @@
+import { onStopSignal } from '../../src/cli/index.js'
+import { expect, suite } from '../harness.js'
+
+suite('stop signals', ({ test }) => {
+  test('count a Ctrl-C once although npm forwards it too', () => {
+    const handled: string[] = []
+    const stopListening = onStopSignal((signal) => handled.push(signal))
+    for (const signal of ['SIGINT', 'SIGINT', 'SIGTERM'] as const) process.emit(signal, signal)
+    stopListening()
+    expect.equal(handled, ['SIGINT', 'SIGTERM'])
+  })
+})
