@@ -35,7 +35,10 @@ export class ReceiptClock {
     const timeMs = this.#sample(nowMs)
     if (nowMs - connectionAgeMs <= this.#staleUntilMs) return { code: 'untimely', timeMs: undefined }
     if (this.#time.isKnown) return timeMs
-    return { code: 'not_ready', reason: "an idempotency key needs the time, and it has heard too few members' clocks" }
+    return {
+      code: 'not_ready',
+      reason: "an idempotency key needs the time, and too few members' clocks are known and agree; see gokeydb check"
+    }
   }
 
   #sample(nowMs: number): number {

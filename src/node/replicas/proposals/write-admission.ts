@@ -79,7 +79,7 @@ export const LOG_FULL = reject(
 )
 export const NO_TIME = reject(
   'misrouted',
-  "the master does not know the time yet: it has heard too few members' clocks"
+  "the master does not know the time yet: too few members' clocks are known and agree; see gokeydb check"
 )
 export const SHORT_OF_MEMORY = reject('overloaded', 'the master is short of memory, and takes only a few large values')
 const WAIT_FOR_LOCK: Admission = { kind: 'locked' }
