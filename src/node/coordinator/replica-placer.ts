@@ -221,7 +221,7 @@ export class ReplicaPlacer implements ReplicaPlacement {
       )
       const to =
         desired.length % 2 === 0
-          ? this.#inOrderOfRoles(map, id, desired, isPair ? map.systemVoters[0] : undefined, nowMs)
+          ? this.#inOrderOfRoles(map, partition, desired, isPair ? map.systemVoters[0] : undefined, nowMs)
           : desired
       return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
@@ -377,9 +377,9 @@ export class ReplicaPlacer implements ReplicaPlacement {
   /**
    * With an even number of replicas, one does not vote. This chooses it, by putting it last in the list (`rolesOf`). In
    * order of preference, it is:
-   * - a member that is down and not expected back;
-   * - a member that is stopping, or whose disk is nearly full, but only if all replicas are up and have their data, so that another can take
-   * over its vote;
+   * - a member that is down and not expected back, or down during a handover;
+   * - a member that is stopping, or whose disk is nearly full, but only if all replicas are up and have their data, so
+   * that another can take over its vote;
    * - a member in the zone with the most replicas, so that the voters are spread evenly too.
    * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster
    * map). This member is made the only voter of every other partition too, so that the cluster survives the loss of the
@@ -387,17 +387,19 @@ export class ReplicaPlacer implements ReplicaPlacement {
    */
   #inOrderOfRoles(
     map: ClusterMap,
-    id: PartitionId,
+    partition: MapPartition,
     replicas: readonly MemberId[],
     soleVoter: MemberId | undefined,
     nowMs: number
   ): readonly MemberId[] {
     const mayYield = replicas.every(
-      (member) => this.#availability.isPresent(member) && this.#reports.hasData(id, member)
+      (member) => this.#availability.isPresent(member) && this.#reports.hasData(partition.id, member)
     )
+    const handsOver = this.#parts.handovers.isDue(map, partition, nowMs)
     const rank = (member: MemberId): number => {
       if (member === soleVoter) return 0
       if (!this.#availability.isAwaited(map, member, nowMs)) return 3
+      if (handsOver && !this.#availability.isPresent(member)) return 3
       return mayYield && (this.#parts.fullDisks.isFull(member) || this.#parts.handovers.isStopping(member)) ? 2 : 1
     }
     const beside = (member: MemberId): number => othersInZone(replicas, member, zonesIn(map))

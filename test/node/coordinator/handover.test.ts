@@ -84,6 +84,18 @@ suite('a graceful stop that would take a quorum away', ({ test }) => {
   )
 
   test(
+    'gives the vote of an absent member to the fourth replica',
+    async () => {
+      const world = await start('four replicas', 'abcd', { replicas: 4 })
+      world.crash('a')
+      await world.run(10_000)
+      await stop(world, 'b')
+      await expectAllKeys(world, 'c', KEY_COUNT)
+    },
+    LIMIT
+  )
+
+  test(
     'ends after the grace period, and says what is at risk',
     async () => {
       const risks: unknown[] = []
