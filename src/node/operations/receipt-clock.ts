@@ -1,5 +1,6 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import type { ClusterTime } from '../cluster/cluster-time.js'
+import type { RequestQueues } from '../replicas/proposals/request-queues.js'
 
 /**
  * A node counts as paused if the cluster time advances by more than this many ms between two of its turns. An idle node
@@ -17,13 +18,17 @@ const SAMPLE_EVERY_MS = 1000
 export class ReceiptClock {
   readonly nextDeadlineMs = Infinity
   readonly #time: Pick<ClusterTime, 'timeMs' | 'isKnown' | 'testTimeMs'>
+  readonly #queues: Pick<RequestQueues, 'all'>
+  /** The most by which the cluster time, or the logged time at the last pause, has been ahead of the monotonic time. */
+  #offsetMsMax = -Infinity
   #sampledMs = Infinity
   #sampleAtMs = -Infinity
   /** Connections that were accepted up to this monotonic time may hold requests from before the last pause. */
   #staleUntilMs = -Infinity
 
-  constructor(time: Pick<ClusterTime, 'timeMs' | 'isKnown' | 'testTimeMs'>) {
+  constructor(time: Pick<ClusterTime, 'timeMs' | 'isKnown' | 'testTimeMs'>, queues: Pick<RequestQueues, 'all'>) {
     this.#time = time
+    this.#queues = queues
   }
 
   tick(nowMs: number): void {
@@ -43,10 +48,24 @@ export class ReceiptClock {
 
   #sample(nowMs: number): number {
     const timeMs = this.#time.timeMs(nowMs)
-    const wasPaused = timeMs - this.#sampledMs > PAUSE_MS_MIN && this.#time.testTimeMs === undefined
-    if (wasPaused) this.#staleUntilMs = nowMs + BACKLOG_MS
+    const wasPaused = this.#hasLogJumped(timeMs, nowMs) || timeMs - this.#sampledMs > PAUSE_MS_MIN
+    if (wasPaused && this.#time.testTimeMs === undefined) this.#staleUntilMs = nowMs + BACKLOG_MS
     this.#sampledMs = timeMs
     this.#sampleAtMs = nowMs + SAMPLE_EVERY_MS
     return timeMs
+  }
+
+  /**
+   * Whether a replica's logged time reveals a pause that the estimate has missed. As that partition's master, this node
+   * would otherwise conclude that the clocks were set back, and extend the deadlines by the pause.
+   */
+  #hasLogJumped(timeMs: number, nowMs: number): boolean {
+    if (!this.#time.isKnown) return false
+    this.#offsetMsMax = Math.max(this.#offsetMsMax, timeMs - nowMs)
+    let loggedMs = 0
+    for (const { machine } of this.#queues.all()) loggedMs = Math.max(loggedMs, machine.counts.timeMs)
+    if (loggedMs - nowMs <= this.#offsetMsMax + PAUSE_MS_MIN) return false
+    this.#offsetMsMax = loggedMs - nowMs
+    return true
   }
 }

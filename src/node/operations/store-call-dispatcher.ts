@@ -33,7 +33,7 @@ export class StoreCallDispatcher {
   /** @param reportLoss tells all Pub/Sub subscribers that they may have missed messages */
   constructor(node: StoreContext, readOptimistically: OptimisticReader, reportLoss: () => void) {
     this.#node = node
-    this.receipts = new ReceiptClock(node.time)
+    this.receipts = new ReceiptClock(node.time, node.replicas.queues)
     this.#programs = new ProgramDispatcher(node, readOptimistically)
     this.batcher = this.#programs.batcher
     this.blocked = new BlockingCommandRunner(node, this.#programs)
