@@ -426,7 +426,11 @@ export class ReplicaPlacer implements ReplicaPlacement {
     const { id, replicas } = partition
     const { handovers } = this.#parts
     // Of two replicas, the learner takes over the vote, so no data has to move (`#inOrderOfRoles`).
-    const swapsRoles = replicas.length === 2 && replicas.some(handovers.keepsRunning)
+    // But a move to both is stalled by either one, and keeps the old voter.
+    const swapsRoles =
+      replicas.length === 2 &&
+      replicas.some(handovers.keepsRunning) &&
+      this.#reports.votersOf(partition).every((member) => replicas.includes(member))
     if (!swapsRoles && handovers.isDue(map, partition, nowMs)) return replicas.filter(handovers.keepsRunning)
     const placement = this.#reports.of(id)
     if (placement === undefined || this.#reports.isPlaced(id, replicas)) return replicas

@@ -84,6 +84,24 @@ suite('a graceful stop that would take a quorum away', ({ test }) => {
   )
 
   test(
+    'hands over if the new learner of two replicas fails while the vote moves',
+    async () => {
+      const world = await start('learner fails', 'abcde', { replicas: 2 })
+      expect.is(placedOn(world, 'a'), 'ab')
+      await stop(world, 'b')
+      world.stop('a')
+      const { id } = mapOn(world, 'a').partitions[0]!
+      const { group } = world.node('a').driver!['parts'].replicas.queue(id)!.replica
+      expect.ok(await world.until(() => group.configuration.voters.length === 2, 10_000))
+      const { members, partitions } = mapOn(world, 'a')
+      world.crash(members.find((member) => member.id === partitions[0]!.replicas[1])!.name)
+      expect.ok(await world.until(() => !world.node('a').isUp, 15_000), 'it stops within its grace period')
+      await expectAllKeys(world, 'e', KEY_COUNT)
+    },
+    LIMIT
+  )
+
+  test(
     'gives the vote of an absent member to the fourth replica',
     async () => {
       const world = await start('four replicas', 'abcd', { replicas: 4 })
