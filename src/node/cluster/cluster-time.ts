@@ -46,8 +46,8 @@ const FAR_MS = 2000
  */
 const CHECK_EVERY_MS = 1000
 /**
- * While the time is unknown, a member counts as gone after this many ms without a reading. Members that start together
- * connect sooner.
+ * Until a process first knows the time, a member counts as gone after this many ms without a reading. Members that start
+ * together connect sooner.
  */
 const GONE_WHILE_UNKNOWN_MS = 5000
 /** A node stays ready for this many ms after a jump of its clock. The next probe normally ends the doubt. */
@@ -265,9 +265,9 @@ export class ClusterTime implements TimeEstimate {
     this.#update()
   }
 
-  /** The number of members that are not gone. A node that has an estimate can afford to wait longer for them. */
+  /** The number of members that are not gone. Only a new process cannot tell for how long they have been absent. */
   get #remainingCount(): number {
-    const goneMs = this.#source === 'guess' ? GONE_WHILE_UNKNOWN_MS : this.#options.tuning.replaceAfterMs
+    const goneMs = this.#knownAtMs === -Infinity ? GONE_WHILE_UNKNOWN_MS : this.#options.tuning.replaceAfterMs
     let count = this.#members.size
     for (const absentMs of this.#absentMs.values()) if (absentMs > goneMs) count--
     return count

@@ -141,6 +141,18 @@ suite('the estimate of the time', ({ test }) => {
     expect.ok(await world.until(() => Math.abs((errorAt(world, 'a') ?? 0) - HOUR_MS) < 10, 10_000))
   })
 
+  test('is not decided by a minority that is cut off and whose clocks jump', async () => {
+    const world = await startGrownCluster('cut off', 'abc', 1)
+    for (const name of 'defg') await addMember(world, name, ['a'])
+    await world.run(5000)
+    for (const name of 'defg') world.pause(name, 1000 * HOUR_MS)
+    for (const name of 'abc') {
+      world.node(name).clock.wallErrorMs = HOUR_MS
+      world.node(name).onClockChanged()
+    }
+    await staysRight(world, 15_000, ['a', 'b', 'c'])
+  })
+
   test('outlives the loss of a member and the restart of another, although the two clocks that are left disagree', async () => {
     const world = await startGrownCluster('left', 'abc', 1)
     world.node('a').clock.wallErrorMs = HOUR_MS
