@@ -1,7 +1,7 @@
 import type { Logger, PeerId } from '../../base/index.js'
 import { quorumOf } from '../../core/replication/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import { TIME_MS_MAX } from '../../../protocols/kv/index.js'
+import { DEADLINE_MS, TIME_MS_MAX } from '../../../protocols/kv/index.js'
 import type { ClockReading } from '../../../protocols/membership/index.js'
 import type { NodeOptions, TimeEstimate, TimeReport, WallClock } from '../../ports/index.js'
 
@@ -95,6 +95,8 @@ export class ClusterTime implements TimeEstimate {
    * in checks, so that a pause of this node adds nothing.
    */
   #absentMs = new Map<PeerId, number>()
+  /** The first voter of the cluster map. */
+  #voter: PeerId | undefined
   #knownAtMs = -Infinity
   #ownOffsetMs: number
   #offsetMs: number
@@ -123,8 +125,12 @@ export class ClusterTime implements TimeEstimate {
     return this.#source !== 'guess'
   }
 
-  /** Why the unknown time makes this node not ready, for operators. Undefined if it does not. */
+  /** Why the time makes this node not ready, for operators. Undefined if it does not. */
   describeUnknown(nowMs: number): string | undefined {
+    // Of two members, each goes by its own clock. The masters, which check the deadlines, are at the map's voter.
+    const skewMs = this.#source === 'own' ? Math.abs(this.clockAheadMs(this.#voter ?? this.#options.peer) ?? 0) : 0
+    if (skewMs > DEADLINE_MS)
+      return `the clocks of the two members differ by ${Math.round(skewMs / 1000)} s, so writes with an idempotency key may fail at this node: set them, for instance with NTP`
     if (this.isKnown || nowMs < this.#knownAtMs + JUMP_GRACE_MS) return undefined
     const [readCount, count] = [this.#memberOffsets().length, this.#remainingCount]
     return `the cluster time is unknown, so writes of the library and writes with an expiry fail: it needs ${quorumOf(count)} of ${count} members' clocks to agree within ${AGREE_MS} ms, and ${readCount < quorumOf(count) ? `this node has read ${readCount}: start the missing members` : 'they do not: set them, for instance with NTP'}`
@@ -218,6 +224,7 @@ export class ClusterTime implements TimeEstimate {
 
   onMapChanged(map: ClusterMap): void {
     this.#members = new Set(map.members.flatMap(({ peer }) => peer ?? []))
+    this.#voter = map.members.find(({ id }) => id === map.systemVoters[0])?.peer
     this.#absentMs = new Map(
       map.members.flatMap(({ id, peer }) =>
         peer === undefined || peer === this.#options.peer || map.systemVoters.includes(id)

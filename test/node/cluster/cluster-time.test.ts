@@ -153,6 +153,16 @@ suite('the estimate of the time', ({ test }) => {
     await staysRight(world, 15_000, ['a', 'b', 'c'])
   })
 
+  test('makes the second of two members not ready while its clock is too far off to date a write', async () => {
+    const world = await startGrownCluster('two apart', 'ab', 1)
+    const reasons = (): string[] => ['a', 'b'].map((name) => world.node(name).driver!.status().reasons.join())
+    world.node('b').clock.wallErrorMs = -130_000
+    await world.run(5000)
+    expect.match(reasons().join('|'), /^\|time: the clocks of the two members differ by 130 s/)
+    world.node('b').clock.wallErrorMs = 0
+    await waitUntilReady(world, 'b')
+  })
+
   test('outlives the loss of a member and the restart of another, although the two clocks that are left disagree', async () => {
     const world = await startGrownCluster('left', 'abc', 1)
     world.node('a').clock.wallErrorMs = HOUR_MS
