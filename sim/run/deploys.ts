@@ -189,7 +189,9 @@ export class RollingDeployRunner {
       }
       hasOtherFailure ||=
         this.#hasOtherFailure() || !this.#machines.every((each) => nodes.includes(each) || isReady(each))
-      if (scenario.steps.length === 1 || !(hasOtherFailure || world.nowMs >= graceEndsMs))
+      const isExcused = scenario.steps.length > 1 && (hasOtherFailure || world.nowMs >= graceEndsMs)
+      // A voter may begin to install a snapshot after the coordinator has let this node go.
+      if (!isExcused && !this.#mayStop(node, true))
         violate('handover', `${name} has exited, although a quorum depends on it`, name)
       world.crash(name, 'nothing')
     }
@@ -244,8 +246,9 @@ export class RollingDeployRunner {
    * Whether every Raft group keeps its quorum if `old` is stopped. Unlike `canSpare`, this considers only the Raft
    * configurations in the logs of current voters. A former voter's log may have an outdated configuration, with nodes
    * that are long gone.
+   * @param countsInstalling whether a voter that is installing a snapshot counts, as it does in Raft, beside an intact one
    */
-  #mayStop(old: VirtualNode): boolean {
+  #mayStop(old: VirtualNode, countsInstalling = false): boolean {
     const { observer } = this.#context
     const machines = this.#machines
     const groups = groupsOf(machines)
@@ -255,10 +258,11 @@ export class RollingDeployRunner {
         machines.map(({ name }) => name)
       )
       const voters = machines.flatMap(({ name, peer }) => (committed.includes(peer) ? name : []))
-      const intact = machines.filter((node) => node !== old && hasIntactReplica(node, id))
-      return observer
-        .votersOf(id, voters)
-        .every((peers) => 2 * intact.filter(({ peer }) => peers.includes(peer)).length > peers.length)
+      return observer.votersOf(id, voters).every((peers) => {
+        const running = machines.filter((node) => node !== old && peers.includes(node.peer))
+        const intact = running.filter((node) => hasIntactReplica(node, id))
+        return intact.length > 0 && 2 * (countsInstalling ? running : intact).length > peers.length
+      })
     }
     return groups.length > 0 && groups.every(keepsQuorum)
   }
