@@ -116,7 +116,7 @@ export class StepExecutor {
 
   /** Ends all faults that are still active. */
   end(): void {
-    this.#isOver = true
+    this.#isOver = this.access.holders.haveFaultsEnded = true
     this.#activeFaults.endAll()
   }
 

@@ -5,8 +5,11 @@ import type { KvResponse, Requester } from '../../src/ports/index.js'
 import { EventCounters } from '../store/event-counters.js'
 import type { VirtualNode, World } from '../world/world.js'
 
-/** The longest pause between two uses of a token, in virtual µs: while it is valid, and after it is revoked. */
-const GAP_US_MAX = { valid: 100_000, revoked: 10_000 }
+/**
+ * The longest pause between two uses of a token, in virtual µs: while it is valid, and after it is revoked. Once the
+ * faults have ended, valid tokens are used rarely, so that a replica with a tiny send window can catch up.
+ */
+const GAP_US_MAX = { valid: 100_000, validAfterFaults: 1_000_000, revoked: 10_000 }
 const REVOKED: KvErrorDetail = { code: 'unauthorized', reason: 'the token is revoked' }
 const KEY_COUNT = 8
 /** A key that is written only with already revoked tokens, and so must never exist. */
@@ -24,6 +27,7 @@ export interface TokenWorkloadContext {
  */
 export class TokenWorkload {
   readonly totals = new EventCounters()
+  haveFaultsEnded = false
   readonly #context: TokenWorkloadContext
   readonly #random: Prng
   /** The hashes of the tokens whose revocation was acknowledged with "done". */
@@ -42,7 +46,8 @@ export class TokenWorkload {
     const { world } = this.#context
     const isLate = this.#revoked.has(hash)
     for (const node of world.running()) this.#request(node, hash, isLate)
-    world.events.after(this.#random.between(1, isLate ? GAP_US_MAX.revoked : GAP_US_MAX.valid), () => {
+    const gapUsMax = GAP_US_MAX[isLate ? 'revoked' : this.haveFaultsEnded ? 'validAfterFaults' : 'valid']
+    world.events.after(this.#random.between(1, gapUsMax), () => {
       this.use(hash)
     })
   }
