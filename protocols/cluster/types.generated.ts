@@ -486,17 +486,15 @@ export interface ClusterMap {
   readonly admission?: MapAdmission
   /**
    * Set before the first transaction runs whose keys have no common hash tag, and never cleared. Such transactions are
-   * fastest while the cluster has one partition. Only from `CLUSTER_VERSION_ATOMIC_PARTITIONS` on.
+   * fastest while the cluster has one partition.
    */
   readonly hasUntaggedTransactions?: true
   /**
-   * Set while the number of partitions is `auto`: the coordinator then splits them as members join. Only from
-   * `CLUSTER_VERSION_ATOMIC_PARTITIONS` on, and never together with `PLACED_BY_FILE`.
+   * Set while the number of partitions is `auto`: the coordinator then splits them as members join. Never together
+   * with `PLACED_BY_FILE`.
    */
   readonly hasAutoPartitions?: true
-  /**
-   * The scripts of `SCRIPT LOAD`, oldest first. Absent if there are none. Only from `CLUSTER_VERSION_LOADED_SCRIPTS` on.
-   */
+  /** The scripts of `SCRIPT LOAD`, oldest first. Absent if there are none. */
   readonly scripts?: readonly MapScript[]
   /** The epoch of the last `SCRIPT FLUSH`. Absent if there never was one. */
   readonly scriptsFlushedEpoch?: Epoch
@@ -1525,7 +1523,7 @@ export interface KillReply {
 
 /**
  * A client's update of its stream of watches, for the node that serves the stream. A receiver other than `to` passes it
- * on. Sent from cluster version 5 on.
+ * on.
  */
 export interface WatchUpdate {
   readonly kind: 'watch-update'

@@ -6030,7 +6030,6 @@ export function writeCommandEntry(writer: Writer, message: CommandEntry): void {
     writeComparing(writer, message.compare)
     writer.end(begun6)
   }
-  if (message.hasScaledLimit !== undefined) writer.bool(7, message.hasScaledLimit)
   if (message.twoPhase !== undefined) {
     const begun8 = writer.begin(8, twoPhaseEntryBytes(message.twoPhase))
     writeTwoPhaseEntry(writer, message.twoPhase)
@@ -6046,7 +6045,6 @@ export function readCommandEntry(reader: Reader): CommandEntry {
   let removals: Removal[] | undefined
   let forgetMs: number | undefined
   let compare: Comparing | undefined
-  let hasScaledLimit: true | undefined
   let twoPhase: TwoPhaseEntry | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
@@ -6073,13 +6071,6 @@ export function readCommandEntry(reader: Reader): CommandEntry {
       case 6:
         compare = readComparing(reader.message())
         break
-      case 7: {
-        const item = reader.bool()
-        if (item) {
-          hasScaledLimit = item
-        }
-        break
-      }
       case 8: {
         const item = readTwoPhaseEntry(reader.message())
         if (item === undefined) throw new DecodeError(`command entry with an unknown twoPhase`)
@@ -6098,7 +6089,6 @@ export function readCommandEntry(reader: Reader): CommandEntry {
   if (removals !== undefined) message.removals = removals
   if (forgetMs !== undefined) message.forgetMs = forgetMs
   if (compare !== undefined) message.compare = compare
-  if (hasScaledLimit !== undefined) message.hasScaledLimit = hasScaledLimit
   if (twoPhase !== undefined) message.twoPhase = twoPhase
   throwIfInvalid(validateCommandCount(message))
   return message

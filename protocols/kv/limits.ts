@@ -123,31 +123,4 @@ export const INTEGER_MAX = 2n ** 63n - 1n
  * The cluster version that this release knows. A release that adds a command takes the next cluster version, and uses
  * the command only once its cluster has reached it (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
  */
-export const CLUSTER_VERSION_KNOWN = 5
-/**
- * The first cluster version in which log entries may contain `Patch.overwrites` (changes of single bytes in a stored
- * record).
- */
-export const CLUSTER_VERSION_OVERWRITES = 2
-/** The first cluster version in which a master runs expensive Redis commands and scripts in a worker thread. */
-export const CLUSTER_VERSION_LONG_PROGRAMS = 4
-/** The first cluster version in which a node may batch several calls into one program (`Program.callLengths`). */
-export const CLUSTER_VERSION_BATCHES = 2
-/** The first cluster version in which a stream may have consumer groups. */
-export const CLUSTER_VERSION_GROUPS = 4
-/**
- * The first cluster version in which `partitions: auto` is allowed, and a transaction may combine any keys if the
- * cluster has a single partition.
- */
-export const CLUSTER_VERSION_ATOMIC_PARTITIONS = 3
-/** The first cluster version in which the cluster map has the scripts of `SCRIPT LOAD`. */
-export const CLUSTER_VERSION_LOADED_SCRIPTS = 4
-/** The first cluster version in which replicas serve `CountQuery.listsDatabases`. */
-export const CLUSTER_VERSION_KEYSPACE = 4
-/** The first cluster version in which nodes forward `WatchUpdate`. */
-export const CLUSTER_VERSION_WATCH_UPDATES = 5
-
-/** The first cluster version with transactions across partitions. */
-export const CLUSTER_VERSION_TWO_PHASE = 5
-/** The first cluster version with `ProgramStep.rollsBack` and `ProgramStep.idempotency`. */
-export const CLUSTER_VERSION_ROLLBACK = 5
+export const CLUSTER_VERSION_KNOWN = 1

@@ -347,10 +347,7 @@ export interface KeyEffect {
    * oldest first: how far its revision is below the batch's last. Watchers get an event for each.
    */
   readonly revisionOffsets?: Uint8Array | undefined
-  /**
-   * Whether only a stream's consumer groups have changed, which `WATCH` ignores. Only with `keepsRevision`, and from
-   * `CLUSTER_VERSION_GROUPS` on.
-   */
+  /** Whether only a stream's consumer groups have changed, which `WATCH` ignores. Only with `keepsRevision`. */
   readonly isSilent: boolean
   readonly patch: Patch | undefined
 }
@@ -363,7 +360,7 @@ export interface Patch {
   readonly keptEnd: number
   /**
    * Single bytes of the record to overwrite, each as offset(2, big-endian) ‖ byte(1). Offsets lie within the first
-   * `keptStart` bytes. Only from `CLUSTER_VERSION_OVERWRITES` on.
+   * `keptStart` bytes.
    */
   readonly overwrites?: Uint8Array | undefined
 }
@@ -394,7 +391,7 @@ export interface IdempotencyEffect {
 
 /**
  * A client's request on any keys of database 0, for the transaction coordinator. This and all following messages are
- * those of two-phase commit (`src/core/transactions/DESIGN.md`), from `CLUSTER_VERSION_TWO_PHASE` on.
+ * those of two-phase commit (`src/core/transactions/DESIGN.md`).
  */
 export type CoordinatedRequest =
   | { readonly kind: 'transaction'; readonly transaction: Transaction }
@@ -566,7 +563,7 @@ export interface KeySpan {
 export interface CountQuery {
   readonly kind: 'count'
   readonly database: number
-  /** Whether to describe all databases too. Only from `CLUSTER_VERSION_KEYSPACE` on. */
+  /** Whether to describe all databases too. */
   readonly listsDatabases?: true
   readonly buckets: BucketRange
 }
@@ -613,7 +610,7 @@ export interface AwaitedKey {
   readonly key: Uint8Array
 }
 
-/** The consumer group for whose new entries a blocked `XREADGROUP` waits. Only from `CLUSTER_VERSION_GROUPS` on. */
+/** The consumer group for whose new entries a blocked `XREADGROUP` waits. */
 export interface AwaitedGroup {
   readonly name: string
   /** About how many entries the command takes at most. */
@@ -1138,11 +1135,6 @@ export interface CommandEntry {
    */
   readonly forgetMs?: number
   readonly compare?: Comparing
-  /**
-   * Applies the entry with a limit on idempotency records that grows with the partition's buckets. Only from
-   * `CLUSTER_VERSION_ATOMIC_PARTITIONS` on. It is in the log because all replicas must use the same limit.
-   */
-  readonly hasScaledLimit?: true
   readonly twoPhase?: TwoPhaseEntry
 }
 

@@ -16,7 +16,6 @@ import type {
   StoreOptions,
   TransactionResponse
 } from '../../src/ports/index.js'
-import { CLUSTER_VERSION_TWO_PHASE } from '../../protocols/kv/index.js'
 import type { Block, Transaction } from '../../protocols/kv/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { DEADLINE_MS_MAX } from './model/blocks.js'
@@ -118,7 +117,6 @@ export class RecordingStoreClient {
   readonly clears: ClearCall[] = []
   readonly counts: CountCall[] = []
   readonly #world: World
-  readonly #isUpgrading: boolean
   readonly #broken: (text: string) => void
   /** The calls in flight, each with its node and the function that ends it. */
   readonly #waiting = new Map<Call, { readonly node: VirtualNode; readonly over: () => void }>()
@@ -126,12 +124,8 @@ export class RecordingStoreClient {
   #count = 0
   #lastFailed: Call | undefined
 
-  /**
-   * @param broken called when a client sees something that the API does not allow
-   * @param isUpgrading whether the cluster begins at a version without transactions across partitions
-   */
-  constructor(world: World, broken: (text: string) => void, isUpgrading = false) {
-    this.#isUpgrading = isUpgrading
+  /** @param broken called when a client sees something that the API does not allow */
+  constructor(world: World, broken: (text: string) => void) {
     this.#world = world
     this.#broken = broken
   }
@@ -254,9 +248,6 @@ export class RecordingStoreClient {
     }
     const store = node.clientStore
     if (store === undefined) throw new Error(`${node.name} takes no requests`)
-    const needsTags =
-      options.isDivisible === true ||
-      (this.#isUpgrading && (node.driver?.status().clusterVersion.current ?? 1) < CLUSTER_VERSION_TWO_PHASE)
     this.#waiting.set(call, { node, over: end })
     sendRequest(store, (response) => {
       if (!this.#waiting.has(call))
@@ -268,7 +259,7 @@ export class RecordingStoreClient {
         this.#world.onValueLost(response.detail.key)
       if (response.kind === 'failed' && UNEXPECTED_ERRORS.has(response.detail.code) && !isRightlyRejected(call))
         this.#broken(describeCall(call))
-      if (isApart(call) && !(needsTags && mayBeUntagged(call))) this.#broken(describeCall(call))
+      if (isApart(call) && !(options.isDivisible === true && mayBeUntagged(call))) this.#broken(describeCall(call))
       end()
     })
     return call

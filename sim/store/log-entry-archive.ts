@@ -1,11 +1,8 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { logRange, parseMetaKey, verifiedPayload } from '../../src/core/disk-format/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
-import { decodeCommandEntry } from '../../protocols/kv/index.js'
-import type { LoggedWrite } from '../../protocols/kv/index.js'
 import { decodeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
-import { spansBuckets } from './model/buckets.js'
 
 export interface LoggedEntry extends LogEntry {
   readonly partition: number
@@ -14,25 +11,6 @@ export interface LoggedEntry extends LogEntry {
 }
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
-
-/** Whether a Raft log entry has a write that nodes of cluster version 1 cannot apply. */
-export function needsUpgrade({ kind, payload }: LogEntry): boolean {
-  if (kind !== 'commands') return false
-  const { origins, twoPhase } = decodeCommandEntry(payload)
-  return twoPhase !== undefined || origins.some(({ commands }) => commands.some(({ write }) => isAboveVersion1(write)))
-}
-
-function isAboveVersion1(write: LoggedWrite): boolean {
-  if (write.op === 'transaction') return spansBuckets(write.transaction)
-  if (write.op !== 'effects') return false
-  const { keys, trees, otherBuckets, idempotency } = write.effects
-  return (
-    idempotency !== undefined ||
-    otherBuckets.length > 0 ||
-    keys.some(({ revisionOffsets, isSilent }) => isSilent || revisionOffsets !== undefined) ||
-    [...keys, ...trees].some(({ patch }) => patch?.overwrites !== undefined)
-  )
-}
 
 /**
  * Every entry that any node has written to a partition's log. Nodes drop the heads of their logs, so entries are copied

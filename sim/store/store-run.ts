@@ -1,4 +1,3 @@
-import { CLUSTER_VERSION_TWO_PHASE } from '../../protocols/kv/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { ClusterObserver } from '../observe/index.js'
 import type { Scenario, StoreLoad, TriggerEvent, Workload } from '../scenario/index.js'
@@ -15,7 +14,7 @@ import { checkWatch } from './checks/watches.js'
 import { checkBatches } from './checks/writes.js'
 import { outcomeOf, RecordingStoreClient } from './clients.js'
 import type { ProgramCall } from './clients.js'
-import { needsUpgrade, LogEntryArchive } from './log-entry-archive.js'
+import { LogEntryArchive } from './log-entry-archive.js'
 import { bucketFor } from './model/buckets.js'
 import { StoreModel } from './model/model.js'
 import { show } from './text.js'
@@ -101,7 +100,7 @@ export class StoreRun {
       seed,
       load,
       paddedOneIn: scenario.segments?.paddedOneIn ?? 0,
-      clients: new RecordingStoreClient(world, this.#broken, this.#has('upgrade')),
+      clients: new RecordingStoreClient(world, this.#broken),
       totals: this.totals,
       racers: [],
       isClosing: false,
@@ -183,21 +182,18 @@ export class StoreRun {
     const nodes = this.#context.world.running()
     if (!nodes.some(({ driver }) => (driver?.status().clusterVersion.current ?? 1) > 1)) return
     this.totals.add('upgrade: samples at the next cluster version')
-    this.#reportOldMember('the cluster has a cluster version')
-  }
-
-  /**
-   * Reports a violation if any member still runs the old version.
-   * @param what the event that required all members to be upgraded
-   */
-  #reportOldMember(what: string): void {
     const { world } = this.#context
     const isMember = ({ peer }: VirtualNode): boolean =>
       world.running().every(({ driver }) => driver?.map()?.members.some((each) => each.peer === peer) !== false)
     const old = [...world.nodes.values()].find(
       (node) => node.knownClusterVersion !== NEXT_CLUSTER_VERSION && isMember(node)
     )
-    if (old !== undefined) this.#report('upgrade', this.#nowUs, `${what} that its member ${old.name} does not know`)
+    if (old !== undefined)
+      this.#report(
+        'upgrade',
+        this.#nowUs,
+        `the cluster has a cluster version that its member ${old.name} does not know`
+      )
   }
 
   /** Called when a node's process starts. */
@@ -208,8 +204,7 @@ export class StoreRun {
 
   /** Called when a node passes a write batch to its disk. */
   submitted(atUs: number, operations: readonly DiskOperation[]): void {
-    const entries = this.#logs.submitted(atUs, operations)
-    if (this.#has('upgrade') && entries.some(needsUpgrade)) this.#reportOldMember('the cluster logs a kind of effect')
+    this.#logs.submitted(atUs, operations)
   }
 
   /** Makes the clients send extra requests just as the cluster goes from one partition to two, or from two to one. */
@@ -373,9 +368,6 @@ export class StoreRun {
   async #endTransfers(clients: TransferWorkload): Promise<void> {
     const { world } = this.#context
     for (const endUs = this.#nowUs + 1000 * SETTLE_MS; this.#nowUs < endUs; await world.run(500)) {
-      // Skip the check if the cluster version is too old for such reads. A lost member can block the upgrade.
-      const versions = world.running().map(({ driver }) => driver?.status().clusterVersion.current ?? Infinity)
-      if (this.#has('upgrade') && Math.min(...versions) < CLUSTER_VERSION_TWO_PHASE) return
       if (await clients.probe(SETTLE_MS)) return
     }
     this.#reportAny('untagged', `a calm cluster does not execute untagged reads: ${this.#stage.clients.lastFailure}`)

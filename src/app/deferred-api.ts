@@ -73,7 +73,6 @@ export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi
     accessList: () => driver()?.accessList(),
     recoveryCount: () => driver()?.recoveryCount() ?? 0,
     loadedScripts: () => driver()?.loadedScripts(),
-    isSinglePartition: () => driver()?.isSinglePartition() ?? true,
-    allowsUntaggedKeys: () => driver()?.allowsUntaggedKeys() ?? true
+    isSinglePartition: () => driver()?.isSinglePartition() ?? true
   }
 }

@@ -19,7 +19,7 @@ export type KvErrorDetail =
       readonly count: number
       readonly countMax: number
     }
-  /** A transaction spans partitions, which needs cluster version 5. `keys` are two of them. */
+  /** A divisible transaction spans partitions, so its caller has to divide it. `keys` are two of them. */
   | { readonly code: 'keys_apart'; readonly keys: readonly [string, string] }
   | { readonly code: 'idempotency_key_reused' }
   /**
@@ -160,7 +160,7 @@ export function describeKvError(detail: KvErrorDetail): string {
     case 'batch_too_large':
       return `the batch has ${detail.count} ${detail.what}; at most ${detail.countMax} are allowed`
     case 'keys_apart':
-      return `the keys ${detail.keys.join(' and ')} cannot be in one transaction, because transactions across partitions need cluster version 5; finish the upgrade ("gokeydb members" shows which members hold it back), or give them the same {tag}, as in {user1}:name and {user1}:mail, or use a database above 0`
+      return `the keys ${detail.keys.join(' and ')} are in different partitions; nothing was changed, send the operations one by one`
     case 'idempotency_key_reused':
       return 'this idempotency key was used for another request in the last ten minutes; use a new key for each request'
     case 'untimely':

@@ -52,10 +52,6 @@ export class EventRouter implements PartListener {
     return this.#parts.time
   }
 
-  get clusterVersion(): number {
-    return this.#parts.cluster.clusterVersion
-  }
-
   get programHost(): Host {
     return this.#parts.programHost
   }

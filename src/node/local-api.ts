@@ -30,7 +30,6 @@ import type {
 } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordinator/admission-changes.js'
-import { hasTwoPhaseCommit } from './operations/bucket-requests.js'
 import type { SurveyResults, SurveyResponse, SurveySource } from './status/survey.js'
 import { changeTokens } from './coordinator/token-changes.js'
 import { summarizeKeyspace } from './operations/count.js'
@@ -257,10 +256,6 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   isSinglePartition(): boolean {
     return this.parts.untagged.isSinglePartition || this.parts.cluster.map === undefined
-  }
-
-  allowsUntaggedKeys(): boolean {
-    return hasTwoPhaseCommit(this.parts) || this.isSinglePartition()
   }
 
   recoveryCount(): number {

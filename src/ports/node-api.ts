@@ -754,15 +754,10 @@ export const REPORTS = {
   /** The Lua scripts in this node's cluster map, or undefined if it has no map. Cheap enough to call per request. */
   loadedScripts: report<LoadedScripts | undefined>({ permission: 'admin', rejection: () => undefined }),
   /**
-   * Whether the cluster has one partition, so that one log orders all keys. Cheap enough for every request. False below
-   * `CLUSTER_VERSION_ATOMIC_PARTITIONS`. True while the node has no map.
+   * Whether the cluster has one partition, so that one log orders all keys. Cheap enough for every request. True while
+   * the node has no map.
    */
   isSinglePartition: report<boolean>({ permission: 'none', rejection: () => true }),
-  /**
-   * Whether keys of database 0 may be used together without a common hash tag: with one partition, or by two-phase
-   * commit. True while the node has no map, so that a front end rejects nothing that may work.
-   */
-  allowsUntaggedKeys: report<boolean>({ permission: 'none', rejection: () => true }),
   /** How many recoveries from quorum loss this node knows of. Each may reuse revisions. Cheap enough per request. */
   recoveryCount: report<number>({ permission: 'none', rejection: () => 0 }),
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */

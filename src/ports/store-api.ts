@@ -133,7 +133,7 @@ export interface ProgramRequest extends Pick<
   readonly hasMessages?: boolean
   /**
    * Set if a step in database 0 has keys with different tags. With several partitions, the program then goes to the
-   * transaction coordinator. Below cluster version 5, it stops at that step's second tag.
+   * transaction coordinator.
    */
   readonly hasUntaggedKeys?: boolean
   /**

@@ -9,7 +9,6 @@ const unexpected = (): never => {
 export const noQueueServices: QueueServices & { readonly changes: undefined } = {
   changes: undefined,
   time: { isKnown: false, timeMs: unexpected },
-  clusterVersion: 1,
   programHost: { random: new Prng(0), scripts: undefined },
   nowMs: 0,
   revokedEpoch: 0,

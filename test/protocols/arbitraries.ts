@@ -360,7 +360,6 @@ export const commandEntry: fc.Arbitrary<CommandEntry> = fc.record(
     origins: originCommands,
     timeMs,
     aheadMs: timeMs,
-    hasScaledLimit: fc.constant(true as const),
     compare: fc.record({
       range: anyBucket.map((last) => ({ first: toBucket(last >> 1), last })),
       isExpedited: fc.boolean()

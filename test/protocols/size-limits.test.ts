@@ -10,13 +10,12 @@ import { expect, suite } from '../harness.js'
 
 /** The allowance for encoding overhead: headers, and the metadata of a Redis command batch for all 1,024 buckets. */
 const SLACK_BYTES = 48 * KIB
-const { least, besideLargest } = SESSION_OUTPUT_BYTES_MAX
+const { besideLargest } = SESSION_OUTPUT_BYTES_MAX
 const step = protocols.STEP_SIZE_BYTES_MAX
 const output = PROGRAM_BUDGET.bytes + step
 const entry = protocols.LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX
 const append = protocols.APPEND_PAYLOADS_SIZE_BYTES_MAX
 const entryHeaders = protocols.APPEND_ENTRY_COUNT_MAX * protocols.LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX
-const legacyOutput = PROGRAM_BUDGET.bytes + protocols.LEGACY_SIZE_LIMITS.outputBytesMax.write
 
 const RELATIONS: Readonly<Record<string, readonly [inner: number, outer: number]>> = {
   'a step fits into the overdraft for commands': [step, redisOptionsDefault.commandOverdraftBytes],
@@ -36,7 +35,6 @@ const RELATIONS: Readonly<Record<string, readonly [inner: number, outer: number]
   'an entry fits into the frame of a log repair': [entry, protocols.KV_FRAME_SIZE_BYTES_MAX],
   'an append fits into a frame': [append + entryHeaders, protocols.REPLICATION_FRAME_SIZE_BYTES_MAX],
   'a session keeps all outputs that a master admits': [KEPT_OUTPUT_BYTES_MAX + BATCH_MAX.bytes, besideLargest],
-  'a session has the limit of older releases in their cluster versions': [legacyOutput + besideLargest, least],
   'a session fits into a record of a snapshot': [output + besideLargest, protocols.SNAPSHOT_VALUE_SIZE_BYTES_MAX],
   'a record fits into a frame': [protocols.SNAPSHOT_VALUE_SIZE_BYTES_MAX, protocols.SNAPSHOT_FRAME_SIZE_BYTES_MAX]
 }

@@ -224,7 +224,6 @@ suite('the invariants of access', ({ test }) => {
   const closed = (epoch: number, ...joined: string[]) =>
     map([...NAMES, ...joined], {
       epoch: toEpoch(epoch),
-      clusterVersion: 4,
       systemVoters: [toMemberId(1)],
       systemInitialVoters: [toMemberId(1)],
       admission: { closedEpoch: toEpoch(2), invites: [], revoked: [peerOf('node3')] }
@@ -270,9 +269,9 @@ suite('the invariants of access', ({ test }) => {
         databases: []
       }
     ]
-    const withToken = (epoch: number) => map(NAMES, { epoch: toEpoch(epoch), clusterVersion: 4, tokens })
+    const withToken = (epoch: number) => map(NAMES, { epoch: toEpoch(epoch), tokens })
     script.write('node1', withToken(2))
-    script.write('node1', map(NAMES, { epoch: toEpoch(3), clusterVersion: 4 }))
+    script.write('node1', map(NAMES, { epoch: toEpoch(3) }))
     script.write('node2', withToken(2))
     expectViolations(script)
     script.write('node2', withToken(4))
@@ -285,7 +284,6 @@ suite('the invariants of automatic plans', ({ test }) => {
   const withPlan = (epoch: number, change: Partial<ScalePlan>, more: Partial<ClusterMap> = {}) =>
     map(NAMES, {
       epoch: toEpoch(epoch),
-      clusterVersion: 3,
       plan: {
         epoch: toEpoch(2),
         state: 'running',

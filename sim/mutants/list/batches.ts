@@ -99,16 +99,6 @@ export const batchMutants: readonly Mutant[] = [
     replace: ''
   },
   {
-    ...KIND,
-    id: 'batch-before-the-upgrade',
-    about: 'An origin sends batches before all members can decode them.',
-    breaks: 'a log has only what all members can decode',
-    scenario: 'trees-patched-during-upgrade',
-    file: 'src/node/operations/program-dispatcher.ts',
-    find: '>= CLUSTER_VERSION_BATCHES',
-    replace: '>= CLUSTER_VERSION_BATCHES - 1'
-  },
-  {
     ...OUTCOME,
     id: 'full-disk-fails-the-batch',
     about: 'A call that needs disk space fails all calls of its batch.',

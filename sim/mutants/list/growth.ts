@@ -123,17 +123,5 @@ export const growthMutants: readonly Mutant[] = [
     replace: '{ ...each, reportedMs: this.#nowMs - each.backoff.delayMs }',
     testFile: 'test/node/coordinator/broken-link-tracker.test.ts',
     seedsMax: 0
-  },
-  {
-    // The simulator does not fill a partition's idempotency records.
-    id: 'scaled-limit-without-the-log',
-    area: 'store',
-    about: 'A replica uses the larger limit on idempotency records also for entries that older releases apply.',
-    breaks: 'all replicas apply an entry alike',
-    file: 'src/core/kv/state.ts',
-    find: 'hasScaledLimit === true ?',
-    replace: 'hasScaledLimit === true || timeMs !== -1 ?',
-    testFile: 'test/core/kv/transactions.test.ts',
-    seedsMax: 0
   }
 ]

@@ -78,16 +78,6 @@ export const patchMutants: readonly Mutant[] = [
     replace: ''
   },
   {
-    ...KIND,
-    id: 'overwrites-before-the-upgrade',
-    about: 'A master logs overwrites at cluster version 1.',
-    breaks: 'upgrade: no log has what a member cannot decode',
-    file: 'src/node/replicas/proposals/program-batch.ts',
-    find: '>= CLUSTER_VERSION_OVERWRITES',
-    replace: '>= CLUSTER_VERSION_OVERWRITES - 1',
-    scenario: 'trees-patched-during-upgrade'
-  },
-  {
     ...MALFORMED,
     id: 'overwrite-out-of-bounds',
     about: 'A patch may overwrite the byte after those that it keeps.',

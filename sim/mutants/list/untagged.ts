@@ -202,16 +202,6 @@ export const untaggedMutants: readonly Mutant[] = [
     testFile: 'test/node/repair/clusters.test.ts'
   },
   {
-    ...KIND,
-    id: 'pipeline-spans-before-the-upgrade',
-    about: 'A node sends steps for several buckets as one program, although not all members can apply its effects.',
-    breaks: 'no log gets an entry that a member cannot read',
-    file: 'src/node/operations/program-dispatcher.ts',
-    find: 'if (count === -1)',
-    replace: 'if (count >= -1)',
-    scenario: 'untagged-during-upgrade'
-  },
-  {
     ...LANES,
     id: 'lane-for-each-bucket',
     about: 'A connection has a lane for each bucket, even with one partition.',

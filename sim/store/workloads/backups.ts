@@ -123,7 +123,7 @@ function readExport(
  */
 export function runBackups(stage: WorkloadContext, readExports: ReadExport[], broken: (text: string) => void): void {
   const client = new SimulatedClient(stage, 'backup of all')
-  if (client.usesUntaggedKeys && !stage.load.workloads.includes('upgrade'))
+  if (client.usesUntaggedKeys)
     client.loop(1 / 3, (again) =>
       backUpAll(client, broken, (group) => {
         readExports.push(...group)

@@ -170,7 +170,7 @@ export class GroupWorkload extends SimulatedClient {
    * @returns whether that has succeeded in time
    */
   async drain(limitMs: number): Promise<boolean> {
-    const { world, load, clients } = this.stage
+    const { world, clients } = this.stage
     for (const cancel of this.#blocked.values()) cancel()
     const commands = GROUPS.flatMap((group) => [
       this.#buildRead(group, 'ada', ALL),
@@ -185,8 +185,7 @@ export class GroupWorkload extends SimulatedClient {
       await world.until(() => replies !== undefined && this.#blocked.size + clients.waitingCount === 0, limitMs)
       if (replies === undefined || replies.length === 0) continue
       this.#isDrained = !replies.includes('-NOGROUP')
-      // In an upgrade run, a lost member can keep the cluster version too low for consumer groups.
-      if (this.#isDrained || load.workloads.includes('upgrade')) return true
+      if (this.#isDrained) return true
     }
     return false
   }

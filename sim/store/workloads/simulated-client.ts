@@ -7,7 +7,6 @@ import type { VirtualNode, World } from '../../world/world.js'
 import { isApart, outcomeOf } from '../clients.js'
 import type { RecordingStoreClient, TransactionCall } from '../clients.js'
 import type { EventCounters } from '../event-counters.js'
-import { spansBuckets } from '../model/buckets.js'
 
 /** The context shared by all workloads of a run. */
 export interface WorkloadContext {
@@ -152,9 +151,7 @@ export class SimulatedClient {
     this.transact(
       transaction,
       (call) => {
-        // Transactions across buckets need the upgraded cluster version, and a lost member can block the upgrade.
-        const mayFailForever = this.stage.load.workloads.includes('upgrade') && spansBuckets(transaction)
-        if (outcomeOf(call) === 'succeeded' || isApart(call) || (mayFailForever && this.stage.isClosing)) over(call)
+        if (outcomeOf(call) === 'succeeded' || isApart(call)) over(call)
         else
           this.after(RETRY_US, () => {
             this.transactWithRetry(transaction, over, call.through)

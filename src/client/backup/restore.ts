@@ -23,7 +23,7 @@ import { walk } from './walk.js'
 const REJECTED_COUNT_MAX = 10_000
 
 const UNTAGGED_NOTE =
-  'warning: the clients of this backup used transactions on keys without a common hash tag, which are slower across the partitions of this cluster, and fail there if a member runs an older release; "gokeydb scale 1" avoids both'
+  'warning: the clients of this backup used transactions on keys without a common hash tag, which are slower across the partitions of this cluster; "gokeydb scale 1" avoids that'
 
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */

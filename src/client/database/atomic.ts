@@ -140,8 +140,8 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   /**
    * Executes the transaction. A failed check is a result, not an error.
    * @returns `{ ok: true, revision, results }`, or `{ ok: false, check, revision }` with the index of the failed check
-   * @throws {GoKeyDbError} `keys_apart` across partitions below cluster version 5; `operation_invalid` if `incr`
-   * finds a value that is not an integer; `lock_lost` if `fence` is no longer held
+   * @throws {GoKeyDbError} `operation_invalid` if `incr` finds a value that is not an integer; `lock_lost` if
+   * `fence` is no longer held
    */
   commit(options?: FenceOptions & ReadOptions): Promise<CommitResult<Results>> {
     const { handle, database } = this.#view

@@ -1,7 +1,5 @@
 import { PARTITION_COUNT_MAX } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_TWO_PHASE } from '../../../protocols/kv/index.js'
-import { clusterVersionOf } from './lookup.js'
 
 /** The rules of `partitions: auto` (`src/node/coordinator/SCALING.md`, "Automatic partitions"). */
 
@@ -41,11 +39,7 @@ export function autoSplitTarget(map: ClusterMap, memberCount: number): number | 
 }
 
 /** What untagged transactions do with several partitions, as the predicate of a sentence for operators. */
-export const describeUntaggedCost = (map: ClusterMap): string =>
-  clusterVersionOf(map) >= CLUSTER_VERSION_TWO_PHASE
-    ? 'are slower and depend on partition 0'
-    : `fail (CROSSSLOT, keys_apart) until the cluster version is ${CLUSTER_VERSION_TWO_PHASE}`
+export const UNTAGGED_COST_TEXT = 'are slower and depend on partition 0'
 
 /** What an operator confirms before a cluster with untagged transactions gets several partitions. */
-export const buildUntaggedWarning = (map: ClusterMap): string =>
-  `clients have used transactions, scripts or multi-key commands on keys without a common hash tag; with several partitions these ${describeUntaggedCost(map)}, other requests wait for the keys that they lock (also for as long as partition 0 is unavailable), and pipelines keep only part of their order (docs/how-to/transactions.md)`
+export const UNTAGGED_WARNING = `clients have used transactions, scripts or multi-key commands on keys without a common hash tag; with several partitions these ${UNTAGGED_COST_TEXT}, other requests wait for the keys that they lock (also for as long as partition 0 is unavailable), and pipelines keep only part of their order (docs/how-to/transactions.md)`

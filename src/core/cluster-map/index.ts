@@ -20,8 +20,8 @@ export {
   autoPartitionCount,
   autoSplitTarget,
   slowsUntaggedTransactions,
-  buildUntaggedWarning,
-  describeUntaggedCost
+  UNTAGGED_WARNING,
+  UNTAGGED_COST_TEXT
 } from './auto-partitions.js'
 export { ownStatus } from './bootstrap-expected.js'
 export { describeBootstrap } from './bootstrap-report.js'
@@ -47,14 +47,7 @@ export { createInitialMap, type BootstrapPlan } from './map.js'
 export { applyMapCommand, isSystemVoter, placedByFileText } from './map-commands.js'
 export type { MapOutcome } from './map-step.js'
 export { stayingMembers, zonesOf } from './member-steps.js'
-export {
-  AUTO_NEEDS_VERSION_TEXT,
-  desiredShapeOf,
-  goalOf,
-  isInConfiguredGroup,
-  partitionCountFor,
-  runningPlan
-} from './plan-commands.js'
+export { desiredShapeOf, goalOf, isInConfiguredGroup, partitionCountFor, runningPlan } from './plan-commands.js'
 export { decideOnFile, decideOnStart, recordScale } from './setting-decisions.js'
 export {
   describeRequest,

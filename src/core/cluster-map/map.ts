@@ -20,7 +20,6 @@ import {
   type MapMember,
   type MapPartition
 } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
 
 /** Input for a new cluster's first map. */
 export interface BootstrapPlan {
@@ -102,9 +101,7 @@ export function createInitialMap(plan: BootstrapPlan): ClusterMap {
     initialPartitionCount: partitionCount,
     plan: undefined,
     ...(clusterVersion > 1 ? { clusterVersion } : {}),
-    ...(plan.hasAutoPartitions === true && clusterVersion >= CLUSTER_VERSION_ATOMIC_PARTITIONS
-      ? { hasAutoPartitions: true }
-      : {})
+    ...(plan.hasAutoPartitions === true ? { hasAutoPartitions: true } : {})
   }
   const error = validateClusterMap(map)
   assert(error === undefined, `the first map would be rejected by every other node: ${error}`)

@@ -9,10 +9,9 @@ import type {
   MapMember,
   ScalePlan
 } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
-import { slowsUntaggedTransactions, buildUntaggedWarning } from './auto-partitions.js'
+import { slowsUntaggedTransactions, UNTAGGED_WARNING } from './auto-partitions.js'
 import { isSameList } from './group-roles.js'
-import { clusterVersionOf, memberByName } from './lookup.js'
+import { memberByName } from './lookup.js'
 import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
@@ -61,8 +60,6 @@ export function applyScale(map: ClusterMap, command: Scale): MapStep {
       ? beginPlan(map, command)
       : reject(map, 'outdated', 'an automatic plan only splits, and only while the number of partitions is "auto"')
   }
-  if (partitionCount === 'auto' && clusterVersionOf(map) < CLUSTER_VERSION_ATOMIC_PARTITIONS)
-    return reject(map, 'version', AUTO_NEEDS_VERSION_TEXT)
   if (partitionCount === 'auto' && (placement ?? map).replicaCount === PLACED_BY_FILE)
     return reject(
       map,
@@ -74,9 +71,6 @@ export function applyScale(map: ClusterMap, command: Scale): MapStep {
   if (typeof step.outcome === 'object' || isAuto === (map.hasAutoPartitions === true)) return step
   return changed(withAuto({ ...step.map, epoch: map.epoch }, isAuto), {})
 }
-
-/** Why `auto` is rejected while a member may run an older release. */
-export const AUTO_NEEDS_VERSION_TEXT = `"auto" needs cluster version ${CLUSTER_VERSION_ATOMIC_PARTITIONS}; "gokeydb members" shows which members hold it back`
 
 function withAuto({ hasAutoPartitions: _old, ...map }: ClusterMap, isAuto: boolean): ClusterMap {
   return isAuto ? { ...map, hasAutoPartitions: true } : map
@@ -109,7 +103,7 @@ function beginPlan(map: ClusterMap, command: Scale): MapStep {
     return reject(
       map,
       'outdated',
-      `${buildUntaggedWarning(map)}; to scale anyway, run "gokeydb scale ${partitionCount} --yes", or add confirm=true to the request`
+      `${UNTAGGED_WARNING}; to scale anyway, run "gokeydb scale ${partitionCount} --yes", or add confirm=true to the request`
     )
   const replicaCount = shape.replicaCount
   const holders = members.filter(({ leaving }) => !leaving).length

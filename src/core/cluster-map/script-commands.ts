@@ -2,9 +2,7 @@
 import { toEpoch } from '../../base/index.js'
 import { SCRIPT_COUNT_MAX, SCRIPTS_SIZE_BYTES_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapScript, ScriptCommand } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_LOADED_SCRIPTS } from '../../../protocols/kv/index.js'
-import { clusterVersionOf } from './lookup.js'
-import { changed, reject, unchanged } from './map-step.js'
+import { changed, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
 /** Whether a map can hold all these scripts. */
@@ -13,8 +11,6 @@ export const fitScriptLimits = (scripts: readonly MapScript[]): boolean =>
   scripts.reduce((sum, { deflated }) => sum + deflated.length, 0) <= SCRIPTS_SIZE_BYTES_MAX
 
 export function applyScriptCommand(map: ClusterMap, command: ScriptCommand): MapStep {
-  if (clusterVersionOf(map) < CLUSTER_VERSION_LOADED_SCRIPTS)
-    return reject(map, 'version', `the cluster version is below ${CLUSTER_VERSION_LOADED_SCRIPTS}`)
   // If the requester had not seen the last `SCRIPT FLUSH`, order this command before that flush: it has no effect.
   if (command.epoch < (map.scriptsFlushedEpoch ?? 0)) return unchanged(map)
   const { scripts = [], ...rest } = map

@@ -1,6 +1,4 @@
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
-import { clusterVersionOf } from './lookup.js'
 import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 import { goalOf, runningPlan } from './plan-commands.js'
@@ -11,8 +9,6 @@ import { goalOf, runningPlan } from './plan-commands.js'
  */
 export function applyRecordUntagged(map: ClusterMap): MapStep {
   if (map.hasUntaggedTransactions === true) return unchanged(map)
-  if (clusterVersionOf(map) < CLUSTER_VERSION_ATOMIC_PARTITIONS)
-    return reject(map, 'version', `the cluster version is below ${CLUSTER_VERSION_ATOMIC_PARTITIONS}`)
   const plan = runningPlan(map)
   if (map.partitions.length > 1 || (plan !== undefined && goalOf(plan).partitionCount > 1))
     return reject(map, 'placement_impossible', 'the cluster has several partitions, or is scaling to several')

@@ -11,8 +11,7 @@ const RESULT_BYTES_MAX = 64 * 1024
 /**
  * Limits the bytes of Redis replies that a session (the state kept for one sending node) retains for retries, so that
  * it fits into a snapshot. The limit is max(`least`, largest stored result + `besideLargest`). Masters stay within it,
- * so only a merge of partitions can exceed it. Below `CLUSTER_VERSION_LARGE_STEPS`, results are so small that the limit
- * is always `least`, as in older releases.
+ * so only a merge of partitions can exceed it.
  */
 export const SESSION_OUTPUT_BYTES_MAX = { least: 3.5 * 1024 * 1024, besideLargest: 1.125 * 1024 * 1024 } as const
 

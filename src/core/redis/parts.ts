@@ -8,8 +8,7 @@ import {
   decodeSavedKeys,
   encodeElement,
   GROUP_ELEMENTS,
-  isStreamElement,
-  LEGACY_SIZE_LIMITS
+  isStreamElement
 } from '../../../protocols/kv/index.js'
 import type {
   Block,
@@ -21,7 +20,6 @@ import type {
   SavedKey
 } from '../../../protocols/kv/index.js'
 import { parseDouble, integer } from './commands/arguments.js'
-import { checkGroupsAllowed } from './commands/groups.js'
 import { parseStreamId, idText } from './commands/stream-ids.js'
 import { CommandError, LimitError } from './errors.js'
 import { addGroupElement, readGroupElement } from './group-parts.js'
@@ -36,6 +34,9 @@ import { HashTable } from './types/hash-table.js'
 import { SortedSet } from './types/sorted-set.js'
 import { Stream } from './types/stream.js'
 import { COST, WorkMeter } from './work-meter.js'
+
+/** The most bytes that one block may change. Its sender divides a larger one. */
+const BLOCK_CHANGE_BYTES_MAX = 4 * 1024 * 1024 + 64 * 1024
 
 /**
  * A large collection is restored or imported in several parts. If no further part arrives for this many ms, the
@@ -175,8 +176,7 @@ export function writeParts(
       const outcome = writePart(saved as Required<SavedKey>, mode, keys, unfinishedName)
       if (outcome !== undefined) counts[outcome]++
     }
-    const { stepBytesMax } = LEGACY_SIZE_LIMITS // clients divide blocks, so one limit serves all cluster versions
-    if (keys.stepCost.writtenBytes > stepBytesMax && keys.loggedStepBytes > stepBytesMax)
+    if (keys.stepCost.writtenBytes > BLOCK_CHANGE_BYTES_MAX && keys.loggedStepBytes > BLOCK_CHANGE_BYTES_MAX)
       throw new LimitError('its block changes more than 4 MiB', 'divide it')
     keys.keepStep()
     return counts
@@ -217,7 +217,6 @@ function writePart(
   const elements = elementsOf(saved)
   keys.work.spend(COST.command + COST.item * elements.length)
   const history = type === 'stream' && isLast ? elements.pop() : undefined
-  if (type === 'stream' && elements.some(([first]) => GROUP_ELEMENTS.has(first))) checkGroupsAllowed(keys)
   const collection = keys.openOrCreate(name, type)
   FORMS[type].add(collection, elements)
   if (history !== undefined) setHistory(collection, history)

@@ -1,5 +1,5 @@
 import { keyText, MIB } from '../../base/index.js'
-import { isExtendedStep, SIZE_LIMITS, wordsBytes } from '../../../protocols/kv/index.js'
+import { isExtendedStep, STEP_OUTPUT_BYTES_MAX, STEP_SIZE_BYTES_MAX, wordsBytes } from '../../../protocols/kv/index.js'
 import type {
   ByteString,
   Program,
@@ -7,7 +7,6 @@ import type {
   ProgramOutput,
   ProgramStep,
   ProgramStop,
-  SizeLimits,
   StepCheck,
   Words
 } from '../../../protocols/kv/index.js'
@@ -78,8 +77,6 @@ export interface Conditions {
   /** Whether the program's changes go into the Raft log. If not, it stops before a step that changes anything. */
   readonly isLogged: boolean
   readonly freeSpace: FreeSpace
-  /** The size limits of the current cluster version. Default: those of the newest version. */
-  readonly sizeLimits?: SizeLimits
   /**
    * If true, a blocking command such as `BLPOP` must stop instead of popping an element. Such a command may pop only in
    * response to an offer (the master's notice that an element is ready), and the master has no open offer for it now.
@@ -255,19 +252,19 @@ function checkedOutputBytes(
   reply: ByteString,
   { keys, messages }: Context,
   writtenBytes: number,
-  { isLogged, sizeLimits: { stepBytesMax, outputBytesMax } = SIZE_LIMITS }: Conditions
+  { isLogged }: Conditions
 ): number {
   const bytes = messages.reduce((sum, { channel, payload }) => sum + wordsBytes([channel, payload]), reply.length)
-  const bytesMax = outputBytesMax[isLogged ? 'write' : 'read']
+  const bytesMax = STEP_OUTPUT_BYTES_MAX[isLogged ? 'write' : 'read']
   if (bytes > bytesMax) throw replyTooLarge(bytesMax)
   if (writtenBytes > WRITTEN_BYTES_MAX)
     throw new LimitError(
       `the command, transaction or script rewrites more than ${WRITTEN_BYTES_MAX / MIB} MiB of stored values`,
       'divide it'
     )
-  if (isLogged && bytes + writtenBytes > stepBytesMax && bytes + keys.loggedStepBytes > stepBytesMax)
+  if (isLogged && bytes + writtenBytes > STEP_SIZE_BYTES_MAX && bytes + keys.loggedStepBytes > STEP_SIZE_BYTES_MAX)
     throw new LimitError(
-      `the command, transaction or script changes and returns more than ${Math.floor(stepBytesMax / MIB)} MiB`,
+      `the command, transaction or script changes and returns more than ${Math.floor(STEP_SIZE_BYTES_MAX / MIB)} MiB`,
       'divide it'
     )
   return bytes

@@ -202,7 +202,7 @@ export class BatchExecutor {
     const [state, participants] = [this.#state, this.#participants]
     const { bucket } = footprint
     state.buckets = footprint.buckets
-    const keys = new Keyspace(state, participants.at(bucket).clock, this.work, true)
+    const keys = new Keyspace(state, participants.at(bucket).clock, this.work)
     keys.beginProgram(state.revision, bucket)
     const conditions = this.#conditionsOf(request, footprint)
     const attempt = this.#beginAttempt(request)

@@ -11,7 +11,7 @@ export type GateOutcome = 'open' | 'partitioned' | KvErrorDetail
  * implements this interface.
  */
 export interface UntaggedGate {
-  /** Whether this node's map has one partition, at a cluster version in which transactions may span its buckets. */
+  /** Whether this node's map has one partition, so that transactions may span its buckets. */
   readonly isSinglePartition: boolean
   /**
    * Whether an untagged transaction may run without a call of `open`. False until earlier callers have been called

@@ -1,15 +1,7 @@
 import type { NodeName } from '../../base/index.js'
-import {
-  AUTO_NEEDS_VERSION_TEXT,
-  clusterVersionOf,
-  fileShapeOf,
-  namedShapeOf,
-  runningPlan,
-  valuesOf
-} from '../../core/cluster-map/index.js'
+import { fileShapeOf, namedShapeOf, runningPlan, valuesOf } from '../../core/cluster-map/index.js'
 import type { SettingValues } from '../../core/cluster-map/index.js'
 import type { ClusterMap, FileSettings, SettingEdit, SettingName } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
 import type { CoordinatorRpc } from '../calls/coordinator-rpc.js'
 import { configuredSettings } from '../cluster/bootstrap-setup.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -118,12 +110,6 @@ export class ConfigEditProposer {
     this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs + CHECK_EVERY_MS
     const { map, selfMember } = this.#node.cluster
     if (selfMember === undefined || map === undefined || map.epoch < this.#respondedEpoch) return
-    // The coordinator may run an older release, which cannot decode `auto`.
-    if (file.partitionCount === 'auto' && clusterVersionOf(map) < CLUSTER_VERSION_ATOMIC_PARTITIONS) {
-      for (const { setting } of this.#edits)
-        this.#report(setting, file.values, { outcome: 'waiting', detail: AUTO_NEEDS_VERSION_TEXT, isWarning: true })
-      return
-    }
     if (this.#edits.every(({ before }) => before.length === 0) && !this.#isRetryDue(map, file.values, nowMs)) return
     this.#checkAtMs = Infinity
     this.#requestedMs = nowMs

@@ -1,8 +1,7 @@
 import { assert, memoize, validatePartitionCount, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Generation, KvErrorDetail, PartitionSetting } from '../../base/index.js'
-import { AUTO_NEEDS_VERSION_TEXT, memberById } from '../../core/cluster-map/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
 import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
 import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback, ScaleOptions } from '../../ports/index.js'
 import type { RpcReply } from '../calls/rpc-dispatcher.js'
 import type { CoordinatorRpc } from '../calls/coordinator-rpc.js'
@@ -143,14 +142,9 @@ export class CoordinatorClient {
 
   /** Requests another number of partitions. */
   scale(partitionCount: PartitionSetting, options: ScaleOptions, nowMs: number, callback: ChangeCallback): void {
-    const { map, clusterVersion } = this.#node.cluster
-    // Below this cluster version, the coordinator may run a release that knows neither `auto` nor confirmations.
-    const isOlder = map !== undefined && clusterVersion < CLUSTER_VERSION_ATOMIC_PARTITIONS
-    const confirmation = options.isConfirmed === true && !isOlder ? { isConfirmed: true as const } : {}
+    const confirmation = options.isConfirmed === true ? { isConfirmed: true as const } : {}
     const error = partitionCount === 'auto' ? undefined : validatePartitionCount(partitionCount)
     if (error !== undefined) callback({ code: 'bad_request', field: 'partitions', reason: error })
-    else if (partitionCount === 'auto' && isOlder)
-      callback({ code: 'change_rejected', reason: AUTO_NEEDS_VERSION_TEXT })
     else
       this.change(
         { kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0, ...confirmation },

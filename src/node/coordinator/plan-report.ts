@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/index.js'
-import { memberById, buildUntaggedWarning } from '../../core/cluster-map/index.js'
+import { memberById, UNTAGGED_WARNING } from '../../core/cluster-map/index.js'
 import type { ClusterMap, PlanView } from '../../../protocols/cluster/index.js'
 import type { PlanReport } from '../../ports/index.js'
 
@@ -12,7 +12,7 @@ export function planReport(view: PlanView, map: ClusterMap): PlanReport {
     state,
     partitions: { from, to, now },
     auto: view.hasAutoPartitions === true,
-    warning: view.needsConfirmation === true ? buildUntaggedWarning(map) : '',
+    warning: view.needsConfirmation === true ? UNTAGGED_WARNING : '',
     stages,
     steps: { done: view.stepsDone, total: view.stepsTotal },
     bytes: { done: view.bytesDone, total: view.bytesTotal },

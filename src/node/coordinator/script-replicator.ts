@@ -3,7 +3,6 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { applyMapCommand, fitScriptLimits } from '../../core/cluster-map/index.js'
 import { SCRIPT_SIZE_BYTES_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ScriptCommand } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_LOADED_SCRIPTS } from '../../../protocols/kv/index.js'
 import type { CallOptions, Failed, ScriptChange, ScriptChangeResponse } from '../../ports/index.js'
 import type { MapSynchronizer } from './map-synchronizer.js'
 import { changeAndAwaitMap } from './seen-changes.js'
@@ -48,8 +47,7 @@ export class ScriptReplicator {
 
   /** Executes `NodeApi.refreshScripts`. */
   refresh(callback: () => void): void {
-    if (this.#parts.cluster.clusterVersion < CLUSTER_VERSION_LOADED_SCRIPTS) callback()
-    else this.#maps.synchronize('quorum', callback)
+    this.#maps.synchronize('quorum', callback)
   }
 
   /** Executes `NodeApi.changeScripts`. */
@@ -57,8 +55,6 @@ export class ScriptReplicator {
     const { cluster, turn } = this.#parts
     const before = cluster.map
     if (before === undefined) return callback(notReady('it belongs to no cluster yet'))
-    if (cluster.clusterVersion < CLUSTER_VERSION_LOADED_SCRIPTS)
-      return callback({ kind: 'local', reason: `the cluster version is below ${CLUSTER_VERSION_LOADED_SCRIPTS}` })
     if (change.kind === 'load-script' && change.script.deflated.length > SCRIPT_SIZE_BYTES_MAX)
       return callback({ kind: 'local', reason: `the script has over ${SCRIPT_SIZE_BYTES_MAX} bytes when compressed` })
     const deadlineMs = turn.nowMs + options.timeoutMs

@@ -1,4 +1,3 @@
-import { CLUSTER_VERSION_ATOMIC_PARTITIONS } from '../../../protocols/kv/index.js'
 import type { GateOutcome, UntaggedGate } from '../context/untagged-gate.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { MapChangeProposer } from './map-change-proposer.js'
@@ -34,8 +33,7 @@ export class UntaggedTransactionGate implements UntaggedGate {
   }
 
   get isSinglePartition(): boolean {
-    const { cluster } = this.#node
-    return cluster.map?.partitions.length === 1 && cluster.clusterVersion >= CLUSTER_VERSION_ATOMIC_PARTITIONS
+    return this.#node.cluster.map?.partitions.length === 1
   }
 
   get isOpen(): boolean {
@@ -112,9 +110,8 @@ export class UntaggedTransactionGate implements UntaggedGate {
   }
 
   #describeWait(): string {
-    if (this.#node.cluster.map === undefined) return 'it has not found its cluster yet'
-    return this.isSinglePartition
-      ? 'the first transaction on keys without a common tag must be recorded in the cluster map, and the coordinator did not respond in time'
-      : `transactions on keys without a common tag need cluster version ${CLUSTER_VERSION_ATOMIC_PARTITIONS}; "gokeydb members" shows which members hold it back`
+    return this.#node.cluster.map === undefined
+      ? 'it has not found its cluster yet'
+      : 'the first transaction on keys without a common tag must be recorded in the cluster map, and the coordinator did not respond in time'
   }
 }

@@ -1,12 +1,12 @@
 import type { Bucket, KvErrorDetail, Revision } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { bytesOf, encodeReply, keysOfCommand, NO_ARRAY } from '../../core/redis/index.js'
+import { bytesOf, encodeReply, NO_ARRAY } from '../../core/redis/index.js'
 import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString, ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
-import { readableKey, validateKey } from '../../ports/index.js'
+import { validateKey } from '../../ports/index.js'
 import type { BlockingRequest, Failed, ProgramResponse, StoreOptions } from '../../ports/index.js'
 import type { ClientRequest } from '../requests/client-request.js'
-import { failure, hasTwoPhaseCommit, openUntaggedGate } from './bucket-requests.js'
+import { failure, openUntaggedGate } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { stepBucket } from './program-dispatcher.js'
 import type { ProgramDispatcher } from './program-dispatcher.js'
@@ -25,11 +25,6 @@ const TOO_SLOW: KvErrorDetail = { code: 'read_timeout', reason: "the master's of
  * iterations, and one with unread data reports its close only at the second poll.
  */
 const CLAIM_DELAY_TURNS = 2
-
-const keysApart = (first: ByteString, second: ByteString): KvErrorDetail => ({
-  code: 'keys_apart',
-  keys: [readableKey(bytesOf(first)), readableKey(bytesOf(second))]
-})
 
 /** Whether a blocking command consumes nothing (`XREAD`), so that the master need not reserve an element for it. */
 const isRead = ({ type, group }: BlockingRequest): boolean => type === 'stream' && group === undefined
@@ -127,10 +122,9 @@ export class BlockingCommandRunner {
     this.#countWaits(blocked)
     if (request.hasUntaggedKeys !== true) return this.#start(blocked)
     const fail = (response: Failed): void => this.#end(blocked, response)
-    openUntaggedGate(this.#node, options, fail, (isOpen) => {
+    openUntaggedGate(this.#node, options, fail, () => {
       if (blocked.isCancelled) fail(failure(STOPPED))
-      else if (isOpen || hasTwoPhaseCommit(this.#node)) this.#start(blocked)
-      else fail(failure(keysApart(request.keys[0]!, keysOfCommand(step.commands[0]!).at(-1)!)))
+      else this.#start(blocked)
     })
   }
 
@@ -149,7 +143,7 @@ export class BlockingCommandRunner {
 
   /** Whether the command needs the transaction coordinator at the moment. */
   #isCoordinated({ byBucket, staleEpoch }: BlockedCommand): boolean {
-    if (byBucket.length === 0 || !hasTwoPhaseCommit(this.#node)) return false
+    if (byBucket.length === 0) return false
     return !this.#node.untagged.isSinglePartition || staleEpoch === this.#node.cluster.epoch
   }
 
@@ -329,8 +323,6 @@ export class BlockingCommandRunner {
       if (isRerouted) blocked.staleEpoch = this.#node.cluster.epoch
       whole.isQueued = !isCoordinated && (isRerouted || response.kind === 'failed' || response.stop !== undefined)
       if (response.kind === 'failed') return this.#end(blocked, response)
-      if (response.stop?.kind === 'key')
-        return this.#end(blocked, failure(keysApart(request.keys[0]!, response.stop.words[0]!)))
       if (response.stop?.kind === 'offer') return this.#acceptRenewedOffer(blocked)
       // The coordinator cannot tell that `XREADGROUP` has not blocked yet. Without a ticket, it gives the proper error.
       if (isFirst && (isCoordinated || isRerouted) && response.replies[0]?.startsWith('-UNBLOCKED') === true)

@@ -4,7 +4,7 @@ import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { ALL_BUCKETS } from '../../core/disk-format/index.js'
 import { databaseBucket, tagBucket } from '../../core/placement/index.js'
-import { CLUSTER_VERSION_TWO_PHASE, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/index.js'
 import type { Failed, Requester, StoreOptions } from '../../ports/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
@@ -31,10 +31,6 @@ export interface StoreContext extends ClusterContext {
 /** Returns the error for a call to a node without a cluster map, or undefined if there is a map. */
 export const checkMapKnown = ({ map }: ClusterView): KvErrorDetail | undefined =>
   map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
-
-/** Whether all members can run transactions across partitions. */
-export const hasTwoPhaseCommit = ({ cluster }: ClusterContext): boolean =>
-  cluster.clusterVersion >= CLUSTER_VERSION_TWO_PHASE
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 

@@ -1,4 +1,3 @@
-import { CLUSTER_VERSION_KEYSPACE } from '../../../protocols/kv/index.js'
 import type { CountQuery, CountResult, DatabaseSummary } from '../../../protocols/kv/index.js'
 import { validateDatabase } from '../../ports/index.js'
 import type { CountResponse, Failed, KeyspaceResponse, StoreOptions } from '../../ports/index.js'
@@ -35,8 +34,6 @@ export function summarizeKeyspace(
   options: StoreOptions,
   callback: (response: KeyspaceResponse) => void
 ): void {
-  if (node.cluster.clusterVersion < CLUSTER_VERSION_KEYSPACE)
-    return callback(failure({ code: 'not_ready', reason: `the cluster version is below ${CLUSTER_VERSION_KEYSPACE}` }))
   const sums = new Map<number, DatabaseSummary>()
   const add = ({ databases = [] }: CountResult): void => {
     for (const part of databases) sums.set(part.database, mergeSummaries(part, sums.get(part.database)))

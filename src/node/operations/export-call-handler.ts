@@ -11,7 +11,7 @@ import { PeerRequestTable, sendQuery } from '../calls/peer-request-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestResult } from '../replicas/proposals/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
-import { checkMapKnown, failure, hasTwoPhaseCommit } from './bucket-requests.js'
+import { checkMapKnown, failure } from './bucket-requests.js'
 import type { ExportRegistry } from './exports/export-registry.js'
 import { COORDINATOR_BUCKET } from '../../core/kv/index.js'
 
@@ -71,10 +71,6 @@ export class ExportCallHandler {
   }
 
   #holdAll(options: StoreOptions, respond: ExportCallback): void {
-    if (!hasTwoPhaseCommit(this.#node))
-      return respond(
-        failure({ code: 'not_ready', reason: 'some members run a release that cannot export all partitions at once' })
-      )
     this.#gateway.command(
       COORDINATOR_BUCKET,
       { op: 'two_phase', bucket: COORDINATOR_BUCKET, request: { kind: 'backup' } },

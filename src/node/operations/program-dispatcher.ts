@@ -3,27 +3,17 @@ import { partitionAt } from '../../core/cluster-map/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX, onlyPolls } from '../../core/redis/index.js'
 import {
-  CLUSTER_VERSION_ATOMIC_PARTITIONS,
-  CLUSTER_VERSION_BATCHES,
-  CLUSTER_VERSION_ROLLBACK,
   decodeProgramOutput,
-  isExtendedStep,
+  PROGRAM_SIZE_BYTES_MAX,
   programBytes,
-  sizeLimitsOf,
+  STEP_SIZE_BYTES_MAX,
   stepBytes
 } from '../../../protocols/kv/index.js'
-import type { Program, ProgramStep, SizeLimits, StoreResult } from '../../../protocols/kv/index.js'
+import type { Program, ProgramStep, StoreResult } from '../../../protocols/kv/index.js'
 import { validateDatabase } from '../../ports/index.js'
 import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../ports/index.js'
 import type { CommandResponse } from '../requests/client-request.js'
-import {
-  checkMapKnown,
-  failure,
-  hasTwoPhaseCommit,
-  openUntaggedGate,
-  remainingOptions,
-  shortenTimeout
-} from './bucket-requests.js'
+import { checkMapKnown, failure, openUntaggedGate, remainingOptions, shortenTimeout } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from './transact.js'
@@ -43,11 +33,6 @@ const OUTPUT_OVERHEAD_BYTES = 32
  * (`ownProgram`).
  */
 export const OWN_TIMEOUT_MS = 5000
-
-const NEEDS_UPGRADE: KvErrorDetail = {
-  code: 'not_ready',
-  reason: `commands with rollback or an idempotency key need cluster version ${CLUSTER_VERSION_ROLLBACK}; finish the upgrade ("gokeydb members" shows which members hold it back)`
-}
 
 /** How a program runs: at any replica, through its partition's log, or at the transaction coordinator. */
 type Route = 'read' | 'write' | 'coordinate'
@@ -113,12 +98,9 @@ export class ProgramDispatcher {
     const node = this.#node
     const error = validateDatabase(request.database) ?? checkMapKnown(node.cluster)
     if (error !== undefined) return respond(failure(error))
-    if (node.cluster.clusterVersion < CLUSTER_VERSION_ROLLBACK && request.steps.some(isExtendedStep))
-      return respond(failure(NEEDS_UPGRADE))
     const callback = request.steps[0]?.idempotency === undefined ? respond : withFirstResult(respond)
     if (request.database !== 0) return this.#dispatch(request, request.steps, options, callback, ticket)
-    if (request.staysInPartition === true || !hasTwoPhaseCommit(node))
-      return this.#runInPartition(request, options, callback, ticket)
+    if (request.staysInPartition === true) return this.#runInPartition(request, options, callback, ticket)
     if (request.hasUntaggedKeys === true && !node.untagged.isSinglePartition)
       return this.#coordinate(request, options, callback, ticket)
     const beganMs = node.turn.nowMs
@@ -146,7 +128,7 @@ export class ProgramDispatcher {
     const unrestricted = buildProgram(request, request.steps.map(allowAnyKey), ticket)
     const restrictedToken = options.requester?.restrictedToken
     const program = restrictedToken === undefined ? unrestricted : { ...unrestricted, restrictedToken }
-    const excess = validateSize(program, sizeLimitsOf(this.#node.cluster.clusterVersion))
+    const excess = validateSize(program)
     if (excess !== undefined) return callback(failure(excess))
     const beganMs = this.#node.turn.nowMs
     this.#readOptimistically(this.#node, request, options, (response) => {
@@ -165,7 +147,8 @@ export class ProgramDispatcher {
   ): void {
     const node = this.#node
     if (node.untagged.isOpen) return this.#dispatch(request, request.steps.map(allowAnyKey), options, callback, ticket)
-    if (!node.untagged.isSinglePartition) return this.#dispatchWithTags(request, options, callback, ticket)
+    if (!node.untagged.isSinglePartition)
+      return this.#dispatch(request, requireTags(request.steps), options, callback, ticket)
     const openAndRun = (): void =>
       openUntaggedGate(node, options, callback, (isOpen, remaining) =>
         this.#dispatch(request, isOpen ? request.steps.map(allowAnyKey) : request.steps, remaining, callback, ticket)
@@ -184,27 +167,6 @@ export class ProgramDispatcher {
     this.#dispatch(request, request.steps, options, onResponse, ticket)
   }
 
-  /**
-   * Sends a program in which the keys of each step must share a hash tag. Below `CLUSTER_VERSION_ATOMIC_PARTITIONS`,
-   * only the leading steps of one bucket are sent, because older replicas cannot decode the effects on several. Steps
-   * of several buckets occur if the caller combined them before this node had a map.
-   */
-  #dispatchWithTags(
-    request: ProgramRequest,
-    options: StoreOptions,
-    callback: (response: ProgramResponse) => void,
-    ticket: number | undefined
-  ): void {
-    const steps = requireTags(request.steps)
-    const count = this.#node.cluster.clusterVersion < CLUSTER_VERSION_ATOMIC_PARTITIONS ? findOtherBucket(steps) : -1
-    if (count === -1) return this.#dispatch(request, steps, options, callback, ticket)
-    const onResponse = (response: ProgramResponse): void =>
-      callback(
-        response.kind === 'ran' && response.stop === undefined ? { ...response, stop: { kind: 'full' } } : response
-      )
-    this.#dispatch(request, steps.slice(0, count), options, onResponse, ticket)
-  }
-
   /** Sends `request` to its partition as a read or a write, with `steps` in place of its own steps. */
   #dispatch(
     request: ProgramRequest,
@@ -217,9 +179,8 @@ export class ProgramDispatcher {
     const isWrite = hasWrites(steps)
     // A probe would not find the result of an earlier attempt.
     const isProbed = isWrite && request.isOrdered !== true && onlyPolls(steps) && steps[0]!.idempotency === undefined
-    if (isWrite && !isProbed && this.#node.cluster.clusterVersion >= CLUSTER_VERSION_BATCHES && isBatchable(full))
-      return this.batcher.add(full, options, callback)
-    const excess = validateSize(full, sizeLimitsOf(this.#node.cluster.clusterVersion))
+    if (isWrite && !isProbed && isBatchable(full)) return this.batcher.add(full, options, callback)
+    const excess = validateSize(full)
     if (excess !== undefined) return callback(failure(excess))
     if (isProbed) return this.#probe(request, full, options, callback)
     if (isWrite || request.isOrdered !== true)
@@ -374,8 +335,8 @@ const allowAnyKey = ({
 })
 
 /**
- * Returns the steps without the flag `allowsAnyKey`, so that each step's keys must share a hash tag. Older releases
- * cannot decode the flag, which the caller may have set before this node knew the cluster version.
+ * Returns the steps without the flag `allowsAnyKey`, so that each step's keys must share a hash tag. The caller may
+ * have set it before this node knew of several partitions.
  */
 function requireTags(steps: readonly ProgramStep[]): readonly ProgramStep[] {
   return steps.some(({ allowsAnyKey }) => allowsAnyKey)
@@ -383,19 +344,11 @@ function requireTags(steps: readonly ProgramStep[]): readonly ProgramStep[] {
     : steps
 }
 
-/** The index of the first step with keys of database 0 outside the program's routing bucket, or -1. */
-function findOtherBucket(steps: readonly ProgramStep[]): number {
-  const [first] = steps
-  return steps.findIndex(
-    (step) => step.tag !== undefined && step.tag !== first!.tag && stepBucket(0, step) !== stepBucket(0, first)
-  )
-}
-
-function validateSize(program: Program, { programBytesMax, stepBytesMax }: SizeLimits): KvErrorDetail | undefined {
+function validateSize(program: Program): KvErrorDetail | undefined {
   const tooLarge = (count: number, countMax: number): KvErrorDetail | undefined =>
     count > countMax ? { code: 'batch_too_large', what: 'bytes', count, countMax } : undefined
-  let error = tooLarge(programBytes(program), programBytesMax)
-  for (const step of program.steps) error ??= tooLarge(stepBytes(step), stepBytesMax)
+  let error = tooLarge(programBytes(program), PROGRAM_SIZE_BYTES_MAX)
+  for (const step of program.steps) error ??= tooLarge(stepBytes(step), STEP_SIZE_BYTES_MAX)
   return error
 }
 

@@ -7,7 +7,7 @@ import { bucketOf } from '../../core/placement/index.js'
 import { countUnread, Keyspace, ReadClock, runProgram, WorkLimitError, WorkMeter } from '../../core/redis/index.js'
 import type { Conditions, Host } from '../../core/redis/index.js'
 import { encodeProgramOutput } from '../../../protocols/kv/index.js'
-import type { KeysQuery, KeyState, Program, ProgramOutput, SizeLimits, WaitQuery } from '../../../protocols/kv/index.js'
+import type { KeysQuery, KeyState, Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
 import { isApart } from '../replicas/proposals/blocked-command-table.js'
 import type { PreparedProgram } from '../replicas/proposals/long-program-runner.js'
 import { CANCELLED, failed } from '../replicas/proposals/pending-request.js'
@@ -33,8 +33,7 @@ export function readProgram(
   work: PendingRead,
   program: Program,
   host: Host,
-  moment: ReadMoment,
-  sizeLimits: SizeLimits
+  moment: ReadMoment
 ): void {
   if (work.isCancelled === true) return work.settle(failed('misrouted', CANCELLED))
   const hasScripts = program.scripts.length > 0
@@ -44,7 +43,7 @@ export function readProgram(
   const keys = new Keyspace(new ProgramStateReader(machine, program.database), clock, new WorkMeter())
   keys.beginProgram(machine.revision, program.bucket)
   const { isAvailable: hasWorker, inlineWorkMax: stepWorkMax } = queue.longPrograms
-  const conditions: Conditions = { isLogged: false, freeSpace: 'ample', sizeLimits, hasWorker, stepWorkMax }
+  const conditions: Conditions = { isLogged: false, freeSpace: 'ample', hasWorker, stepWorkMax }
   let output: ProgramOutput | undefined
   try {
     output = runProgram(program, keys, host, conditions) as ProgramOutput

@@ -2,7 +2,6 @@ import { toBucket } from '../../base/index.js'
 import { recoveryCountOf } from '../../core/cluster-map/index.js'
 import { valueBytesOf } from '../../core/kv/index.js'
 import type { Host } from '../../core/redis/index.js'
-import { sizeLimitsOf } from '../../../protocols/kv/index.js'
 import type { CountQuery, Query, Transaction } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { failed } from '../replicas/proposals/pending-request.js'
@@ -46,7 +45,7 @@ export class QueryExecutor {
         this.#read(queue, work, query.transaction, moment)
         return
       case 'program':
-        readProgram(queue, work, query.program, this.#host, moment, sizeLimitsOf(this.#node.cluster.clusterVersion))
+        readProgram(queue, work, query.program, this.#host, moment)
         return
       case 'keys': {
         const { map } = this.#node.cluster

@@ -2,14 +2,14 @@ import { toRevision } from '../../base/index.js'
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
 import { COORDINATOR_BUCKET, spansBuckets, transactionBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { CLUSTER_VERSION_ATOMIC_PARTITIONS, isReadOnly } from '../../../protocols/kv/index.js'
+import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { isTextKey, readableKey, validateTransaction } from '../../ports/index.js'
 import type { Failed, KvResponse, StoreOptions, TransactionResponse } from '../../ports/index.js'
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
 import type { StoreContext } from './bucket-requests.js'
-import { checkMapKnown, failure, hasTwoPhaseCommit, openUntaggedGate, shortenTimeout } from './bucket-requests.js'
+import { checkMapKnown, failure, openUntaggedGate, shortenTimeout } from './bucket-requests.js'
 
 /**
  * The retry delay to tell a client if a partition has no space left to record its idempotency key. Space is freed
@@ -71,13 +71,8 @@ export function transact(
     return send(node, transaction, bucket, options, callback)
   if (isDivisible) return callback(failure(keysApart(transaction)))
   openUntaggedGate(node, options, callback, (isOpen, remaining) => {
-    if (!isOpen && hasTwoPhaseCommit(node)) return coordinate(node, transaction, remaining, callback)
-    // Even with several partitions, send a transaction that has an idempotency key: it may be the retry of one that
-    // committed before the cluster split. Only the partition of `bucket` can tell.
-    const mayBeRetry =
-      transaction.idempotencyKey !== undefined && cluster.clusterVersion >= CLUSTER_VERSION_ATOMIC_PARTITIONS
-    if (isOpen || mayBeRetry) send(node, transaction, bucket, remaining, callback)
-    else callback(failure(keysApart(transaction)))
+    if (isOpen) send(node, transaction, bucket, remaining, callback)
+    else coordinate(node, transaction, remaining, callback)
   })
 }
 
@@ -95,7 +90,7 @@ function send(
   const options = withTracer(node, given)
   const onResult = (result: StoreResult, ageMsMax: number): void => {
     // A split has separated the keys. The session has recorded that, so no duplicate of this attempt can be applied.
-    if (isKeysApart(result) && given.isDivisible !== true && hasTwoPhaseCommit(node))
+    if (isKeysApart(result) && given.isDivisible !== true)
       coordinate(node, transaction, shortenTimeout(given, node.turn.nowMs - nowMs), callback)
     else callback(toResponse(transaction, result, ageMsMax))
   }

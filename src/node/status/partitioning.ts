@@ -1,4 +1,4 @@
-import { autoPartitionCount, slowsUntaggedTransactions, describeUntaggedCost } from '../../core/cluster-map/index.js'
+import { autoPartitionCount, slowsUntaggedTransactions, UNTAGGED_COST_TEXT } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapMember } from '../../../protocols/cluster/index.js'
 import type { PartitioningReport } from '../../ports/index.js'
 import { countedMembers, pendingSplitCount } from '../coordinator/pending-split-poller.js'
@@ -30,14 +30,14 @@ export function partitioningReport({
     const advice =
       map.partitions.length > 1
         ? `the cluster splits into ${partitions} partitions ${when}, so that each member is the master of at least two`
-        : `${describeIdle(map, members)} will get data ${when}, when the cluster splits into ${partitions} partitions; after that, pipelines keep their order only within a hash tag, and transactions across tags ${describeUntaggedCost(map)}, unless you keep one partition with "gokeydb scale 1"`
+        : `${describeIdle(map, members)} will get data ${when}, when the cluster splits into ${partitions} partitions; after that, pipelines keep their order only within a hash tag, and transactions across tags ${UNTAGGED_COST_TEXT}, unless you keep one partition with "gokeydb scale 1"`
     return { ...report, pendingSplit: { partitions, inMs }, advice }
   }
   const wanted = autoPartitionCount(members.length, map.replicaCount)
   if (!slowsUntaggedTransactions(map, wanted)) return report
   return {
     ...report,
-    advice: `${describeIdle(map, members)} will get no data: the cluster keeps one partition, because clients have used transactions on keys without a common hash tag; "gokeydb scale ${wanted}" spreads the data, but then these transactions ${describeUntaggedCost(map)}`
+    advice: `${describeIdle(map, members)} will get no data: the cluster keeps one partition, because clients have used transactions on keys without a common hash tag; "gokeydb scale ${wanted}" spreads the data, but then these transactions ${UNTAGGED_COST_TEXT}`
   }
 }
 

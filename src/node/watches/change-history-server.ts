@@ -1,7 +1,7 @@
 import { KIB } from '../../base/index.js'
 import type { BucketRange, PartitionId, PeerId } from '../../base/index.js'
 import { recoveryCountOf } from '../../core/cluster-map/index.js'
-import { sizeLimitsOf, spanBytes } from '../../../protocols/kv/index.js'
+import { KV_FRAME_SIZE_BYTES_MAX, spanBytes } from '../../../protocols/kv/index.js'
 import type { ChangeSpan, PullResponse, PullRejection, PullRequest } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ChangeHistory } from './change-history.js'
@@ -157,8 +157,7 @@ export class ChangeHistoryServer {
    * Redis step logs only its edits of large values, but the span has the values in full.
    */
   #canSend(to: PeerId, span: ChangeSpan): boolean {
-    const { options, cluster } = this.#node
-    return to === options.peer || spanBytes(span) + KIB <= sizeLimitsOf(cluster.clusterVersion).frameBytesMax
+    return to === this.#node.options.peer || spanBytes(span) + KIB <= KV_FRAME_SIZE_BYTES_MAX
   }
 
   /**

@@ -1,6 +1,4 @@
 import type { KvErrorDetail, PeerId } from '../../base/index.js'
-import { clusterVersionOf } from '../../core/cluster-map/index.js'
-import { CLUSTER_VERSION_WATCH_UPDATES } from '../../../protocols/kv/index.js'
 import { STARTING } from '../../ports/index.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
@@ -24,12 +22,9 @@ export class WatchUpdateForwarder {
     })
   }
 
-  /** @returns why this cluster cannot forward updates, if so */
+  /** @returns an error if this node has no cluster yet */
   forward(to: PeerId, body: Uint8Array): KvErrorDetail | undefined {
-    const { map } = this.#node.cluster
-    if (map === undefined) return STARTING
-    if (clusterVersionOf(map) < CLUSTER_VERSION_WATCH_UPDATES)
-      return { code: 'not_implemented', feature: `forwarding below cluster version ${CLUSTER_VERSION_WATCH_UPDATES}` }
+    if (this.#node.cluster.map === undefined) return STARTING
     const message = { kind: 'watch-update', to, body } as const
     // A member without replicas cannot be dialled, but another member may be connected to it.
     if (!this.#relay.send([to], message)) this.#relay.sendToHelper(message)

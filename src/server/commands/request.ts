@@ -13,8 +13,6 @@ export interface CommandTransaction extends Pick<ProgramStep, 'rollsBack' | 'ide
 
 export interface CommandRequest extends ProgramRequest {
   readonly steps: readonly [ProgramStep]
-  /** Two keys of database 0 whose hash tags differ, if there are any. */
-  readonly untaggedKeys: readonly [Uint8Array, Uint8Array] | undefined
 }
 
 /** What replaces the Redis commands that cannot be part of a transaction here. */
@@ -67,6 +65,5 @@ export function buildCommandRequest(transaction: CommandTransaction): CommandReq
   const other = first && keys.find((key) => tagTextOf(key) !== tag)
   const step = { commands, isTransaction: true, checks, tag, originReplies: [], rollsBack, idempotency }
   if (!hasWrites([step])) step.idempotency = undefined
-  const untaggedKeys = first && other && ([first, other] as const)
-  return { database, protocol: 2, steps: [step], hasUntaggedKeys: other !== undefined, untaggedKeys }
+  return { database, protocol: 2, steps: [step], hasUntaggedKeys: other !== undefined }
 }

@@ -1,4 +1,3 @@
-import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../base/index.js'
 import { errorReply, fitsArity, isError, isListing, NO_ARRAY } from '../../core/redis/index.js'
 import type { Blocking, ErrorReply } from '../../core/redis/index.js'
@@ -15,16 +14,7 @@ import { authorizeAction, authorizeKeys } from './commands/permissions.js'
 import { validateSubscriberCommand } from './commands/pubsub.js'
 import { callsUnknownScript } from './commands/scripts.js'
 import { COMMANDS } from './commands/table.js'
-import {
-  attempt,
-  CLIENT_LEFT,
-  CommandError,
-  crossSlot,
-  errorOf,
-  failureReply,
-  notAtomic,
-  wrongArity
-} from './errors.js'
+import { attempt, CLIENT_LEFT, CommandError, errorOf, failureReply, notAtomic, wrongArity } from './errors.js'
 import { actionBytes, plainAction, findCrossTagKey, wordsOf } from './execution/action.js'
 import type { Action } from './execution/action.js'
 import { firstKey, stepOf } from './execution/batch.js'
@@ -44,7 +34,6 @@ import { copyBuffers } from './resp/copy-buffers.js'
 import { elementsOf, programReply } from './resp/outgoing.js'
 import type { Reply } from './resp/outgoing.js'
 import { encodedText, latin1 } from './resp/reply-writer.js'
-import { NodeAddressResolver } from './sentinel/addresses.js'
 import type { ServerState } from './server-state.js'
 import type { QueuedTransaction, Session } from './session.js'
 
@@ -103,8 +92,6 @@ export class CommandDispatcher implements Context, JobHost {
   #burst: GetBurst<PendingCommand> | undefined
   /** Whether commands may block. False once the client has disconnected or is being disconnected. */
   #mayBlock = true
-  /** The URL of database 1 at this node, computed when an error message first needs it. */
-  #url: string | undefined
   /** When this connection last began to refresh the node's scripts, by `performance.now()`. */
   #refreshedMs = -Infinity
   readonly #burstHost: BurstHost<PendingCommand>
@@ -227,16 +214,6 @@ export class CommandDispatcher implements Context, JobHost {
     this.session.unblock?.()
   }
 
-  crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply {
-    if (this.#url === undefined) {
-      const { socket } = this.session.caller
-      const self = this.server.node.members().find((member) => member.self)
-      const { host, port } = new NodeAddressResolver(socket, self, this.server.options.clientAddress).own
-      this.#url = `${socket instanceof TLSSocket ? 'rediss' : 'redis'}://${host.includes(':') ? `[${host}]` : host}:${port}/1`
-    }
-    return errorReply(crossSlot(first, second, this.#url))
-  }
-
   runScriptCommand(job: Job, database: number, stop: CommandStop, done: (reply: OriginReply) => void): void {
     const { words, mark, scanCountMin } = stop
     let scope: OriginReply['scope']
@@ -260,11 +237,7 @@ export class CommandDispatcher implements Context, JobHost {
       database,
       reserve,
       scanCountMin,
-      listed: (listed) =>
-        (scope =
-          mark === undefined || (database === 0 && !server.node.allowsUntaggedKeys())
-            ? undefined
-            : { ...listed, mark }),
+      listed: (listed) => (scope = mark === undefined ? undefined : { ...listed, mark }),
       done: (reply) => setImmediate(done, { command: words, reply: encodedText(reply), scope })
     })
   }
@@ -432,9 +405,6 @@ export class CommandDispatcher implements Context, JobHost {
     const { session } = this
     const { database } = session
     const named = pending.actions[0]!.keys
-    const stray = database === 0 ? findCrossTagKey(named) : undefined
-    if (stray !== undefined && !this.server.node.allowsUntaggedKeys())
-      return pending.done(this.crossSlot(named[0]!, stray))
     let instead: Reply | undefined
     const end = (reply: Reply | undefined): void => {
       session.unblock = undefined
@@ -456,10 +426,9 @@ export class CommandDispatcher implements Context, JobHost {
       type,
       group,
       waitMs: timeoutMs,
-      hasUntaggedKeys: stray !== undefined
+      hasUntaggedKeys: database === 0 && findCrossTagKey(named) !== undefined
     }
     const cancel = pending.store.runBlocking(request, (reply) => {
-      if (reply.kind === 'failed' && reply.detail.code === 'keys_apart') return end(this.crossSlot(named[0]!, stray!))
       if (reply.kind === 'failed') return end(reply.detail.code === 'stopping' ? instead : failureReply(reply.detail))
       if (reply.hasOffers) this.#lanes.recordWakeUp(database, named[0])
       end(programReply(reply.replies[0]!))
@@ -552,15 +521,6 @@ export class CommandDispatcher implements Context, JobHost {
    * @returns the error, if there is one
    */
   #addToStep(queued: QueuedTransaction, action: Action): string | undefined {
-    const { database, watched } = this.session
-    if (database === 0 && !this.server.node.allowsUntaggedKeys()) {
-      const earlier =
-        queued.firstKey === undefined ? Array.from(watched?.checks.values() ?? [], ({ key }) => key) : [queued.firstKey]
-      const keys = [...earlier, ...action.keys]
-      const first = (queued.firstKey = keys[0])
-      const stray = findCrossTagKey(keys)
-      if (first !== undefined && stray !== undefined) queued.abortError = this.crossSlot(first, stray).text
-    }
     const count = (queued.stepBytes += actionBytes(action))
     if (count > STEP_SIZE_BYTES_MAX)
       queued.abortError = failureReply({

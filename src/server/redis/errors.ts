@@ -4,7 +4,6 @@ import { describeKvError } from '../../base/index.js'
 import type { KvErrorCode, KvErrorDetail, outcomeByCode } from '../../base/index.js'
 import { CommandError, errorReply, WRONG_TYPE } from '../../core/redis/index.js'
 import type { ErrorReply } from '../../core/redis/index.js'
-import { readableKey } from '../../ports/index.js'
 import { utf8 } from './resp/outgoing.js'
 
 /** Converts a `CommandError` to an error reply. Anything else is a bug, and is rethrown. */
@@ -50,17 +49,6 @@ export const isTransient = (error: ErrorReply): boolean => /^(?:LOADING|TRYAGAIN
 
 /** The error for keys that cannot be in one transaction. It begins with Redis Cluster's words, which clients know. */
 export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
-
-/**
- * The `CROSSSLOT` error for two keys with different hash tags, in a cluster that has no two-phase commit yet.
- * @param url the URL of database 1 at this node. The message suggests it, because databases above 0 need no hash tags
- */
-export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): string =>
-  notAtomic(
-    utf8(
-      `transactions across partitions need cluster version 5; finish the upgrade ("gokeydb members" shows which members hold it back), or give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0: connect to ${url} (or SELECT 1, or set network.redis_database)`
-    )
-  )
 
 /**
  * The error message for a failure of the store. For errors that clients recognize by their text, it begins with Redis'

@@ -10,7 +10,6 @@ export interface RedisNode extends Pick<
   | 'store'
   | 'getNearby'
   | 'isSinglePartition'
-  | 'allowsUntaggedKeys'
   | 'write'
   | 'status'
   | 'measurements'

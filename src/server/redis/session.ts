@@ -46,11 +46,6 @@ export interface QueuedTransaction {
    * `EXEC`.
    */
   abortError?: string
-  /**
-   * The key whose hash tag all of the transaction's keys must share. Only set in database 0 of a cluster with several
-   * partitions.
-   */
-  firstKey?: Uint8Array | undefined
   /** A lower bound on the size in bytes of the transaction once it is encoded for the store (as a `ProgramStep`). */
   stepBytes: number
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { CLUSTER_VERSION_TWO_PHASE, CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/limits.js'
+import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/limits.js'
 import type { ScrubResult } from '../../../src/cli/output/scrub.js'
 import { fillCollections, readCollections } from '../../client/backup/collections.js'
 import { eventually, MAIN, retryUntilOk, sendHttp } from '../../process/processes.js'
@@ -77,8 +77,7 @@ async function upgrade(cluster: Cluster, seconds: number, say: (line: string) =>
   const urls = (): string[] => cluster.urls.filter((url) => url !== restarting)
   const load = new SteadyLoad({ ledger, perSecond: 100, targets: () => cluster.urls, retryTargets: urls })
   const stopBasic = await startWorkloads([scripts('{s}a', '{s}b'), watches, messages], urls, report)
-  const startCrossPartition = () => startWorkloads([scripts('a', 'b'), jobs], urls, report)
-  let stopCrossPartition = oldVersion >= CLUSTER_VERSION_TWO_PHASE ? await startCrossPartition() : undefined
+  const stopCrossPartition = await startWorkloads([scripts('a', 'b'), jobs], urls, report)
   load.begin('the old build')
   await pause(1000 * seconds)
 
@@ -102,8 +101,6 @@ async function upgrade(cluster: Cluster, seconds: number, say: (line: string) =>
     say(`${phase.name}: cluster version ${version}; ${phase.latenciesMs.length} requests, ${phase.failedFirst} retried`)
   }
 
-  stopCrossPartition ??= await startCrossPartition()
-  await pause(1000 * seconds)
   await load.stop()
   say(`${await stopBasic()}; across partitions: ${await stopCrossPartition()}`)
   assert.deepEqual([...errors, ...load.listFailures(), ...(await findLost(cluster.urls, ledger))], [])

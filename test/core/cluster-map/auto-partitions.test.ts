@@ -15,10 +15,7 @@ import { createTestMap, nodeName } from './harness.js'
 type Scale = MapCommand & { readonly kind: 'scale' }
 
 const NODE = nodeName(1)
-const fixed = (partitionCount: number): ClusterMap => ({
-  ...createTestMap({ nodeCount: 5, partitionCount, replicaCount: 3 }),
-  clusterVersion: 3
-})
+const fixed = (partitionCount: number): ClusterMap => createTestMap({ nodeCount: 5, partitionCount, replicaCount: 3 })
 const AUTO: ClusterMap = { ...fixed(1), hasAutoPartitions: true }
 const scale = (partitionCount: Scale['partitionCount'], more: Partial<Scale> = {}): Scale => ({
   kind: 'scale',
@@ -72,8 +69,7 @@ suite('partitions: auto in the cluster map', ({ test }) => {
     expect.is(after(on, scale(4)).hasAutoPartitions, undefined)
   })
 
-  test('needs the cluster version, and replicas that the coordinator places', () => {
-    expect.match(rejectionOf({ ...fixed(1), clusterVersion: 2 }, scale('auto')), /cluster version 3/)
+  test('needs replicas that the coordinator places', () => {
     expect.match(rejectionOf({ ...fixed(1), replicaCount: 0 }, scale('auto')), /master_slaves/)
   })
 
@@ -103,12 +99,6 @@ suite('untagged transactions in the cluster map', ({ test }) => {
   test('of the flag and an automatic plan, whichever comes second is rejected', () => {
     expect.match(rejectionOf(after(AUTO, FLAG), SPLIT), /without a common hash tag/)
     expect.match(rejectionOf(after(AUTO, SPLIT), FLAG), /scaling to several/)
-  })
-
-  test('the warning says that they fail only below the cluster version with two-phase commit', () => {
-    const map = after(fixed(1), FLAG)
-    expect.match(rejectionOf(map, scale(4)), /these fail .* until the cluster version is 5/)
-    expect.match(rejectionOf({ ...map, clusterVersion: 5 }, scale(4)), /these are slower/)
   })
 
   test('a command needs confirmation to split the only partition, and an edited file waits for such a command', () => {

@@ -268,7 +268,7 @@ suite('a transaction', ({ test }) => {
     const store = new InMemoryPartition()
     const slice = emptySlice({ first: toBucket(0), last: toBucket(127) })
     store.state = new KvState({ revision: toRevision(0), slice, sessions: [], bucketOf, idempotencyBytesMax: 100 })
-    const run = (name: string, entry: Partial<CommandEntry>): string | undefined => {
+    const run = (name: string): string | undefined => {
       const transaction = {
         database: 0,
         checks: [],
@@ -276,16 +276,9 @@ suite('a transaction', ({ test }) => {
         operations: [add('n', 1n)],
         idempotencyKey: key(name)
       } as const
-      return store.write({ op: 'transaction', transaction }, entry)?.kind
+      return store.write({ op: 'transaction', transaction })?.kind
     }
-    expect.equal(
-      [...'abc'].map((name) => run(name, {})),
-      ['committed', 'committed', 'rejected']
-    )
-    expect.equal(
-      [...'cd'].map((name) => run(name, { hasScaledLimit: true })),
-      ['committed', 'rejected']
-    )
+    expect.equal([...'abcd'].map(run), ['committed', 'committed', 'committed', 'rejected'])
   })
 
   test('with an idempotency key is applied once in ten minutes, and none is forgotten to make room', () => {

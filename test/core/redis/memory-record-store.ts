@@ -21,7 +21,6 @@ export class MemoryRecordStore implements Source {
   changedCount = 0
   /** The changes to records that the last program (a batch of Redis commands) produced. */
   patches: Patch[] = []
-  mayOverwrite = true
   timeMs = 1e12
   readonly #host = { random: new Prng('records'), scripts: undefined }
   key = (key: string): SourceRecord | undefined => this.#read(this.keys, key)
@@ -56,12 +55,7 @@ export class MemoryRecordStore implements Source {
 
   /** Runs a program and applies its effects. @returns the units of work that the program used */
   run(program: (keys: Keyspace) => void): number {
-    const keys = new Keyspace(
-      this,
-      { hasPassed: () => false, timeMs: () => this.timeMs, aheadMs: 0 },
-      new WorkMeter(),
-      this.mayOverwrite
-    )
+    const keys = new Keyspace(this, { hasPassed: () => false, timeMs: () => this.timeMs, aheadMs: 0 }, new WorkMeter())
     this.readCount = 0
     keys.beginProgram(this.#revision, toBucket(0))
     keys.beginStep(undefined)

@@ -18,13 +18,12 @@ suite('edits of bitmaps and HyperLogLogs', ({ test }) => {
     expect.is(records.runCommand(['bitcount', 'k']), ':4\r\n')
   })
 
-  test('scattered fields are logged one by one in the first 64 KiB, if all replicas can apply that', () => {
-    for (const [at, mayOverwrite, bytes] of [
-      [65_535, true, 6],
-      [65_536, true, 65_537],
-      [999, false, 1000]
+  test('scattered fields are logged one by one in the first 64 KiB', () => {
+    for (const [at, bytes] of [
+      [65_535, 6],
+      [65_536, 65_537]
     ] as const) {
-      const records = Object.assign(new MemoryRecordStore(), { mayOverwrite })
+      const records = new MemoryRecordStore()
       records.runCommand(['set', 'k', '.'.repeat(70_000)])
       records.runCommand(`bitfield k set u8 0 97 set u8 #${at} 98`.split(' '))
       expect.is(loggedBytes(records), bytes)

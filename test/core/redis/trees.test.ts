@@ -52,48 +52,46 @@ suite('the trees of collections', ({ test }) => {
     records.expectNoLeak()
   })
 
-  for (const mayOverwrite of [true, false])
-    test(`follow many small edits in each program, ${mayOverwrite ? 'with' : 'without'} overwrites`, () => {
-      const [random, records] = [new Prng('edits'), new MemoryRecordStore()]
-      records.mayOverwrite = mayOverwrite
-      const drawKey = (): string => String(random.uint32()).padEnd(random.between(10, 128))
-      let model = Array.from({ length: 700 }, drawKey).sort()
-      const items = model.map((key) => ({ key, value: '' }))
-      records.run((keys) => keys.openOrCreate('k', 'list').elements.splice(0, 0, items))
-      let hasOverwritten = false
-      for (let round = 0; round < 200; round++) {
-        records.run((keys) => {
-          for (let step = random.below(20); step >= 0; step--) {
-            keys.beginStep(undefined)
-            const [tree, before, key] = [keys.openOrCreate('k', 'list').elements, [...model], drawKey()]
-            const rank = tree.rankOf(key)
-            expect.is(rank, model.filter((each) => each < key).length)
-            const count = Math.min(model.length - rank, random.below(round < 120 ? 2 : 4))
-            const added = random.chance(1, 3) ? [] : [key]
-            tree.splice(
-              rank,
-              count,
-              added.map(() => ({ key, value: String(round) }))
-            )
-            model.splice(rank, count, ...added)
-            keys.endCommand()
-            if (random.chance(9, 10)) keys.keepStep()
-            else {
-              keys.undoStep()
-              model = before
-            }
+  test('follow many small edits in each program', () => {
+    const [random, records] = [new Prng('edits'), new MemoryRecordStore()]
+    const drawKey = (): string => String(random.uint32()).padEnd(random.between(10, 128))
+    let model = Array.from({ length: 700 }, drawKey).sort()
+    const items = model.map((key) => ({ key, value: '' }))
+    records.run((keys) => keys.openOrCreate('k', 'list').elements.splice(0, 0, items))
+    let hasOverwritten = false
+    for (let round = 0; round < 200; round++) {
+      records.run((keys) => {
+        for (let step = random.below(20); step >= 0; step--) {
+          keys.beginStep(undefined)
+          const [tree, before, key] = [keys.openOrCreate('k', 'list').elements, [...model], drawKey()]
+          const rank = tree.rankOf(key)
+          expect.is(rank, model.filter((each) => each < key).length)
+          const count = Math.min(model.length - rank, random.below(round < 120 ? 2 : 4))
+          const added = random.chance(1, 3) ? [] : [key]
+          tree.splice(
+            rank,
+            count,
+            added.map(() => ({ key, value: String(round) }))
+          )
+          model.splice(rank, count, ...added)
+          keys.endCommand()
+          if (random.chance(9, 10)) keys.keepStep()
+          else {
+            keys.undoStep()
+            model = before
           }
-        })
-        hasOverwritten ||= records.patches.some(({ overwrites }) => overwrites !== undefined)
-        records.run((keys) => {
-          const tree = keys.openOrCreate('k', 'list').elements
-          expect.is(tree.size, model.length)
-          expect.ok(model.every((key, rank) => tree.keyAt(rank) === key && tree.rankOf(`${key}\0`) === rank + 1))
-        })
-      }
-      expect.is(hasOverwritten, mayOverwrite)
-      records.expectNoLeak()
-    })
+        }
+      })
+      hasOverwritten ||= records.patches.some(({ overwrites }) => overwrites !== undefined)
+      records.run((keys) => {
+        const tree = keys.openOrCreate('k', 'list').elements
+        expect.is(tree.size, model.length)
+        expect.ok(model.every((key, rank) => tree.keyAt(rank) === key && tree.rankOf(`${key}\0`) === rank + 1))
+      })
+    }
+    expect.ok(hasOverwritten)
+    records.expectNoLeak()
+  })
 
   test('log a new member of a large sorted set as two items and a few counts', () => {
     const records = new MemoryRecordStore()

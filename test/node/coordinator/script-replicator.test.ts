@@ -42,7 +42,6 @@ suite('scripts in the cluster map', ({ test }) => {
     for (let id = 0; id < 600; id++) apply(loadOf(id, SCRIPTS_SIZE_BYTES_MAX / SCRIPT_COUNT_MAX))
     expect.equal([map.scripts?.length, Number(map.scripts?.[0]?.sum)], [512, 88])
     expect.ok(encodeClusterMap(map).length - emptyBytes <= 250 * 1024)
-    expect.type(applyMapCommand({ ...map, clusterVersion: 3 }, { ...FLUSH, epoch: map.epoch }).outcome, 'object')
   })
 
   test('are proposed once for many clients, and evict others only at a limited rate', async () => {

@@ -2,7 +2,7 @@ import type { GateOutcome } from '../../../src/node/context/untagged-gate.js'
 import { World } from '../../../sim/world/world.js'
 import type { VirtualNode } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { mapOn, requestScaling, startGrownCluster, waitUntilReady } from '../scaling-world.js'
+import { mapOn, requestScaling, startGrownCluster } from '../scaling-world.js'
 
 /**
  * Makes `count` concurrent requests to a node to allow transactions on keys without a common hash tag.
@@ -45,20 +45,5 @@ suite('the gate for untagged transactions', ({ test }) => {
     expect.is(await open(world, world.node('a')), 'partitioned')
     expect.is(await requestScaling(world, 'a', 2), undefined)
     expect.is(mapOn(world, 'a').hasUntaggedTransactions, undefined)
-  })
-
-  test('waits for the cluster version', async () => {
-    const world = new World({ seed: 'gate version' })
-    const node = world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
-    node.knownClusterVersion = 2
-    world.start('a')
-    await waitUntilReady(world, 'a')
-    expect.is(node.driver?.isSinglePartition(), false)
-    expect.is(await open(world, node, 500), 'not_ready')
-    world.crash('a', 'nothing')
-    node.knownClusterVersion = undefined
-    world.start('a')
-    await world.until(() => node.driver !== undefined, 1000)
-    expect.is(await open(world, node), 'open')
   })
 })

@@ -104,8 +104,7 @@ suite('a damaged record with a good copy', ({ test }) => {
 
 suite('a record without a good copy', ({ test }) => {
   test('fails a transaction that is routed to the other half of a merge, and stops no replica', async () => {
-    // In later versions, only a race with the merge sends such a transaction to a partition.
-    const world = await startFilledCluster('abc', 10, { knownClusterVersion: 4 })
+    const world = await startFilledCluster('abc', 10)
     await requestScaling(world, 'a', 2)
     await world.run(100)
     await waitForPlanEnd(world)
@@ -119,7 +118,7 @@ suite('a record without a good copy', ({ test }) => {
       const idempotencyKey = Buffer.from(String(count))
       driver!.store.transact(
         { database: 0, checks: [], operations, onFailure: 'abort', idempotencyKey },
-        { timeoutMs: 1000 },
+        { timeoutMs: 1000, isDivisible: true },
         (response) => outcomes.add(response.kind === 'failed' ? response.detail.code : response.kind)
       )
       await world.run(1)

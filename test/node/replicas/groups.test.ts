@@ -72,11 +72,4 @@ suite('consumer groups in a cluster', ({ test }) => {
       replies.push(await send(world, 'a', command))
     expect.equal(replies, ['disk_full', DELIVERY, 1, 1])
   })
-
-  test('no group is created below cluster version 4', async () => {
-    const world = await startGrownCluster('old groups', 'a', 1)
-    Object.defineProperty(queuesOf(world, 'a').services, 'clusterVersion', { value: 3 })
-    expect.match(encodeReply(await send(world, 'a', 'xgroup create s g 0 mkstream'), 2), /^-UNSUPPORTED .*version 4/)
-    expect.is(await send(world, 'a', 'exists s'), 0)
-  })
 })

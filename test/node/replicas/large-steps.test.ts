@@ -1,4 +1,3 @@
-import { CLUSTER_VERSION_LARGE_STEPS } from '../../../protocols/kv/index.js'
 import { World } from '../../../sim/world/world.js'
 import { MIB } from '../../../src/base/index.js'
 import { databaseBucket } from '../../../src/core/placement/index.js'
@@ -101,16 +100,5 @@ suite('a step of 8 MiB', ({ test }) => {
     await world.run(6000) // late turns are excused after a start too
     await run(world, 'a', 'rpush', 'q', ...VALUES)
     expect.equal([await stall(), await stall()], [true, false])
-  })
-
-  test('is rejected while the cluster version allows older releases', async () => {
-    const world = new World({ seed: 'large steps in an old cluster' })
-    world.add('a', { kind: 'lone', partitions: 1, replicas: 1 }).knownClusterVersion = CLUSTER_VERSION_LARGE_STEPS - 1
-    world.start('a')
-    await waitUntilReady(world, 'a')
-    expect.is(await run(world, 'a', 'rpush', 'q', ...VALUES.slice(3)), 'batch_too_large')
-    for (const length of [4, 8]) expect.is(await run(world, 'a', 'rpush', 'q', ...VALUES.slice(4)), length)
-    for (const [command, limit] of Object.entries({ 'lpop q 3': 2, 'copy q r': 4, 'lrange q 0 6': 6 }))
-      expect.match(encodeReply(await run(world, 'a', ...command.split(' ')), 2), `more than ${limit} MiB`)
   })
 })

@@ -7,7 +7,6 @@ import { nodeWith } from '../scrub/scrub-world.js'
 import { callStore, transact, valueAt } from '../store-world.js'
 
 const add = (key: string): Operation => ({ op: 'add', key: Buffer.from(key), by: 1n })
-const KEYS_APART: TransactionResponse = { kind: 'failed', detail: { code: 'keys_apart', keys: ['"a"', '"b"'] } }
 
 const countBoth = (world: World, at: string, idempotencyKey?: string): Promise<TransactionResponse> =>
   transact(
@@ -37,21 +36,6 @@ suite('a transaction on keys without a common tag', ({ test }) => {
     const second = await countBoth(world, 'b', 'second')
     await scale(world, 1)
     expect.equal(await countBoth(world, 'a', 'second'), second)
-    expect.equal(await counts(world), ['2', '2'])
-  })
-
-  test('is rejected between a split and a merge in cluster version 4, unless it is a retry', async () => {
-    const world = await startGrownCluster('untagged', 'ab', 1, { knownClusterVersion: 4 })
-    await world.run(2000)
-    const first = await countBoth(world, 'a', 'first')
-    expect.is(first.kind, 'committed')
-    await scale(world, 4)
-    expect.equal(await countBoth(world, 'b', 'first'), first)
-    expect.equal(await countBoth(world, 'b', 'second'), KEYS_APART)
-    expect.equal(await countBoth(world, 'b'), KEYS_APART)
-    expect.equal(await counts(world), ['1', '1'])
-    await scale(world, 1)
-    expect.is((await countBoth(world, 'b', 'second')).kind, 'committed')
     expect.equal(await counts(world), ['2', '2'])
   })
 })

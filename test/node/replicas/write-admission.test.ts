@@ -44,7 +44,7 @@ function decision(operation: object, troubles: readonly Trouble[]): string {
   } as unknown as ProposingQueue
   const limits = {
     largeWrites: { admits: () => !has('short of memory') },
-    services: { clusterVersion: 1, revokedEpoch: has('revocation') ? 2 : 1 }
+    services: { revokedEpoch: has('revocation') ? 2 : 1 }
   }
   const admission = new WriteAdmission(queue, limits, { has: () => has('proposed before') })
   const found = admission.decide({ operation, epoch: 1, sequence: 1 } as PendingWrite, admission.beginEntry(), 0)

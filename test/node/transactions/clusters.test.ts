@@ -1,10 +1,8 @@
-import { CLUSTER_VERSION_TWO_PHASE, type Operation } from '../../../protocols/kv/index.js'
 import { MIB } from '../../../src/base/index.js'
 import { OK } from '../../../src/core/redis/index.js'
 import { expect, suite } from '../../harness.js'
-import { OPTIONS, partsOf, replyOf, stepOf } from '../program-world.js'
+import { OPTIONS, partsOf, replyOf } from '../program-world.js'
 import { waitUntilReady } from '../scaling-world.js'
-import { callStore, transact } from '../store-world.js'
 import {
   awaitLock,
   awaitNoLocks,
@@ -115,30 +113,6 @@ suite('a transaction across partitions', ({ test }) => {
       await awaitReplies(world, call)
       expect.is(partsOf(world, 'a').transactions.measurement.batchesLockingAll, 1)
     }
-  })
-
-  test('is rejected until the last member is upgraded from cluster version 4', async () => {
-    const world = await startPartitioned('abc', { knownClusterVersion: 4 })
-    const operations = KEYS.map((key): Operation => ({ op: 'add', key: Buffer.from(key), by: 1n }))
-    const steps = [{ ...stepOf(['incr', 'n']), isTransaction: true, rollsBack: true }]
-    const runWithRollback = async (): Promise<unknown> =>
-      replyOf(
-        await callStore(world, 'a', (store, done) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, done))
-      )
-    for (const name of 'abc') {
-      expect.match(JSON.stringify(await transact(world, 'a', operations)), 'keys_apart')
-      expect.is(await runWithRollback(), 'not_ready')
-      world.crash(name)
-      world.node(name).knownClusterVersion = undefined
-      world.start(name)
-      await waitUntilReady(world, name)
-    }
-    const { driver } = world.node('a')
-    for (let count = 0; count < 600 && driver!.status().clusterVersion?.current !== CLUSTER_VERSION_TWO_PHASE; count++)
-      await world.run(100)
-    expect.is((await transact(world, 'a', operations)).kind, 'committed')
-    expect.is(await execute(world, 'c', ...COUNT), 8)
-    expect.equal(await runWithRollback(), [1])
   })
 
   test('may have more keys than one prepare returns', async () => {

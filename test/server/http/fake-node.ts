@@ -174,10 +174,6 @@ export class FakeNode implements NodeApi {
     callback(this.mode.kind === 'fails' ? this.mode.detail : 'partitioned')
   }
 
-  allowsUntaggedKeys(): boolean {
-    return this.isSinglePartition()
-  }
-
   isSinglePartition(): boolean {
     return false
   }

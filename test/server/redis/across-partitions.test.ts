@@ -2,7 +2,7 @@
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { times } from '../times.js'
-import { converse, startRedis, withOldCluster } from './fixture.js'
+import { converse, startRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { RespClient } from './resp-client.js'
 
@@ -90,25 +90,4 @@ suite('commands across partitions', ({ test, before, after, beforeEach }) => {
     const [set, got, deleted] = await client.pipeline([mset, ['MGET', ...keys], ['DEL', ...keys]])
     expect.equal([set, got!.length, deleted], ['+OK', 9 * (1e6 + 4), '9'])
   })
-
-  test('run key by key or are rejected below cluster version 5', () =>
-    withOldCluster(async ({ connect, port }) => {
-      const rejected = /^-CROSSSLOT .*cluster version 5.*"a" and "b" a common \{tag\}.* redis:\/\/127\.0\.0\.1:\d+\/1 /
-      await converse(connect(), [
-        ['MSET a 1 b 2', '+OK'],
-        ['RENAME a b', rejected],
-        ['BLPOP a b 0', rejected],
-        [READ_B, rejected],
-        ['WATCH a', '+OK'],
-        ['MULTI', '+OK'],
-        ['SET b 9', rejected],
-        ['EXEC', rejected],
-        ['MGET a b', '["1", "2"]'],
-        // This key's code point contains the byte CR (0x0d), but its UTF-8 encoding does not.
-        [['RENAME', Buffer.from('\u010d'), 'b'], /give "\xc4\x8d" and "b"/]
-      ])
-      const body = JSON.stringify({ commands: [['RENAME', 'a', 'b']] })
-      const response = await fetch(`http://127.0.0.1:${port}/v1/commands`, { method: 'POST', body })
-      expect.match(await response.text(), /keys_apart.*cluster version 5/)
-    }))
 })

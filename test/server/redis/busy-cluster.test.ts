@@ -1,9 +1,10 @@
+import { WINDOW_KEY_COUNT } from '../../../src/server/redis/execution/fan-out.js'
 import { WriteBudget } from '../../../src/server/redis/execution/write-window.js'
 import type { Write } from '../../../src/server/redis/execution/write-window.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { times } from '../times.js'
-import { withOldCluster, withRedis } from './fixture.js'
+import { withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { StoreCall } from './intercepting-node.js'
 
@@ -41,14 +42,14 @@ suite('Redis writes in a cluster that is busy', ({ test }) => {
     }))
 
   test('are limited for all connections together, and for the keys of a key-by-key command', () =>
-    withOldCluster(async (fixture) => {
+    withRedis({}, async (fixture) => {
       fixture.node.hold()
       const clients = []
       for (let client = 0; client < 8; client++)
-        clients.push(await taken(fixture, [['MSET', ...times(200, (at) => [`${client}:${at}`, 'v']).flat()]]))
+        clients.push(await taken(fixture, [['DEL', ...times(WINDOW_KEY_COUNT + 1, (at) => `${client}:${at}`)]]))
       expect.ok(keyCount(fixture.node.held) < 280, `${keyCount(fixture.node.held)} writes are in flight`)
       fixture.node.release()
-      for (const { replies } of clients) expect.equal(await replies, ['+OK'])
+      for (const { replies } of clients) expect.equal(await replies, ['0'])
     }))
 
   test('all begin after a timeout, so that without a quorum they do not fail a few at a time', () =>

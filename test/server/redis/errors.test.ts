@@ -1,8 +1,9 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
 import { TimeSliceScheduler } from '../../../src/server/access/time-slice.js'
+import { WINDOW_KEY_COUNT } from '../../../src/server/redis/execution/fan-out.js'
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
-import { converse, withOldCluster, withRedis } from './fixture.js'
+import { converse, withRedis } from './fixture.js'
 
 const UNKNOWN: KvErrorDetail = { code: 'write_unknown', reason: 'the master is gone' }
 const NO_QUORUM: KvErrorDetail = { code: 'no_quorum', partition: 1, reason: 'it has no master' }
@@ -172,20 +173,20 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
     }))
 
   test('a key-by-key write that fails in part does not say that nothing was changed', () =>
-    withOldCluster(async ({ connect, node }) => {
+    withRedis({}, async ({ connect, node }) => {
+      const keys = ['a', 'b', ...Array(WINDOW_KEY_COUNT).keys()]
       node.onCall = (call) => {
         if (String(call.transaction?.operations[0]?.key) === 'b') call.fail(NO_QUORUM)
         else call.pass()
       }
       await converse(connect(), [
-        ['MSET a 1 b 2', /^-UNKNOWN 1 of 2 keys were written(?!.*nothing was changed)/],
-        ['MGET a b', /^-LOADING/],
-        ['DEL b a', /^-UNKNOWN/]
+        [['DEL', ...keys], /^-UNKNOWN [1-9]\d+ of 1026 keys were written(?!.*nothing was changed)/],
+        [['MGET', ...keys], /^-LOADING/]
       ])
       node.onCall = (call) => {
         call.fail(String(call.transaction?.operations[0]?.key) === 'a' ? NO_QUORUM : UNKNOWN)
       }
-      expect.match(await connect().call('MSET a 1 b 2'), /^-UNKNOWN 0 of 2/)
+      expect.match(await connect().call(['DEL', ...keys]), /^-UNKNOWN 0 of 1026/)
     }))
 
   test('a write whose results were lost in a failover says that it was executed', () =>

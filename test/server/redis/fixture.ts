@@ -15,9 +15,8 @@ import { silentLogger } from '../../../src/base/index.js'
 import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/index.js'
 import type { RedisOptions } from '../../../src/server/redis/index.js'
-import { World } from '../../../sim/world/world.js'
 import { expect } from '../../harness.js'
-import { startGrownCluster, waitUntilReady } from '../../node/scaling-world.js'
+import { startGrownCluster } from '../../node/scaling-world.js'
 import { until } from '../../waiting.js'
 import { InterceptingNode } from './intercepting-node.js'
 import { RespClient } from './resp-client.js'
@@ -85,20 +84,7 @@ export async function withRedis(
   body: (fixture: RedisFixture) => Promise<void>,
   partitions?: number
 ): Promise<void> {
-  await runAndStop(await startRedis(options, await startInterceptingNode(partitions)), body)
-}
-
-/** Like `withRedis`, at the last cluster version without transactions across partitions. */
-export async function withOldCluster(body: (fixture: RedisFixture) => Promise<void>): Promise<void> {
-  const world = new World({ seed: 'redis', ...QUICK_DISK })
-  world.add('a', { kind: 'lone', partitions: 4, replicas: 3 }).knownClusterVersion = 4
-  world.start('a')
-  await waitUntilReady(world, 'a')
-  await world.run(2000)
-  await runAndStop(await startRedis({}, new InterceptingNode(world)), body)
-}
-
-async function runAndStop(fixture: RedisFixture, body: (fixture: RedisFixture) => Promise<void>): Promise<void> {
+  const fixture = await startRedis(options, await startInterceptingNode(partitions))
   try {
     await body(fixture)
   } catch (error) {

@@ -120,7 +120,6 @@ export class InterceptingNode implements RedisNode {
   }
 
   readonly accessList: NodeApi['accessList'] = () => this.#driver.accessList()
-  readonly allowsUntaggedKeys: NodeApi['allowsUntaggedKeys'] = () => this.#driver.allowsUntaggedKeys()
   readonly isSinglePartition: NodeApi['isSinglePartition'] = () => this.#driver.isSinglePartition()
   readonly measurements: NodeApi['measurements'] = () => this.#driver.measurements()
   readonly status: NodeApi['status'] = () => this.#driver.status()

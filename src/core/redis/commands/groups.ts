@@ -1,10 +1,9 @@
 /** `XGROUP`, and the lookups that all commands on consumer groups share. */
-import { CLUSTER_VERSION_GROUPS, GROUP_NAME_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import { GROUP_NAME_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER } from '../errors.js'
 import { OK } from '../reply.js'
 import type { Reply } from '../reply.js'
-import type { Keyspace } from '../storage/keyspace.js'
 import { GroupTable } from '../types/consumer-group.js'
 import type { Consumer, ConsumerGroup } from '../types/consumer-group.js'
 import { FIRST_ID, LAST_ID } from '../types/stream.js'
@@ -57,18 +56,6 @@ export function checkName({ length }: ByteString): void {
     )
 }
 
-/**
- * Rejects the use of consumer groups while a cluster member may run an older release that lacks them. An `XADD`
- * executed by that member would delete the stream's consumer groups.
- * @throws {CommandError} `UNSUPPORTED` if the cluster version is below `CLUSTER_VERSION_GROUPS`
- */
-export function checkGroupsAllowed({ allowsGroups }: Keyspace): void {
-  if (!allowsGroups)
-    throw new CommandError(
-      `UNSUPPORTED consumer groups need cluster version ${CLUSTER_VERSION_GROUPS}; "gokeydb members" shows which members hold it back`
-    )
-}
-
 export function findOrAddConsumer(group: ConsumerGroup, name: ByteString, context: Context): Consumer {
   const consumer = group.findConsumer(name)
   if (consumer !== undefined) return consumer
@@ -97,7 +84,6 @@ function create(_subcommand: ByteString, args: Args, context: Context): Reply {
   const lastId = id === '$' ? streamAt(key, context).history.lastId : parseStreamId(id)
   if (groups.find(name) !== undefined) throw new CommandError('BUSYGROUP Consumer Group name already exists')
   checkName(name)
-  checkGroupsAllowed(context.keys)
   groups.add(name, { lastId, readCount })
   return OK
 }

@@ -1,4 +1,3 @@
-import { LEGACY_SIZE_LIMITS } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NO_SUCH_KEY, SYNTAX } from '../errors.js'
 import { encodeReply, inPairs, NO_ARRAY } from '../reply.js'
@@ -9,8 +8,8 @@ import { blockOrReply, readCommand } from './command.js'
 import type { Args, Blocking, Command, Context } from './command.js'
 import { above, parseBound, parseStreamId, idText } from './stream-ids.js'
 
-/** `XREAD` without `COUNT` returns entries up to this size in RESP, which every cluster version allows. */
-const PARTIAL_READ_BYTES_MAX = LEGACY_SIZE_LIMITS.outputBytesMax.read - 64 * 1024
+/** `XREAD` without `COUNT` returns entries up to this size in RESP, well below the limit on a reply. */
+const PARTIAL_READ_BYTES_MAX = 6 * 1024 * 1024 - 64 * 1024
 /** The most entries for `XREAD` without `COUNT`. Building that many short ones takes about 0.3 s. */
 const PARTIAL_READ_COUNT_MAX = 50_000
 /** An upper bound on what a stream adds to the reply of `XREAD` besides its key and entries. */

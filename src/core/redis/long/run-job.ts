@@ -53,8 +53,7 @@ export function runJob(job: ProgramJob, serve: JobServer, environment: JobEnviro
     return false
   }
   const work = new WorkMeter(environment.checkLimits)
-  // Allow byte-level patches (`true`). Jobs run only from cluster version 4 on, where all replicas support them.
-  const keys = new Keyspace(source, { hasPassed, timeMs: () => clock.timeMs(), aheadMs: clock.aheadMs }, work, true)
+  const keys = new Keyspace(source, { hasPassed, timeMs: () => clock.timeMs(), aheadMs: clock.aheadMs }, work)
   keys.beginProgram(job.revision, job.program.bucket)
   let output: JobResult['output'] = 'unknown-time'
   try {

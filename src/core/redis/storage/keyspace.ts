@@ -27,7 +27,6 @@ import { isSilentChange, keepsRevision, keyEffect, treeEffect } from './changes.
 import type { ChangeMerger, Entry } from './changes.js'
 import { Collection, emptyRoot } from './collection.js'
 import { RecordContent } from './record-content.js'
-import { encodeRoot } from './root.js'
 import type { ProgramClock, Source } from './source.js'
 import { TreeRecordStore } from './tree-record-store.js'
 import type { TreeTotals } from './tree-record-store.js'
@@ -78,11 +77,8 @@ const NO_BUCKETS: readonly BucketEffects[] = []
 export class Keyspace {
   readonly work: WorkMeter
   readonly clock: ProgramClock
-  /** Whether all members of the cluster run a release that supports consumer groups. */
-  readonly allowsGroups: boolean
   readonly #source: Source
   readonly #keys: UndoableRecordMap<Entry>
-  readonly #mayOverwrite: boolean
   readonly #trees = new Map<Bucket, TreeRecordStore>()
   readonly #open = new Map<ByteString, Collection>()
   /** The collections that the present command has changed. */
@@ -112,16 +108,10 @@ export class Keyspace {
   /** The revision that the current program gets if it changes anything. */
   #revision = 0
 
-  /**
-   * @param mayOverwrite whether all replicas can apply patches that overwrite single bytes of a record
-   * (`Patch.overwrites`)
-   */
-  constructor(source: Source, clock: ProgramClock, work: WorkMeter, mayOverwrite = false, allowsGroups = true) {
-    this.allowsGroups = allowsGroups
+  constructor(source: Source, clock: ProgramClock, work: WorkMeter) {
     this.work = work
     this.clock = clock
     this.#source = source
-    this.#mayOverwrite = mayOverwrite
     this.#keys = new UndoableRecordMap((key) => {
       work.spend(COST.read)
       const stored = source.key(key)
@@ -153,7 +143,7 @@ export class Keyspace {
     if (used !== undefined) return used.trees
     let trees = this.#trees.get(bucket)
     if (trees === undefined) {
-      trees = new TreeRecordStore(this.#source.treesOf(bucket), this.work, this.#mayOverwrite)
+      trees = new TreeRecordStore(this.#source.treesOf(bucket), this.work)
       this.#trees.set(bucket, trees)
     }
     const isFirstUse = !this.#programTrees.has(bucket)
@@ -304,7 +294,7 @@ export class Keyspace {
   /** `changeString` for a value that differs from the old one in scattered bytes, which are then logged one by one. */
   editString(key: ByteString, value: ByteString): void {
     this.changeString(key, value)
-    if (this.#mayOverwrite) this.#keys.get(key)?.content.allowOverwrites()
+    this.#keys.get(key)?.content.allowOverwrites()
   }
 
   /** Throws what `setString` would throw for a value of this length. */
@@ -440,7 +430,7 @@ export class Keyspace {
       const isEmpty = collection.elements.size === 0 && type !== 'stream'
       if (isEmpty) this.#open.delete(key)
       const revision = this.#revision
-      const content = this.#mayOverwrite ? RecordContent.ofRoot(root) : RecordContent.of(encodeRoot(root))
+      const content = RecordContent.ofRoot(root)
       if (live !== undefined && !collection.needsRevision)
         this.#keys.set(key, { ...live, content, silentSince: live.silentSince ?? live })
       else this.#keys.set(key, isEmpty ? undefined : { type, revision, expiresAtMs: live?.expiresAtMs, content })

@@ -49,11 +49,6 @@ export interface TreeTotals {
 export class TreeRecordStore {
   readonly versions: UndoableRecordMap<RecordContent>
   readonly work: WorkMeter
-  /**
-   * Whether all replicas can apply patches that overwrite single bytes (`Patch.overwrites`). If not, changed branches
-   * and roots are kept as encoded bytes instead of parsed nodes, so that their patches have no overwrites.
-   */
-  readonly mayOverwrite: boolean
   totals: TreeTotals
   /**
    * The revision that the running Redis commands (the program) get if they change anything. No other program has that
@@ -64,8 +59,7 @@ export class TreeRecordStore {
   /** The remaining budget of the current garbage collection: how many more tree nodes `release` may read. */
   #readCount = 0
 
-  constructor(source: TreeSource, work: WorkMeter, mayOverwrite = false) {
-    this.mayOverwrite = mayOverwrite
+  constructor(source: TreeSource, work: WorkMeter) {
     this.#source = source
     this.work = work
     this.totals = { treeBytes: source.treeBytes, garbageCount: source.garbageCount, pushedBytes: 0, idCount: 0 }
@@ -98,7 +92,7 @@ export class TreeRecordStore {
   }
 
   putNode(id: ByteString, node: TreeNode): void {
-    this.#replace(id, this.mayOverwrite || node.height === 0 ? RecordContent.ofNode(node) : RecordContent.of(node.text))
+    this.#replace(id, RecordContent.ofNode(node))
   }
 
   #isLoaded(id: ByteString): boolean {

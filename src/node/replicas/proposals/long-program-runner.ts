@@ -1,7 +1,6 @@
 import { createJobServer, STEP_WORK_MAX } from '../../../core/redis/index.js'
 import type { JobResult, JobServer, ProgramJob, ProgramWorker } from '../../../core/redis/index.js'
 import type { PartitionId } from '../../../base/index.js'
-import { CLUSTER_VERSION_LONG_PROGRAMS } from '../../../../protocols/kv/index.js'
 import type { ByteString, Program } from '../../../../protocols/kv/index.js'
 import { CANCELLED, failed } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
@@ -66,12 +65,9 @@ export class LongProgramRunner {
     this.#inlineWorkMax = inlineWorkMax
   }
 
-  /**
-   * Whether programs may run in the worker thread. False if there is none, or if a member may run an older release,
-   * which would resend a slow read every second.
-   */
+  /** Whether there is a worker thread. */
   get isAvailable(): boolean {
-    return this.#worker !== undefined && this.#services.clusterVersion >= CLUSTER_VERSION_LONG_PROGRAMS
+    return this.#worker !== undefined
   }
 
   /** The work units that a step may spend on the event loop. */

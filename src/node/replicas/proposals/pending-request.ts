@@ -173,8 +173,6 @@ export interface ReadMoment {
 export interface QueueServices {
   readonly time: TimeEstimate
   readonly programHost: Host
-  /** The cluster version in this node's map. */
-  readonly clusterVersion: number
   /** The monotonic time of the current iteration of the node's main loop, in ms. */
   readonly nowMs: number
   /** The epoch (version) of the cluster map in which access was last revoked, according to this node's map, or 0. */

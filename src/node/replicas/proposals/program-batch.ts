@@ -12,21 +12,11 @@ import {
 import type { Changes, Conditions, Host, JobResult, ProgramClock, ProgramTime } from '../../../core/redis/index.js'
 import {
   changesBytes,
-  CLUSTER_VERSION_GROUPS,
-  CLUSTER_VERSION_OVERWRITES,
   createCommand,
   encodeProgramOutput,
-  idempotencyEffectsBytes,
-  sizeLimitsOf
+  idempotencyEffectsBytes
 } from '../../../../protocols/kv/index.js'
-import type {
-  Command,
-  Effects,
-  OriginCommands,
-  Program,
-  ProgramOutput,
-  SizeLimits
-} from '../../../../protocols/kv/index.js'
+import type { Command, Effects, OriginCommands, Program, ProgramOutput } from '../../../../protocols/kv/index.js'
 import { DiskError } from '../../../ports/index.js'
 import type { FreeSpace } from '../../../ports/index.js'
 import { runBlock } from './collection-blocks.js'
@@ -94,10 +84,7 @@ export class ProgramBatch {
   readonly #host: Host
   readonly #hasWorker: boolean
   readonly #stepWorkMax: number
-  readonly #mayOverwrite: boolean
-  readonly #sizeLimits: SizeLimits
   readonly #freeSpace: FreeSpace
-  readonly #allowsGroups: boolean
   readonly #moment: ProgramClock
   readonly #keyspaces = new Map<number, Keyspace>()
   readonly #executed: ExecutedProgram[] = []
@@ -130,11 +117,8 @@ export class ProgramBatch {
     this.#waiters = waiters
     this.#machine = machine
     this.#host = services.programHost
-    this.#mayOverwrite = services.clusterVersion >= CLUSTER_VERSION_OVERWRITES
-    this.#sizeLimits = sizeLimitsOf(services.clusterVersion)
     this.#freeSpace = freeSpace
     this.#revision = machine.revision
-    this.#allowsGroups = services.clusterVersion >= CLUSTER_VERSION_GROUPS
     this.time = { passedMs: machine.counts.timeMs, timeMs: stamp?.timeMs, aheadMs: stamp?.aheadMs ?? 0 }
     this.#moment = writeClock(this.time)
     this.#retries = new ProgramDeduplicator(machine, this.#moment, freeSpace)
@@ -171,7 +155,7 @@ export class ProgramBatch {
     let keys = this.#keyspaces.get(database)
     if (keys === undefined) {
       const source = new ProgramStateReader(this.#machine, database)
-      keys = new Keyspace(source, this.#moment, this.work, this.#mayOverwrite, this.#allowsGroups)
+      keys = new Keyspace(source, this.#moment, this.work)
       this.#keyspaces.set(database, keys)
     }
     return keys
@@ -299,7 +283,6 @@ export class ProgramBatch {
     return {
       isLogged: true,
       freeSpace: this.#freeSpace,
-      sizeLimits: this.#sizeLimits,
       hasWorker: this.#hasWorker,
       stepWorkMax: this.#stepWorkMax,
       needsOffer: ticket !== undefined && !waiters.isTimely(work),

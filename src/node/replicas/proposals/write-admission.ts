@@ -4,7 +4,6 @@ import { IDEMPOTENCY_BYTES_MAX, isWriteLocked, limitFactorOf, locateKey, valueBy
 import { bucketOf } from '../../../core/placement/index.js'
 import {
   blockKeyCount,
-  CLUSTER_VERSION_ATOMIC_PARTITIONS,
   commandSizeGuess,
   decodeSavedKeys,
   definitionOf,
@@ -139,7 +138,7 @@ export interface ProposingQueue {
 /** The write limits that all partitions of the node share. */
 export interface WriteLimits {
   readonly largeWrites: Pick<LargeWriteThrottle, 'admits'>
-  readonly services: Pick<QueueServices, 'revokedEpoch' | 'clusterVersion'>
+  readonly services: Pick<QueueServices, 'revokedEpoch'>
 }
 
 /** Decides which writes may enter the log of one partition. Only used at a master. */
@@ -175,13 +174,9 @@ export class WriteAdmission {
     return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
   }
 
-  /**
-   * The multiplier for this partition's limits on idempotency records (`limitFactorOf`). It is 1 until the cluster
-   * version supports scaled limits.
-   */
+  /** The multiplier for this partition's limits on idempotency records. */
   get limitFactor(): number {
-    const isKnown = this.#limits.services.clusterVersion >= CLUSTER_VERSION_ATOMIC_PARTITIONS
-    return isKnown ? limitFactorOf(this.#queue.machine.counts) : 1
+    return limitFactorOf(this.#queue.machine.counts)
   }
 
   get #unappliedReadBytes(): number {

@@ -281,10 +281,7 @@ export class WriteProposer implements ProgramProposer {
     if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
     const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
     const entry = isStamped ? { origins, ...(needed ?? clock.stamp(machine.counts.timeMs, nowMs)) } : { origins }
-    // Whether to mark the entry as using the scaled limit on idempotency records. An entry that needs no timestamp adds
-    // no such record, so it needs no mark.
-    const isScaled = needed !== undefined && this.admission.limitFactor > 1
-    return toLongLivedBytes(encodeCommandEntry(isScaled ? { ...entry, hasScaledLimit: true } : entry))
+    return toLongLivedBytes(encodeCommandEntry(entry))
   }
 
   timeLogged(): void {

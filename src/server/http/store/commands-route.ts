@@ -4,7 +4,6 @@ import * as v from 'valibot'
 import { encodeReply, hasWrites, isError, isList, NO_ARRAY } from '../../../core/redis/index.js'
 import type { Reply } from '../../../core/redis/index.js'
 import { STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
-import { readableKey } from '../../../ports/index.js'
 import { type CommandRequest, type CommandResult, decodeCommandResponse } from '../../commands/index.js'
 import { responsesOverloaded, jsonHeaders } from '../response/reply.js'
 import type { BaseExchange } from '../base-exchange.js'
@@ -101,15 +100,11 @@ export const commandsRoutes: Route[] = [
  * @param attempt the index in `REPLY_BYTES_STEPS`
  */
 function run(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number, attempt = 0): void {
-  const { steps, untaggedKeys: apart } = commands
-  const untaggedKeys = apart && ([readableKey(apart[0]), readableKey(apart[1])] as const)
-  if (untaggedKeys !== undefined && !exchange.api.allowsUntaggedKeys())
-    return exchange.fail({ code: 'keys_apart', keys: untaggedKeys })
   const error = exchange.checkClientLeft()
   if (error !== undefined) return exchange.fail(error)
   const { responses } = exchange.shared
   const { client } = exchange
-  const isWrite = hasWrites(steps)
+  const isWrite = hasWrites(commands.steps)
   const replyBytesMax = isWrite ? REPLY_BYTES_STEPS[attempt] : undefined
   const heldBytes = attempt === 0 ? 0 : JSON_GROWTH_MAX * (replyBytesMax ?? STEP_OUTPUT_BYTES_MAX.write)
   if (heldBytes > 0 && !responses.takeOrAll(client, heldBytes)) return exchange.fail(responsesOverloaded)
@@ -119,8 +114,6 @@ function run(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number
     exchange.awaitResponse((response) => {
       responses.release(client, heldBytes)
       if (response.kind === 'failed') return exchange.fail(response.detail)
-      if (response.stop?.kind === 'key' && untaggedKeys !== undefined)
-        return exchange.fail({ code: 'keys_apart', keys: untaggedKeys })
       if (response.stop?.kind === 'full')
         return exchange.settled ? undefined : run(exchange, commands, timeoutMs, attempt + 1)
       if (response.replies[0] === CHECK_FAILED) return explainConflict(exchange, commands, timeoutMs)

@@ -64,7 +64,7 @@ export class LaneScheduler implements LaneHost {
   }
 
   /**
-   * Adds a command or transaction (a job) to the queue of its bucket (a lane), or fails it with an error. A new queue
+   * Adds a command or transaction (a job) to the queue of its bucket (a lane). A new queue
    * does not run before `start`, so that commands that arrive together form one batch.
    */
   add(database: number, job: CompositeJob): void {
@@ -99,20 +99,18 @@ export class LaneScheduler implements LaneHost {
 
   /** Whether a job is expected to run atomically on keys of database 0 with different tags. */
   #spansTags(database: number, job: CompositeJob): boolean {
-    if (job.hasUntaggedKeys === true) return this.node.allowsUntaggedKeys() && !this.#fansOut(database, job)
+    if (job.hasUntaggedKeys === true) return !this.#fansOut(job)
     const sums = this.#undeclaredScripts
     if (sums === undefined || database > 0) return false
     return job.actions.some(({ script }) => script !== undefined && sums.has(script.sum))
   }
 
   /** Whether a job has to run key by key. */
-  #fansOut(database: number, job: CompositeJob): boolean {
+  #fansOut(job: CompositeJob): boolean {
     if (!isDivisible(job)) return false
     if (job.needsFanOut === true) return true
     const { keys, fanOut } = job.actions[0]!
-    const hasManyKeys = keys.length > WINDOW_KEY_COUNT
-    if (database > 0 || this.node.allowsUntaggedKeys()) return hasManyKeys && fanOut!.prefersAtomic !== true
-    return hasManyKeys || job.hasUntaggedKeys === true
+    return keys.length > WINDOW_KEY_COUNT && fanOut!.prefersAtomic !== true
   }
 
   /**
@@ -130,7 +128,7 @@ export class LaneScheduler implements LaneHost {
   }
 
   #route(database: number, job: CompositeJob): void {
-    if (this.#fansOut(database, job)) {
+    if (this.#fansOut(job)) {
       const action = job.actions[0]!
       fanOutJobs(job, action, action.fanOut!, (parts, isFirst) => {
         for (const part of parts)
@@ -139,11 +137,7 @@ export class LaneScheduler implements LaneHost {
         if (!isFirst) this.start()
       })
     } else if (this.#spansTags(database, job)) this.#enter(database, databaseLaneId(0), job)
-    else if (job.hasUntaggedKeys !== true) this.#enter(database, this.#laneId(database, firstKey(job)), job)
-    else {
-      const first = firstKey(job)!
-      job.done(this.jobHost.crossSlot(first, findCrossTagKey(keysOf(job)) ?? first))
-    }
+    else this.#enter(database, this.#laneId(database, firstKey(job)), job)
   }
 
   #laneId(database: number, key: Uint8Array = NO_KEY): number {

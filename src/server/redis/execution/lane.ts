@@ -37,6 +37,7 @@ const TOO_MANY_CHANGES = tryAgain(
   'the database changes faster than it can be listed; use a pattern with a prefix, or SCAN'
 )
 const OVERDUE = errorReply('LOADING the command has waited too long behind others that failed; nothing was changed')
+const KEY_NOT_ALLOWED = errorReply('INTERNAL a command that may use any key has stopped at one; nothing was changed')
 const TOO_MANY_SCRIPT_COMMANDS = errorReply(
   `LIMIT a script may call commands such as SCAN, KEYS and INFO at most ${SCRIPT_COMMAND_COUNT_MAX} times; nothing was changed; call them from the client`
 )
@@ -46,8 +47,6 @@ export type CommandStop = ProgramStop & { readonly kind: 'command'; readonly sca
 
 /** What a job (a queued command or transaction) needs from its client connection. */
 export interface JobHost {
-  /** Builds the `CROSSSLOT` error for two keys of database 0 whose hash tags differ, below cluster version 5. */
-  crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply
   /**
    * Runs a cross-bucket command, such as `SCAN`, that the job's script has stopped at. `done` gets the reply in RESP2,
    * and is never called synchronously.
@@ -58,7 +57,7 @@ export interface JobHost {
 /** What a `CommandLane` needs from its client connection. */
 export interface LaneHost {
   readonly jobHost: JobHost
-  readonly node: Pick<RedisNode, 'isSinglePartition' | 'allowsUntaggedKeys'>
+  readonly node: Pick<RedisNode, 'isSinglePartition'>
   /**
    * How many of the lane's next `jobs` come before the first that must wait for an earlier write outside the lane. If
    * that is 0, the host calls `lane.resume` later.
@@ -244,17 +243,14 @@ export class CommandLane {
    * accessed an undeclared key, or called a command that spans several buckets.
    */
   #onProgramStopped(job: CompositeJob, stop: ProgramStop): void {
-    const { jobHost, node } = this.#host
     if (stop.kind === 'key') {
-      if (this.#tryFanOut(0)) return
-      const [known, found] = [firstKey(job), bytesOf(stop.words[0] ?? '')]
-      if (known !== undefined && job.hasUntaggedKeys !== true && node.allowsUntaggedKeys()) {
+      if (job.hasUntaggedKeys === true) return this.resumeAfter(KEY_NOT_ALLOWED, 1)
+      if (firstKey(job) !== undefined) {
         job.hasUntaggedKeys = true
         job.replies = job.scriptCommandCount = undefined // a listing may lack the writes of earlier commands
         return this.#host.reroute(this, this.#jobs)
       }
-      if (known !== undefined) return this.resumeAfter(jobHost.crossSlot(known, found), 1)
-      job.foundKey = found // a job without keys runs alone, so its bucket need not be the lane's
+      job.foundKey = bytesOf(stop.words[0] ?? '') // a job without keys runs alone, so its bucket need not be the lane's
     }
     if (stop.kind !== 'command') return this.resume()
     if (job.replies?.some(({ command }) => isSameCommand(command, stop.words)) === true) {
@@ -272,7 +268,7 @@ export class CommandLane {
       stop.words,
       { earlierCount, stepBytes: stepBytes(stepOf(this.database, job)) },
       (words, scanCountMin, done) =>
-        jobHost.runScriptCommand(job, this.database, { ...stop, words, scanCountMin }, done),
+        this.#host.jobHost.runScriptCommand(job, this.database, { ...stop, words, scanCountMin }, done),
       (fetched) => {
         // A transient error fails the client's whole command or transaction, and is not passed to the script. Such an
         // error promises that nothing changed, which would be false if the script rethrew it after writing.
@@ -290,8 +286,8 @@ export class CommandLane {
   }
 
   /**
-   * Replaces a command such as `MGET` by one job for each key. That is needed if it is too large to be atomic, or if a
-   * split has separated its keys below cluster version 5. The jobs before `at` must have their replies.
+   * Replaces a command such as `MGET` by one job for each key. That is needed if it is too large to be atomic. The
+   * jobs before `at` must have their replies.
    * @returns false if the command cannot be divided
    */
   #tryFanOut(at: number): boolean {
