@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
-import { checkImports, formatViolations } from './imports.js'
+import { checkImports, findReachableFiles, formatViolations } from './imports.js'
 import type { Violation } from './imports.js'
 import { readSources } from './sources.js'
 import { scanSource } from './syntax.js'
@@ -448,6 +448,22 @@ suite('the import rules', ({ test }) => {
       )
     }
     expect.is(formatViolations(checkImports(files)), '')
+  })
+})
+
+suite('the Raft and SWIM cores', ({ test }) => {
+  test('depend only on base and on their own protocol, even indirectly', () => {
+    const files = readSources()
+    for (const core of ['replication', 'membership']) {
+      const folders = new Set(findReachableFiles(`src/core/${core}/index.ts`, files).map((path) => dirname(path)))
+      expect.equal([...folders].sort(), [
+        'protocols',
+        `protocols/${core}`,
+        'protocols/types',
+        'src/base',
+        `src/core/${core}`
+      ])
+    }
   })
 })
 

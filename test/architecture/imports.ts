@@ -38,6 +38,16 @@ function targetOf(path: string, specifier: string, files: ReadonlyMap<string, st
   return files.has(`${target}x`) ? `${target}x` : target
 }
 
+/** `entry` and all files that it imports, directly or through others. Imports of types count too. */
+export function findReachableFiles(entry: string, files: ReadonlyMap<string, string>): string[] {
+  const reached = new Set([entry])
+  for (const path of reached) {
+    for (const { text } of scanSource(path, files.get(path) ?? '', new Set()).specifiers)
+      if (text?.startsWith('.') === true) reached.add(targetOf(path, text, files))
+  }
+  return [...reached]
+}
+
 /** One line for each violation, for a failed test. */
 export const formatViolations = (violations: readonly Violation[]): string =>
   violations.map(({ path, line, rule, message }) => `${path}:${line} [${rule}] ${message}`).join('\n')

@@ -111,6 +111,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   base: { modules: [], files: ['protocols/types/index.ts'], packages: PURE_MODULES, pure: true },
   ...Object.fromEntries(CORES.map((name) => [name, core])),
+  'core/membership': { ...core, files: ['protocols/limits.ts'] },
   'core/transactions': { ...core, modules: [...core.modules, 'core/placement', 'core/kv', 'core/redis'] },
   ports: core,
   node: { modules: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
