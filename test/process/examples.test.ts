@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { promisify } from 'node:util'
-import { expect, suite } from '../harness.js'
+import { suite } from '../harness.js'
 import { skipWithout } from '../platform.js'
+import { readExamples, runExample } from '../support/page-examples.js'
 import { ScriptedTerminal } from './documentation-page.js'
 
 const PAGES = ['README.md', 'docs/getting-started/library.md', 'docs/how-to/migrate-from-leveldb.md']
@@ -16,19 +14,7 @@ suite('the JavaScript examples that need only a node', ({ test }) => {
         { commands: 'gokeydb --partitions 1 --port 8080 --listen /ip4/127.0.0.1/tcp/9080 &', prints: undefined },
         { commands: 'curl -s localhost:8080/v1/databases/0', prints: '{"db":0,…' }
       )
-      for (const page of PAGES) {
-        const code = [...readFileSync(page, 'utf8').matchAll(/^```js\n(.*?)^```$/gms)]
-          .map(([, block]) => block)
-          .join('')
-        const promised = [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line]) => line)
-        // The example runs in the checkout, where the package can import itself by its name.
-        const { stdout } = await promisify(execFile)(process.execPath, [
-          '--input-type=module',
-          '-e',
-          terminal.here(code)
-        ])
-        expect.equal(stdout.trimEnd().split('\n'), promised, page)
-      }
+      for (const page of PAGES) await runExample(terminal.here(readExamples(page).join('')), page)
     } finally {
       await terminal.close()
     }
