@@ -29,9 +29,9 @@ export interface FrameCodec<Message> {
 
 const MESSAGES = 1
 /**
- * The number of the frame field that holds the cluster map version (epoch) in which a token or node was last revoked,
- * as far as the sender knows. Only key-value and replication frames have this field. It is written first, so it can be
- * read without decoding the rest.
+ * The number of the frame field that holds the epoch in which a token or node was last revoked, as far as the sender
+ * knows. Only key-value and replication frames have this field. It is written first, so it can be read without decoding
+ * the rest.
  */
 const REVOKED_EPOCH = 2
 /** The most bytes that the tags and length prefixes around one message can take. Used for size estimates. */

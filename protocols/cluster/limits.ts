@@ -10,10 +10,7 @@ export const CLUSTER_NAME_SIZE_BYTES_MAX = 256
  * name.
  */
 export const CONFIGURATION_SIZE_BYTES_MAX = 64 * KIB
-/**
- * Members in the cluster map (the replicated list of nodes and partitions). The map and the failure detector are
- * designed for hundreds of nodes.
- */
+/** Members in the cluster map. The map and the failure detector are designed for hundreds of nodes. */
 export const MAP_MEMBER_COUNT_MAX = 512
 /** The most nodes that `--expect` can wait for, and the most members of the first map that they bootstrap. */
 export const EXPECTED_NODE_COUNT_MAX = 100
@@ -27,10 +24,7 @@ export const BOOTSTRAP_PROMISE_COUNT_MAX = 16
  * converge on the same few.
  */
 export const BOOTSTRAP_NEIGHBOUR_COUNT_MAX = 16
-/**
- * Voters of the system partition, the Raft group that replicates the map. Five tolerate two failures; more would only
- * slow its writes.
- */
+/** Voters of the system partition. Five tolerate two failures; more would only slow its writes. */
 export const SYSTEM_VOTER_COUNT_MAX = 5
 /** Replicas of one partition. Seven tolerate three failures. */
 export const PARTITION_REPLICA_COUNT_MAX = 7
@@ -69,20 +63,20 @@ export const FORWARD_MEMBER_COUNT_MAX = 32
  */
 export const MAP_GROUP_COUNT_MAX = MAP_PARTITION_COUNT_MAX
 /**
- * Plan steps in one reply. A plan is the list of steps that change the number of partitions or their placement. A plan
- * that splits or merges each partition once, and moves it once, needs half this many steps.
+ * Plan steps in one reply. A plan that splits or merges each partition once, and moves it once, needs half this many
+ * steps.
  */
 export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
 /**
- * Maximum number of stages in the report of a plan (a change of the number of partitions). A stage is all steps of one
- * kind: splits, moves or merges. The limit leaves room for kinds that newer versions might add.
+ * Maximum number of stages in the report of a plan. A stage is all steps of one kind: splits, moves or merges. The
+ * limit leaves room for kinds that newer versions might add.
  */
 export const PLAN_STAGE_COUNT_MAX = 8
 
 /**
- * The map remembers at most this many requests to change a setting: 16 for each of the two settings (partition count
- * and placement). Editing a node's configuration file makes such a request. The same edit on further nodes is
- * recognised as a repeat only while the map remembers that request.
+ * The map remembers at most this many requests to change a setting: 16 for each of the two settings. Editing a node's
+ * configuration file makes such a request. The same edit on further nodes is recognised as a repeat only while the map
+ * remembers that request.
  */
 export const SETTING_REQUEST_COUNT_MAX = 32
 /**

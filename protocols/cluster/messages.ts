@@ -10,7 +10,7 @@ export type ChangeOutcome = ChangeReply['outcome']
  */
 export type RebalancingMessage = ForwardableMessage | Forward
 
-/** The payload of a `map` log entry, which changes the cluster map (the replicated list of members and partitions). */
+/** The payload of a `map` log entry, which changes the cluster map. */
 export interface MapEntry {
   readonly command: MapCommand
   /**

@@ -188,9 +188,8 @@ export interface MapMember {
   /** The member is leaving: it gets no new replicas, and is removed from the map once it holds none. */
   readonly leaving: boolean
   /**
-   * The generation (start count) of the process that requested to leave the cluster while shutting down. If this
-   * process exits before the member has left, the member stays. Absent if the member is not leaving, or is leaving at
-   * an operator's request.
+   * The generation of the process that requested to leave the cluster while shutting down. If this process exits before
+   * the member has left, the member stays. Absent if the member is not leaving, or is leaving at an operator's request.
    */
   readonly leavingProcess?: Generation
   /** The zone that its node is in, and the one in which that node wants the masters. Absent if it was given none. */
@@ -255,9 +254,9 @@ export interface MapPartition {
   readonly initialVoters: readonly MemberId[]
   readonly id: PartitionId
   /**
-   * The buckets (fixed parts of the key space) that the partition should hold. Their number is a power of two. The
-   * partition's own log decides which buckets it actually holds: the partition splits, or takes over its right
-   * neighbour's buckets, once its master has this map.
+   * The buckets that the partition should hold. Their number is a power of two. The partition's own log decides which
+   * buckets it actually holds: the partition splits, or takes over its right neighbour's buckets, once its master has
+   * this map.
    */
   readonly range: BucketRange
   /** Present while the partition is being merged into its left neighbour, which has the same replicas. */
@@ -297,7 +296,7 @@ export interface ClusterShape {
   readonly groups: readonly MemberGroup[]
 }
 
-/** A plan (a change to the number of partitions), in the form that the cluster map stores. */
+/** A plan, in the form that the cluster map stores. */
 export interface ScalePlan {
   /** The epoch of the cluster map in which the plan began. Serves as the plan's id. */
   readonly epoch: Epoch
@@ -336,9 +335,8 @@ export type SettingSource =
 
 export type SettingState =
   /**
-   * Only for file edits. The request cannot be executed yet, or the coordinator aborted its plan (the steps that take
-   * the cluster to the new value). Once there is a newer request for the same setting, the waiting one is never
-   * executed.
+   * Only for file edits. The request cannot be executed yet, or the coordinator aborted its plan. Once there is a newer
+   * request for the same setting, the waiting one is never executed.
    */
   | 'waiting'
   /** The cluster has the value, or began a plan for it. */
@@ -567,7 +565,7 @@ export interface GroupPlacement {
   readonly index: LogIndex
   readonly voters: readonly MemberId[]
   readonly learners: readonly MemberId[]
-  /** Undefined for the system partition, which replicates the cluster map and holds no buckets. */
+  /** Undefined for the system partition, which holds no buckets. */
   readonly slice: SliceReport | undefined
   /** The epoch of the map from which the master took the desired placement, or 0 if the master does not report it. */
   readonly mapEpoch: Epoch

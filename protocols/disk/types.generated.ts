@@ -32,7 +32,7 @@ export interface NodeRecord {
   readonly name: NodeName
   /** The peer id of the node to which this disk belongs. A process with another peer id must not use the disk. */
   readonly peer: PeerId
-  /** The generation (number of starts) of the process that last wrote this record. */
+  /** The generation of the process that last wrote this record. */
   readonly generation: Generation
   /**
    * The `cluster` section of the configuration file with which this node was last started. Empty if it never had a
@@ -48,10 +48,7 @@ export interface NodeRecord {
    * promises by earlier processes may still be valid for up to this many ms (0 if there are none).
    */
   readonly promiseMs: number
-  /**
-   * The random numbers (marks) that processes added to this disk when they started. They distinguish the disk from its
-   * copies.
-   */
+  /** The marks that processes added to this disk when they started. They distinguish the disk from its copies. */
   readonly lineage: Lineage
   /**
    * The number of the disk's newest batch (atomic write) when the node started. Until a cluster member accepts the
@@ -134,10 +131,7 @@ export interface KnownPeerRecord {
   readonly heardBatch: BatchNumber
   readonly http: string
   readonly multiaddrs: readonly Multiaddr[]
-  /**
-   * The incarnation (SWIM's counter for refuting suspicions) in the peer's last membership announcement; 0 if older
-   * software wrote the record.
-   */
+  /** The incarnation in the peer's last membership announcement; 0 if older software wrote the record. */
   readonly incarnation: Incarnation
   /** Whether the membership protocol lists the peer as `left`, that is, the peer announced that it was stopping. */
   readonly left: boolean

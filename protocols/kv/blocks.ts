@@ -14,29 +14,23 @@ import { SavedKeyCursor } from './saved-keys.js'
  * Maximum keys in a block. A replica applies a block without yielding, so this bounds how long clients wait behind one.
  */
 export const BLOCK_KEY_COUNT_MAX = 1024
-/**
- * The maximum bytes of the encoded keys and values in one block (bulk write). A block with a single key may be larger.
- */
+/** The maximum bytes of the encoded keys and values in one block. A block with a single key may be larger. */
 export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
-/** Limits of one `POST /v1/blocks` request: the bytes of its body, and the number of blocks (bulk writes) in it. */
+/** Limits of one `POST /v1/blocks` request: the bytes of its body, and the number of blocks in it. */
 export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
 export const BLOCKS_COUNT_MAX = 1024
-/** Bytes of the header of each block (bulk write) in the body of `POST /v1/blocks`. */
+/** Bytes of the header of each block in the body of `POST /v1/blocks`. */
 export const BLOCK_HEADER_BYTES = 19
 
 const MODES = ['keep', 'replace'] as const
 
 interface BlockContent {
   /**
-   * The sequence number of this block (bulk write) within its idempotency slot. A slot is a reusable deduplication
-   * record in one bucket: it remembers its last block, so that a retry is not applied twice. Starts at 1, and increases
-   * with each new block.
+   * The sequence number of this block within its idempotency slot, which remembers its last block, so that a retry is
+   * not applied twice. Starts at 1, and increases with each new block.
    */
   readonly sequence: number
-  /**
-   * Unix time in ms. The block (bulk write) is not applied once its partition's clock (the time in its log) is beyond
-   * this.
-   */
+  /** Unix time in ms. The block is not applied once its partition's logged time is beyond this. */
   readonly deadlineMs: number
   /**
    * What happens to a key that already exists: `keep` leaves it unchanged, and `replace` overwrites it. Only `replace`
@@ -51,8 +45,8 @@ interface BlockContent {
 }
 
 /**
- * A block (bulk write) in the body of an HTTP request. `slot`, from 0 to 65,535, combines with the request's session to
- * form the idempotency key that deduplicates retries.
+ * A block in the body of an HTTP request. `slot`, from 0 to 65,535, combines with the request's session to form the
+ * idempotency key that deduplicates retries.
  */
 export interface SentBlock extends BlockContent {
   readonly slot: number
@@ -79,18 +73,14 @@ export interface BlockCounts {
   readonly deleted: number
 }
 
-/**
- * Why a master has rejected a block (bulk write) of collections. Nothing changed, and each retry gets the same
- * rejection.
- */
+/** Why a master has rejected a block of collections. Nothing changed, and each retry gets the same rejection. */
 export interface BlockRejection {
-  /** The 0-based index, within the block (bulk write), of the key that caused the rejection. */
+  /** The 0-based index, within the block, of the key that caused the rejection. */
   readonly keyIndex: number
   /** Why the key was rejected, as part of a sentence, such as `a score is not a number`. */
   readonly reason: string
   /**
-   * Whether the bulk write (block) was rejected for exceeding a size limit. Its keys or elements may then succeed in
-   * smaller blocks.
+   * Whether the block was rejected for exceeding a size limit. Its keys or elements may then succeed in smaller blocks.
    */
   readonly isTooLarge: boolean
 }
@@ -102,14 +92,14 @@ export type BlockResult =
    */
   | ({ readonly kind: 'block'; readonly revision: Revision } & BlockCounts)
   /**
-   * The block (bulk write) was not applied, because its deadline had passed or was too far ahead. `timeMs` is the
-   * partition's clock (the time in its log) at that moment.
+   * The block was not applied, because its deadline had passed or was too far ahead. `timeMs` is the partition's logged
+   * time at that moment.
    */
   | { readonly kind: 'untimely'; readonly timeMs: number }
 
 /**
- * Builds a block (bulk write) of deletions that a node issues itself. The block needs no idempotency key (`slot`) or
- * deadline: only that node retries it, so the usual deduplication of each node's writes covers it.
+ * Builds a block of deletions that a node issues itself. The block needs no idempotency key (`slot`) or deadline: only
+ * that node retries it, so the usual deduplication of each node's writes covers it.
  */
 export const plainBlock = (keys: Uint8Array): Block => ({
   slot: new Uint8Array(0),
@@ -121,10 +111,10 @@ export const plainBlock = (keys: Uint8Array): Block => ({
 
 export const hasSlot = ({ slot }: Block): boolean => slot.length > 0
 
-/** The bucket of a block (a bulk write of keys that all lie in one bucket), read from its first key. */
+/** The bucket of a block, read from its first key. */
 export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
 
-/** The database that a block (bulk write) of collections targets. Undefined for a block of strings and deletions. */
+/** The database that a block of collections targets. Undefined for a block of strings and deletions. */
 export function databaseOfParts({ keys }: Pick<Block, 'keys'>): number | undefined {
   const at = new SavedKeyCursor(keys)
   return at.next() && at.part !== undefined ? at.database : undefined
@@ -136,7 +126,7 @@ export function blockKeyCount({ keys }: Block): number {
   return at.count
 }
 
-/** Encodes blocks (bulk writes) as the body of `POST /v1/blocks`. */
+/** Encodes blocks as the body of `POST /v1/blocks`. */
 export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer<ArrayBuffer> {
   const body = Buffer.allocUnsafe(blocks.reduce((sum, { keys }) => sum + BLOCK_HEADER_BYTES + keys.length, 0))
   let at = 0
@@ -176,7 +166,7 @@ export function decodeSentBlocks(body: Buffer): SentBlock[] {
 }
 
 /**
- * Checks that a block (bulk write) is within the protocol's limits, and that its keys are in order.
+ * Checks that a block is within the protocol's limits, and that its keys are in order.
  * @param visit is called at each key
  * @throws {DecodeError}
  */
@@ -229,7 +219,7 @@ export function compareBytes(
 /** An upper bound on the bytes that `writeBlock` writes. */
 export const blockSizeGuess = ({ slot, keys }: Block): number => 40 + slot.length + keys.length
 
-/** Builds a `Block` (bulk write) from its decoded fields. @throws {DecodeError} */
+/** Builds a `Block` from its decoded fields. @throws {DecodeError} */
 export function buildBlock(
   slot: Uint8Array,
   sequence: number,

@@ -37,7 +37,7 @@ export type LoggedWrite =
    * instead.
    */
   | { readonly op: 'program'; readonly program: Program }
-  /** The changes made by a program (Redis commands that the master ran). Appears only in logs. */
+  /** The changes made by a program. Appears only in logs. */
   | { readonly op: 'effects'; readonly effects: Effects }
   /**
    * Clears a database in a range of buckets. The partition that owns the range's first bucket gets the command, and
@@ -60,9 +60,9 @@ export interface Command {
   readonly sequence: number
   readonly write: LoggedWrite
   /**
-   * When the origin (the client's node) accepted the write, as Unix time in ms, at least 1. Only members without
-   * replicas set it, because their deduplication sessions may be dropped. A write as old as a dropped session is never
-   * applied, since it might be a retry (`src/core/kv/FORGETTING.md`, "The rule").
+   * When the origin accepted the write, as Unix time in ms, at least 1. Only members without replicas set it, because
+   * their deduplication sessions may be dropped. A write as old as a dropped session is never applied, since it might
+   * be a retry (`src/core/kv/FORGETTING.md`, "The rule").
    */
   readonly beganMs?: number
 }

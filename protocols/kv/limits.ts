@@ -28,8 +28,8 @@ export const KV_FRAME_SIZE_BYTES_TARGET = MIB
 export const KV_TIMEOUT_MS_MAX = 0xffffffff
 
 /**
- * Maximum number of origins in one log entry. An origin is a process that received writes from clients. The limit is
- * twice the maximum number of members (512), because a restarted node is a new origin.
+ * Maximum number of origins in one log entry. The limit is twice the maximum number of members (512), because a
+ * restarted node is a new origin.
  */
 export const ENTRY_ORIGIN_COUNT_MAX = 1024
 /**
@@ -39,10 +39,7 @@ export const ENTRY_ORIGIN_COUNT_MAX = 1024
 export const ENTRY_COMMAND_COUNT_MAX = 16_384
 /** Maximum number of records that one log entry removes because they have expired or were cleared. */
 export const ENTRY_REMOVAL_COUNT_MAX = 1000
-/**
- * Maximum bytes of the key of a stored record: a client's key, plus its database and that database's generation (how
- * often it was cleared).
- */
+/** Maximum bytes of the key of a stored record: a client's key, plus its database and that database's generation. */
 export const RECORD_KEY_SIZE_BYTES_MAX = KEY_SIZE_BYTES_MAX + 16
 /**
  * Maximum bytes of a stored record, including its header. A record holds a value, or a transaction's result that is
@@ -54,8 +51,8 @@ export const REPAIR_RECORD_COUNT_MAX = 128
 /** Upper bound of the bytes of one command in a log entry, without its key and value. */
 export const COMMAND_OVERHEAD_SIZE_BYTES_MAX = 24
 /**
- * A log entry groups its commands by origin (the process that received them from clients). This is an upper bound on
- * the encoded bytes of one such group, without its commands.
+ * A log entry groups its commands by origin. This is an upper bound on the encoded bytes of one such group, without its
+ * commands.
  */
 export const ORIGIN_OVERHEAD_SIZE_BYTES_MAX = 160
 
@@ -66,11 +63,11 @@ export const TRANSACTION_OPERATION_COUNT_MAX = 128
 /** Maximum bytes of the keys and values in one transaction, and of the values in its result. */
 export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
 /**
- * Maximum bytes of one Redis command or `MULTI` (a step), and also of its logged changes plus its output. Enough for
- * eight values of 1 MiB, with 64 KiB for their keys and encoding.
+ * Maximum bytes of one step, and also of its logged changes plus its output. Enough for eight values of 1 MiB, with 64
+ * KiB for their keys and encoding.
  */
 export const STEP_SIZE_BYTES_MAX = 8 * MIB + 64 * 1024
-/** Maximum bytes of a program (a batch of Redis commands), including the source of its Lua scripts. */
+/** Maximum bytes of a program, including the source of its Lua scripts. */
 export const PROGRAM_SIZE_BYTES_MAX = 11 * MIB
 /** Maximum bytes of the output of one Redis command or `MULTI`: its reply plus the messages that it publishes. */
 export const STEP_OUTPUT_BYTES_MAX = { read: STEP_SIZE_BYTES_MAX, write: STEP_SIZE_BYTES_MAX } as const

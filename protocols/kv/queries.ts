@@ -9,10 +9,7 @@ import { transactionSizeGuess } from './transaction-codec.js'
 import type { Query, QueryResult } from './types.generated.js'
 import { keyStateBytes, twoPhaseResponseBytes } from './two-phase.js'
 
-/**
- * An upper bound on the encoded size of a request or response of an export (a backup's read of a partition), excluding
- * byte-array fields.
- */
+/** An upper bound on the encoded size of a request or response of an export, excluding byte-array fields. */
 const HELD_OVERHEAD_BYTES_MAX = 128
 const DATABASE_SUMMARY_BYTES_MAX = 40
 

@@ -54,13 +54,13 @@ export type TransactionResult =
 export interface ProgramResult {
   readonly kind: 'program'
   /**
-   * The revision (change number) of the keys that the program's Redis commands have changed. If they changed none, it
-   * is the partition's current revision.
+   * The revision of the keys that the program's Redis commands have changed. If they changed none, it is the
+   * partition's current revision.
    */
   readonly revision: Revision
   /**
-   * The replies to a program (a batch of Redis commands), as an encoded `ProgramOutput`. Undefined if the program was
-   * retried, and its output is no longer kept.
+   * The replies to a program, as an encoded `ProgramOutput`. Undefined if the program was retried, and its output is no
+   * longer kept.
    */
   readonly output: Uint8Array | undefined
   /**

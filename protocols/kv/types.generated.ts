@@ -128,14 +128,14 @@ export interface ReplicaRecord {
   readonly bucket: Bucket
   readonly key: Uint8Array
   /**
-   * The newest record, or a hole (a placeholder without the value) if only its header is known. Undefined if there is
-   * no record, or nothing of it is known.
+   * The newest record, or a hole if only its header is known. Undefined if there is no record, or nothing of it is
+   * known.
    */
   readonly record: Uint8Array | undefined
   readonly isAbsent: boolean
   /**
-   * The older version on the disk, if a write has replaced the record in memory. Or else a hole (a placeholder without
-   * the value), if the sender has found that version lost.
+   * The older version on the disk, if a write has replaced the record in memory. Or else a hole, if the sender has
+   * found that version lost.
    */
   readonly older: Uint8Array | undefined
   /**
@@ -1048,8 +1048,7 @@ export interface FailedResponse {
 }
 
 /**
- * The commands of one origin in one log entry. An origin is a process, identified by its node's peer id and generation
- * (count of starts).
+ * The commands of one origin in one log entry. An origin is a process, identified by its node's peer id and generation.
  */
 export interface OriginCommands {
   readonly peer: PeerId
@@ -1139,8 +1138,7 @@ export interface CommandEntry {
 }
 
 /**
- * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions
- * (results of recent writes).
+ * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions.
  */
 export interface SliceSplit {
   readonly kind: 'split'
@@ -1173,8 +1171,7 @@ export interface SliceAbsorb {
 }
 
 /**
- * The payload of a `slice` log entry: a split of the partition, or a step of a merge with its neighbour. A partition
- * holds a range of buckets, which are fixed parts of the key space. Its master is its Raft leader.
+ * The payload of a `slice` log entry: a split of the partition, or a step of a merge with its neighbour.
  * In all kinds, `mapEpoch` is the epoch of the cluster map that the master acted on when it proposed the entry. The
  * entry is ignored if an earlier `slice` entry has a higher epoch.
  */

@@ -58,7 +58,7 @@ export interface MemberRecord {
 export interface Probe {
   /** The number of the ping, echoed in its response; unique per sender and generation. */
   readonly sequence: number
-  /** The epoch (version) of the sender's cluster map, or 0 if it has no map yet. */
+  /** The epoch of the sender's cluster map, or 0 if it has no map yet. */
   readonly epoch: Epoch
   /**
    * The number of the sender's newest synced disk write. If this number is lower after a restart, the sender's disk was

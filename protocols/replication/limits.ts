@@ -48,9 +48,9 @@ export const CONFIGURATION_VOTER_COUNT_MAX = 14
 export const CONFIGURATION_LEARNER_COUNT_MAX = 7
 
 /**
- * Maximum length of the `woken` list of a `node-heartbeat` message, which names the Raft groups that were quiescent
- * (idle, without heartbeats of their own) and have become active again. That is at most one group for each data
- * partition, plus the group that replicates the cluster map.
+ * Maximum length of the `woken` list of a `node-heartbeat` message, which names the Raft groups that were quiescent and
+ * have become active again. That is at most one group for each data partition, plus the group that replicates the
+ * cluster map.
  */
 export const NODE_HEARTBEAT_WOKEN_COUNT_MAX = PARTITION_COUNT_MAX + 1
 

@@ -13,14 +13,12 @@ import type {
 import type { LoggedConfiguration } from '../replication/messages.js'
 
 /**
- * The partition's buckets (fixed parts of the key space). The fields are those of the type `Slice` in src/base, except
- * for the key count of each bucket: the receiver counts the keys itself.
+ * The partition's buckets. The fields are those of the type `Slice` in src/base, except for the key count of each
+ * bucket: the receiver counts the keys itself.
  */
 export interface SnapshotSlice {
   readonly sizeBytes: number
-  /**
-   * A partition is sealed (accepts no more requests) before it is merged. This is then the epoch that began the merge.
-   */
+  /** A partition is sealed before it is merged. This is then the epoch that began the merge. */
   readonly sealed: Epoch | undefined
   /** The epoch of the cluster map that caused the last change to `range` or to `sealed`, if there was one. */
   readonly mapEpoch: Epoch | undefined
@@ -40,7 +38,7 @@ export interface SnapshotHeader {
   readonly keyCount: number
   /** The members of the partition's group as of `lastIndex`. They are sent in rising order. */
   readonly configuration: LoggedConfiguration
-  /** Undefined for the system partition, which replicates the cluster map and holds no buckets. */
+  /** Undefined for the system partition, which holds no buckets. */
   readonly slice: (SnapshotSlice & { readonly catalog?: Catalog }) | undefined
   /** Present if the sender has just verified its replica, so that the receiver may delete its own one first. */
   readonly isVerified?: boolean

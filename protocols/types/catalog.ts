@@ -54,7 +54,7 @@ export interface TreeCounts {
  * it is first cleared (generation 0): its key count is the partition's total minus all other entries.
  */
 export interface Catalog {
-  /** The partition's logged time (the clock that its master writes into the log), as Unix time in ms. */
+  /** The partition's logged time, as Unix time in ms. */
   readonly timeMs: number
   readonly databases: readonly DatabaseCounts[]
   readonly buckets: readonly BucketCounts[]

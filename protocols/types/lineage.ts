@@ -1,7 +1,7 @@
 /**
- * A lineage identifies a node's disk by random numbers (marks), which the node adds when it starts. Only this many of
- * the newest marks are stored and sent. If a peer has missed more than this many starts of a node, it cannot tell the
- * node's disk from a copy.
+ * A lineage identifies a node's disk by random marks, which the node adds when it starts. Only this many of the newest
+ * marks are stored and sent. If a peer has missed more than this many starts of a node, it cannot tell the node's disk
+ * from a copy.
  */
 export const LINEAGE_MARK_COUNT_MAX = 32
 /**
@@ -11,10 +11,10 @@ export const LINEAGE_MARK_COUNT_MAX = 32
 export const LINEAGE_MARK_MAX = 2 ** 48
 
 /**
- * Distinguishes a disk from its copies and from its own older states. When a process starts, it adds a random number (a
- * mark) to its disk before it sends anything. All marks of a disk, in order, are its lineage. So the lineages of a disk
- * and its copy diverge when a process next starts on either of them. There is one exception: after a start has added a
- * mark, later starts add none until a peer has accepted a process that runs on this disk.
+ * Distinguishes a disk from its copies and from its own older states. When a process starts, it adds a mark to its disk
+ * before it sends anything. All marks of a disk, in order, are its lineage. So the lineages of a disk and its copy
+ * diverge when a process next starts on either of them. There is one exception: after a start has added a mark, later
+ * starts add none until a peer has accepted a process that runs on this disk.
  *
  * A peer stores the newest mark of each disk that it accepts, and later compares the node's lineage with that mark
  * (`compareLineage`). It does not store the mark of a copy that it rejects. Otherwise that copy would match the stored
@@ -22,21 +22,18 @@ export const LINEAGE_MARK_MAX = 2 ** 48
  */
 export interface Lineage {
   /**
-   * How many random numbers (marks) the node has added to its disk at startup, in order to tell the disk from its
-   * copies. Includes those no longer stored.
+   * How many marks the node has added to its disk at startup, in order to tell the disk from its copies. Includes those
+   * no longer stored.
    */
   readonly length: number
   /**
-   * The newest of the random numbers (marks) that the node adds to its disk at startup, in order to tell the disk from
-   * its copies. Oldest first. At most `LINEAGE_MARK_COUNT_MAX` are kept.
+   * The newest of the marks that the node adds to its disk at startup, in order to tell the disk from its copies.
+   * Oldest first. At most `LINEAGE_MARK_COUNT_MAX` are kept.
    */
   readonly marks: readonly number[]
 }
 
-/**
- * One of the random numbers (marks) that a node adds to its disk at startup, and its position among all marks of that
- * disk, from 1.
- */
+/** One of the marks that a node adds to its disk at startup, and its position among all marks of that disk, from 1. */
 export interface LineageMark {
   readonly position: number
   readonly mark: number
@@ -55,8 +52,8 @@ export function newestMark({ length, marks }: Lineage): LineageMark | undefined 
 }
 
 /**
- * A lineage is the list of random numbers (marks) that a node has added to its disk, one at each start. Compares the
- * disk with this lineage to a disk that a peer accepted earlier, whose newest mark was `seen`.
+ * A lineage is the list of marks that a node has added to its disk, one at each start. Compares the disk with this
+ * lineage to a disk that a peer accepted earlier, whose newest mark was `seen`.
  * - `descends`: this disk is the accepted disk, perhaps in a later state.
  * - `behind`: this disk is an earlier state of the accepted disk, or a copy of an earlier state.
  * - `forked`: one of the two disks is a copy of the other, and both were used after the copy was made.
