@@ -23,8 +23,8 @@ export function autoPartitionCount(memberCount: number, replicaCount: number): n
 }
 
 /**
- * Whether changing to `partitionCount` would split the cluster's only partition while clients use untagged transactions
- * (on keys without a common hash tag). Those would then need two-phase commit.
+ * Whether changing to `partitionCount` would split the cluster's only partition while clients use untagged
+ * transactions. Those would then need two-phase commit.
  */
 export const slowsUntaggedTransactions = (map: ClusterMap, partitionCount: number): boolean =>
   map.hasUntaggedTransactions === true && map.partitions.length === 1 && partitionCount > 1

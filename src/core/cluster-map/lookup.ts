@@ -17,8 +17,8 @@ interface MemberIndex {
 
 /**
  * Memoizes `build`, so that one part of a cluster map (its members or its partitions) is indexed only once, on first
- * use. Maps are immutable, and each epoch (version) shares its unchanged parts with the previous one, so little has to
- * be indexed when hundreds of epochs are applied in a row.
+ * use. Maps are immutable, and each epoch shares its unchanged parts with the previous one, so little has to be indexed
+ * when hundreds of epochs are applied in a row.
  */
 function indexed<Part extends object, Index>(build: (part: Part) => Index): (part: Part) => Index {
   const indexes = new WeakMap<Part, Index>()
@@ -74,7 +74,7 @@ export function findPartition({ partitions }: ClusterMap, id: PartitionId): Plac
   return partition && { ...partition, position }
 }
 
-/** The partition to which the map assigns a bucket (a part of the key space). */
+/** The partition to which the map assigns a bucket. */
 export function partitionAt(map: ClusterMap, bucket: Bucket): PlacedPartition {
   const partition = bucketsOf(map.partitions)[bucket]
   assert(partition !== undefined, 'the partitions of a map cover all buckets')

@@ -18,10 +18,10 @@ import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember
 import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
 
 /**
- * A recovery removes permanently lost members, and raises the map's epoch (its version) by `EPOCHS_AHEAD`. The removed
- * members may in fact only be isolated, still have a quorum, and keep changing their own copy of the map. But even
- * years of changes would not raise their epoch that far. So when they reach a remaining member again, that member's map
- * is newer than theirs, and no longer lists them.
+ * A recovery removes permanently lost members, and raises the map's epoch by `EPOCHS_AHEAD`. The removed members may in
+ * fact only be isolated, still have a quorum, and keep changing their own copy of the map. But even years of changes
+ * would not raise their epoch that far. So when they reach a remaining member again, that member's map is newer than
+ * theirs, and no longer lists them.
  *
  * A recovery also skips Raft terms. `EPOCHS_AHEAD` must be at least the number of terms skipped, because
  * `RecoveryPlanner.nextSystemTerm` uses the epoch as a stand-in for the terms of earlier recoveries.
@@ -29,9 +29,9 @@ import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
 const EPOCHS_AHEAD = 2 ** 20
 
 /**
- * The number of recoveries from permanently lost members, derived from the map's epoch (version), which each recovery
- * raises by `EPOCHS_AHEAD` (about a million). An ordinary change of the map raises the epoch by 1, so a million of
- * those also count as one recovery.
+ * The number of recoveries from permanently lost members, derived from the map's epoch, which each recovery raises by
+ * `EPOCHS_AHEAD` (about a million). An ordinary change of the map raises the epoch by 1, so a million of those also
+ * count as one recovery.
  */
 export const recoveryCountOf = ({ epoch }: ClusterMap): number => Math.floor(epoch / EPOCHS_AHEAD)
 
@@ -66,9 +66,7 @@ export function applyLose(map: ClusterMap, id: MemberId): MapStep {
   })
 }
 
-/**
- * Replaces each lost member in a list by its successor (the new member that gets its name), or drops it if it has none.
- */
+/** Replaces each lost member in a list by its successor, or drops it if it has none. */
 type Replacer = (ids: readonly MemberId[]) => MemberId[]
 
 /**
@@ -81,8 +79,8 @@ const replacer =
     ids.flatMap((id) => (successors.has(id) ? (successors.get(id) ?? []) : [id]))
 
 /**
- * The members without the lost ones. If the configuration file places replicas on a lost member, a new member (its
- * successor) is created with the same name, so that a replacement node can join as that member.
+ * The members without the lost ones. If the configuration file places replicas on a lost member, its successor is
+ * created with the same name, so that a replacement node can join as that member.
  */
 function assignSuccessors(
   map: ClusterMap,
@@ -101,9 +99,9 @@ function assignSuccessors(
 }
 
 /**
- * Returns the scaling plan with each lost member in its replica groups replaced by its successor: the new member id
- * that takes over its name. Lost members without a successor stay in the groups, like members that have left the
- * cluster. Otherwise a group could become empty, and no cluster map may contain an empty group.
+ * Returns the scaling plan with each lost member in its replica groups replaced by its successor. Lost members without
+ * a successor stay in the groups, like members that have left the cluster. Otherwise a group could become empty, and no
+ * cluster map may contain an empty group.
  */
 export function replacedPlan(
   plan: ScalePlan | undefined,
@@ -130,7 +128,7 @@ export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): re
  * Removes permanently lost members. Each Raft group that has no quorum without them continues from the surviving
  * replica named in `groups`, or starts empty. The lost members are ignored if they return, because the recovered groups
  * will have diverged from those members' replicas. If different parts of a partition survive on different members, the
- * partition is divided between those members, and a plan (a change of the number of partitions) later merges the parts.
+ * partition is divided between those members, and a plan later merges the parts.
  */
 export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = assignSuccessors(map, lost)
@@ -161,9 +159,8 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
     const desired = replaced(partition.replicas)
     const ofLeft = recoveries.get(divided[index - 1]?.id ?? partition.id)
     // The partition may be in the middle of a merge into its left neighbour. That merge is dropped if the partition is
-    // recovered from a surviving replica, because the replica's log may lack the seal (the entry that closes the
-    // partition for the merge). The merge is also dropped if the left neighbour is recovered from a replica that has
-    // not yet taken over this partition's buckets.
+    // recovered from a surviving replica, because the replica's log may lack the seal. The merge is also dropped if the
+    // left neighbour is recovered from a replica that has not yet taken over this partition's buckets.
     const merge =
       recovery !== undefined || (ofLeft !== undefined && (ofLeft.lastBucket ?? 0) < partition.range.last)
         ? undefined
@@ -230,8 +227,8 @@ function dividePartitions({ partitions, partitionIdMax }: ClusterMap, groups: Re
 }
 
 /**
- * A plan (a change of the number of partitions) that merges the partitions which a recovery has divided, until the
- * cluster has its desired number of partitions again.
+ * A plan that merges the partitions which a recovery has divided, until the cluster has its desired number of
+ * partitions again.
  */
 function mergingPlan(map: ClusterMap): ScalePlan {
   const shape = desiredShapeOf(map)
@@ -263,8 +260,8 @@ function repairMerges(partitions: readonly MapPartition[]): MapPartition[] {
 }
 
 /**
- * Whether the configuration file places replicas on a member. The member might not have them yet: if a plan (a change
- * of the number of partitions) ended while the member was absent, the member gets its replicas later.
+ * Whether the configuration file places replicas on a member. The member might not have them yet: if a plan ended while
+ * the member was absent, the member gets its replicas later.
  */
 function isPlacedByFile(map: ClusterMap, id: MemberId): boolean {
   const { replicaCount, partitions, plan } = map

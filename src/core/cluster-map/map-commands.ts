@@ -32,8 +32,8 @@ import { applyZone } from './zones.js'
 const NAME_LENGTH_MAX = 64
 
 /**
- * Limit of the cluster map's epoch (version number). No correct map reaches it, although recovery from a lost quorum
- * skips a million epochs.
+ * Limit of the cluster map's epoch. No correct map reaches it, although recovery from a lost quorum skips a million
+ * epochs.
  */
 const EPOCH_MAX = 2 ** 52
 

@@ -10,8 +10,8 @@ export type MapOutcome =
 
 export interface MapStep {
   /**
-   * The cluster map after the command, with its epoch (version) incremented. If the command changed nothing, the same
-   * object as before.
+   * The cluster map after the command, with its epoch incremented. If the command changed nothing, the same object as
+   * before.
    */
   readonly map: ClusterMap
   readonly outcome: MapOutcome

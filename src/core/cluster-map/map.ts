@@ -51,8 +51,8 @@ export interface BootstrapPlan {
 }
 
 /**
- * Creates a cluster's first map, with epoch (version) 1. Members are numbered from 1 in the order of the configuration
- * file. That file has already been validated, so an input that exceeds the limits of protocols/cluster is a bug.
+ * Creates a cluster's first map, with epoch 1. Members are numbered from 1 in the order of the configuration file. That
+ * file has already been validated, so an input that exceeds the limits of protocols/cluster is a bug.
  */
 export function createInitialMap(plan: BootstrapPlan): ClusterMap {
   const { names, bound, replicaSets, replicaCount, partitionCount, clusterVersion = 1 } = plan
@@ -114,10 +114,10 @@ const memberIdAt = (position: number): MemberId => toMemberId(position + 1)
 const SAFE_VOTER_COUNT = 3
 
 /**
- * Chooses the first voters of the system partition, which replicates the map. There are as many voters as possible, up
- * to five, and their number is odd: an even number would need one more vote and tolerate no more failures. Members
- * whose nodes have joined are chosen first. A member whose node has not joined yet may never show up, so it becomes a
- * voter only if that is needed to reach three voters.
+ * Chooses the first voters of the system partition. There are as many voters as possible, up to five, and their number
+ * is odd: an even number would need one more vote and tolerate no more failures. Members whose nodes have joined are
+ * chosen first. A member whose node has not joined yet may never show up, so it becomes a voter only if that is needed
+ * to reach three voters.
  */
 function chooseSystemVoters(members: readonly MapMember[]): MemberId[] {
   const bound = members.filter((member) => member.peer !== undefined)

@@ -15,7 +15,7 @@ import { memberByName } from './lookup.js'
 import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
-/** The plan (a change of the number of partitions) that is in progress, if any. */
+/** The plan that is in progress, if any. */
 export const runningPlan = ({ plan }: ClusterMap): ScalePlan | undefined =>
   plan?.state === 'running' || plan?.state === 'cancelling' ? plan : undefined
 
@@ -49,8 +49,8 @@ export const partitionCountFor = (map: ClusterMap, setting: PartitionSetting): n
   setting === 'auto' ? desiredShapeOf(map).partitionCount : setting
 
 /**
- * Starts a plan (a change of the number of partitions) if one is needed, and turns `auto` on or off. Changes nothing if
- * the same plan is already running or has been completed.
+ * Starts a plan if one is needed, and turns `auto` on or off. Changes nothing if the same plan is already running or
+ * has been completed.
  */
 export function applyScale(map: ClusterMap, command: Scale): MapStep {
   const { partitionCount, placement, isAutomatic } = command
@@ -160,8 +160,7 @@ export const desiredShapeOf = (map: ClusterMap): ClusterShape =>
 
 /**
  * Whether the configuration file assigns replicas to a member, now or at the end of the plan in progress. Such a member
- * cannot leave: a replica can be moved only if it was placed by the coordinator (the leader of the cluster map's Raft
- * group).
+ * cannot leave: a replica can be moved only if it was placed by the coordinator.
  */
 export const isInConfiguredGroup = (map: ClusterMap, member: MemberId): boolean =>
   desiredShapeOf(map).groups.some((group) => group.includes(member))

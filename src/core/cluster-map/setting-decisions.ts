@@ -24,9 +24,8 @@ import {
 } from './settings.js'
 
 /**
- * How the coordinator (the node that manages the cluster map) decides on requests to change a setting: the number of
- * partitions, or their placement. A request is an edit of a node's configuration file, or an operator's command
- * (`SETTINGS.md`, "Files and commands").
+ * How the coordinator decides on requests to change a setting: the number of partitions, or their placement. A request
+ * is an edit of a node's configuration file, or an operator's command (`SETTINGS.md`, "Files and commands").
  */
 
 type Scale = MapCommand & { readonly kind: 'scale' }
@@ -36,7 +35,7 @@ type Requests = readonly SettingRequest[]
 export interface FileDecision {
   /** The cluster map's updated list of requests to change a setting, or undefined if there is nothing to record. */
   readonly requests: Requests | undefined
-  /** The command that begins a plan (the steps that take the cluster to the new settings), if any. */
+  /** The command that begins a plan, if any. */
   readonly command: Scale | undefined
   /** Why the configuration file's edits cannot be applied yet. Empty if nothing holds them up. */
   readonly rejection: string
@@ -45,8 +44,7 @@ export interface FileDecision {
 /**
  * Decides what to do about the settings in a node's configuration file. Records the file's new edits as requests, and
  * applies each edit that is still the newest request for its setting.
- * @param blocker a reason not to begin a plan (the steps towards the new settings) now even if the map allows it, or
- * undefined
+ * @param blocker a reason not to begin a plan now even if the map allows it, or undefined
  */
 export function decideOnFile(
   map: ClusterMap,

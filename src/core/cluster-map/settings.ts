@@ -129,8 +129,8 @@ export const editTo = (
 
 /**
  * The requests to change settings that the cluster map records, updated for two events that it does not record as they
- * happen: the cluster's bootstrap, and the cancellation of a change in progress (a plan). In the returned list, the
- * newest accepted request for each setting has the value that the cluster has or is changing to.
+ * happen: the cluster's bootstrap, and the cancellation of a plan. In the returned list, the newest accepted request
+ * for each setting has the value that the cluster has or is changing to.
  */
 export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
   const values = valuesOf(namedShapeOf(map))
@@ -161,9 +161,9 @@ function unrecordedSource({ plan }: ClusterMap, setting: SettingName): SettingRe
 }
 
 /**
- * Returns the setting change requests stored in the cluster map, updated for the case that the map's plan (a resharding
- * in progress) was cancelled. The requests that the plan was carrying out become `cancelled`. But one that came from a
- * configuration file edit goes back to `waiting`, unless an operator cancelled the plan.
+ * Returns the setting change requests stored in the cluster map, updated for the case that the map's plan was
+ * cancelled. The requests that the plan was carrying out become `cancelled`. But one that came from a configuration
+ * file edit goes back to `waiting`, unless an operator cancelled the plan.
  */
 function withCancellation(map: ClusterMap): readonly SettingRequest[] {
   const { plan, requests = [] } = map

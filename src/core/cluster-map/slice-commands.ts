@@ -9,11 +9,10 @@ import { hasSameReplicas, rolesOf } from './group-roles.js'
 
 /**
  * The commands that change the cluster map to split partitions, or to merge a partition into its left neighbour (the
- * one with the preceding buckets). They are only accepted while a plan (a change of the number of partitions) runs or
- * is being cancelled.
+ * one with the preceding buckets). They are only accepted while a plan runs or is being cancelled.
  */
 
-/** The number of buckets (parts of the key space) in a partition. */
+/** The number of buckets in a partition. */
 export const bucketCountOf = ({ range: { first, last } }: Pick<MapPartition, 'range'>): number => last - first + 1
 
 /** The id for the next new partition, given the highest id so far. Ids are never reused. */

@@ -4,8 +4,8 @@ import type { MapStep } from './map-step.js'
 import { goalOf, runningPlan } from './plan-commands.js'
 
 /**
- * Records that untagged transactions (on keys without a common hash tag) are in use. They stop automatic splits, so
- * if this command races with the start of a split, whichever is later in the map's log is rejected.
+ * Records that untagged transactions are in use. They stop automatic splits, so if this command races with the start of
+ * a split, whichever is later in the map's log is rejected.
  */
 export function applyRecordUntagged(map: ClusterMap): MapStep {
   if (map.hasUntaggedTransactions === true) return unchanged(map)

@@ -39,12 +39,9 @@ export const KEY_PREFIX = {
   bootstrap: 0x03,
   /** This node's copy of the cluster map. */
   map: 0x04,
-  /**
-   * The state machine of the system partition (the Raft group that replicates the map): the cluster map at this node's
-   * last applied entry.
-   */
+  /** The state machine of the system partition: the cluster map at this node's last applied entry. */
   systemMap: 0x06,
-  /** The buckets whose data is in their second storage area (the back side, see `Sides`). Missing if there are none. */
+  /** The buckets whose data is on their back side. Missing if there are none. */
   sides: 0x07,
   /**
    * The cluster version (feature level) that a GoKeyDB release must support to start on this disk. The record is absent
@@ -55,12 +52,9 @@ export const KEY_PREFIX = {
   watched: 0x09,
   /** The position up to which the log's segment files are checkpointed into the database (`src/disk/log`). */
   checkpoint: 0x0a,
-  /**
-   * For each bucket, when this node last scrubbed it (read it to check for damage), and whether it found a fault
-   * (`src/node/scrub`).
-   */
+  /** For each bucket, when this node last scrubbed it, and whether it found a fault (`src/node/scrub`). */
   scrub: 0x0e,
-  /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
+  /** `‖ peer id`: another node's last known addresses, generation and newest batch. */
   peer: 0x10,
   /** Key prefix, followed by a 4-byte partition id. The record holds the Raft term, vote and commit index. */
   hardState: 0x21,
@@ -80,10 +74,7 @@ export const KEY_PREFIX = {
    * valid.
    */
   retired: 0x25,
-  /**
-   * `‖ partition(4)`: marks buckets that store a draft: an incoming snapshot, kept next to the old data that it will
-   * replace.
-   */
+  /** `‖ partition(4)`: marks buckets that store a draft. */
   draft: 0x26,
   /** `‖ partition(4) ‖ first index(8)`: log entries that were appended together. */
   log: 0x30,
@@ -100,7 +91,7 @@ export const KEY_PREFIX = {
    * `‖ bucket(2) ‖ record key`: a value with its revision. `src/core/kv/record-keys.ts` says what the record key is.
    */
   data: 0x80,
-  /** `‖ bucket(2) ‖ key`: like `data`, but in the bucket's second storage area (its back side, see `Sides`). */
+  /** `‖ bucket(2) ‖ key`: like `data`, but in the bucket's back side. */
   backData: 0x81,
   /**
    * Key prefix, followed by an 8-byte sequence number. The record holds one chunk of the history of key changes that is
@@ -134,8 +125,8 @@ const SIDES_KEY = single(KEY_PREFIX.sides)
 const dataPrefix = (isBack: boolean): number => (isBack ? KEY_PREFIX.backData : KEY_PREFIX.data)
 
 /**
- * The prefix of all data keys in one of a bucket's two storage areas (its front or back side). `bucket` may be
- * `BUCKET_COUNT`, which gives a key after the data of all buckets on that side.
+ * The prefix of all data keys in one of a bucket's two sides (front or back). `bucket` may be `BUCKET_COUNT`, which
+ * gives a key after the data of all buckets on that side.
  */
 const bucketPrefix = (bucket: number, isBack: boolean): Buffer =>
   Buffer.of(dataPrefix(isBack), bucket >>> 8, bucket & 0xff)
@@ -255,7 +246,7 @@ export const sessionRange = (partition: PartitionId): KeyRange => ({
   to: partitionKey(KEY_PREFIX.session, partition + 1)
 })
 
-/** The key range of buckets `first` to `last`, inclusive, on one side (one of a bucket's two storage areas). */
+/** The key range of buckets `first` to `last`, inclusive, on one side. */
 export function dataRange({ first, last }: BucketRange, isBack = false): KeyRange {
   assert(first <= last && last < BUCKET_COUNT, `an invalid bucket range: ${first} to ${last}`)
   return { from: bucketPrefix(first, isBack), to: bucketPrefix(last + 1, isBack) }

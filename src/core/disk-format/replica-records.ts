@@ -58,10 +58,7 @@ export interface ReplicaStateRecord {
   readonly revision: Revision
   /** The number of keys in all buckets of the partition. */
   readonly keyCount: number
-  /**
-   * The partition's buckets and their key counts. Undefined for the system partition, which replicates the cluster map
-   * and holds no buckets.
-   */
+  /** The partition's buckets and their key counts. Undefined for the system partition, which holds no buckets. */
   readonly slice: Slice | undefined
   /**
    * A summary of the Raft log, which lets a replica start even if its log is damaged up to `appliedIndex`. `lastIndex`

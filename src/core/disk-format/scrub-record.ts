@@ -4,10 +4,7 @@ import { decodeWithChecksum, encodeWithChecksum } from './record-codec.js'
 
 /** The scrub status of a node's replica of one bucket (`src/node/scrub/ledger.ts`). */
 export interface ScrubMark {
-  /**
-   * When the bucket was last scrubbed (read to check for damage), as Unix time in ms. 0 if the node has no replica of
-   * it.
-   */
+  /** When the bucket was last scrubbed, as Unix time in ms. 0 if the node has no replica of it. */
   readonly timeMs: number
   readonly flags: number
 }
@@ -18,8 +15,8 @@ export interface ScrubMark {
 export const SCRUB_MARK_COUNT = BUCKET_COUNT + 1
 
 /**
- * Encodes, for all buckets, when each was last scrubbed (checked for damage) and with what result. The output is one
- * run-length encoded record.
+ * Encodes, for all buckets, when each was last scrubbed and with what result. The output is one run-length encoded
+ * record.
  */
 export function encodeScrubMarks(marks: readonly ScrubMark[]): Buffer {
   return encodeWithChecksum(scrubKey(), (writer) => {
@@ -36,7 +33,7 @@ export function encodeScrubMarks(marks: readonly ScrubMark[]): Buffer {
 
 /**
  * Decodes the record that `encodeScrubMarks` writes. It holds `SCRUB_MARK_COUNT` entries, each with a time and the
- * result flags of a scrub (a background check for damaged data).
+ * result flags of a scrub.
  * @throws {DecodeError}
  */
 export function decodeScrubMarks(record: Uint8Array): ScrubMark[] {

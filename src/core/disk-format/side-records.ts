@@ -18,10 +18,7 @@ export interface SideRun extends BucketRange {
   readonly isBack: boolean
 }
 
-/**
- * Divides a range of buckets into runs of consecutive buckets whose data is in the same one of their two storage areas
- * (sides).
- */
+/** Divides a range of buckets into runs of consecutive buckets whose data is on the same side. */
 export function sideRuns({ first, last }: BucketRange, sides: Sides): readonly SideRun[] {
   const runs: SideRun[] = []
   let from = first
@@ -34,8 +31,8 @@ export function sideRuns({ first, last }: BucketRange, sides: Sides): readonly S
 }
 
 /**
- * Encodes which of its two storage areas (sides) holds each bucket's data. Written when a snapshot has replaced the
- * data of some buckets, which then switch sides.
+ * Encodes which side holds each bucket's data. Written when a snapshot has replaced the data of some buckets, which
+ * then switch sides.
  */
 export function encodeSides(sides: Sides): Buffer {
   return encodeWithChecksum(sidesKey(), (writer) => {
@@ -58,9 +55,9 @@ export function decodeSides(record: Uint8Array): Sides {
 }
 
 /**
- * Encodes the record of a draft: an incoming snapshot that is stored next to the partition's old data, in the buckets'
- * second storage area (the spare side). Written when the snapshot begins, and again when it has replaced the data. If
- * the process exits before the spare side has been emptied, the node empties that side after the restart.
+ * Encodes the record of a draft, which is stored in the buckets' spare side. Written when the snapshot begins, and
+ * again when it has replaced the data. If the process exits before the spare side has been emptied, the node empties
+ * that side after the restart.
  */
 export const encodeDraft = (partition: PartitionId, record: DraftRecord): Buffer =>
   encodeRecord(draftKey(partition), draftRecordCodec, record)

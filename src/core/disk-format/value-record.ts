@@ -66,7 +66,7 @@ export function splitValueRecord(key: Uint8Array, record: Uint8Array, bytesMin: 
 
 /**
  * Decodes a value record. The returned value is a view of `record`.
- * @throws {DecodeError} with the key in its message, also if the record is the placeholder for a lost value (a hole)
+ * @throws {DecodeError} with the key in its message, also if the record is a hole
  */
 export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredValue {
   verifyChecksum(key, record)
@@ -99,13 +99,12 @@ export function encodeHole(
   return fillInChecksum(key, record)
 }
 
-/** Whether a record is marked as the placeholder for a lost value (a hole). Does not verify the checksum. */
+/** Whether a record is marked as a hole. Does not verify the checksum. */
 export const isHole = (record: Uint8Array): boolean =>
   ((record[CHECKSUM_BYTES] ?? 0) & LAYOUT_MASK & ~LAYOUT_EXPIRING) === LAYOUT_HOLE
 
 /**
- * Verifies a record's checksum and returns its header. For a hole (a placeholder for a lost value), returns the
- * original record's header.
+ * Verifies a record's checksum and returns its header. For a hole, returns the original record's header.
  * @param restBytes the size of the value, if `record` is only the header (the first buffer of `valueRecordParts`). The
  * checksum is then not verified here: the disk layer has already checked that header
  * @throws {DecodeError}

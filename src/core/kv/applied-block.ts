@@ -3,15 +3,12 @@ import { compareBytes, SavedKeyCursor, storedValue, TIME_MS_MAX } from '../../..
 import { expiryRecordKey, expiryIndexValue, parseRecordKey, recordText, valueRecordKey } from './record-keys.js'
 import type { KvWrite, StoredValue } from './types.js'
 
-/** The partition's state when a block (a bulk write to one bucket) is applied. */
+/** The partition's state when a block is applied. */
 interface ApplyContext {
   readonly bucket: Bucket
-  /** The revision that all keys changed by this bulk write (block) get. */
+  /** The revision that all keys changed by this block get. */
   readonly revision: Revision
-  /**
-   * The partition's logged time (its replicated clock, which log entries advance), as Unix time in ms. `aheadMs` is how
-   * far that clock is ahead of the estimated true time.
-   */
+  /** The partition's logged time, as Unix time in ms. `aheadMs` is how far it is ahead of the estimated true time. */
   readonly timeMs: number
   readonly aheadMs: number
   /**
@@ -22,8 +19,7 @@ interface ApplyContext {
 }
 
 /**
- * The changes of an applied block (bulk write): its bytes in the log entry, and the offsets of the keys that it wrote
- * or deleted.
+ * The changes of an applied block: its bytes in the log entry, and the offsets of the keys that it wrote or deleted.
  */
 export class AppliedBlock {
   readonly bucket: Bucket
@@ -32,11 +28,10 @@ export class AppliedBlock {
   earliestExpiryMs = Infinity
   readonly #context: ApplyContext
   readonly #cursor: SavedKeyCursor
-  /** The byte offsets, within the encoded bulk write (block), of the keys that it has changed. In ascending order. */
+  /** The byte offsets, within the encoded block, of the keys that it has changed. In ascending order. */
   readonly #offsets: number[] = []
   /**
-   * For each database, the generation in which this block (bulk write) wrote its keys. Clearing a database starts a new
-   * generation.
+   * For each database, the generation in which this block wrote its keys. Clearing a database starts a new generation.
    */
   readonly #generations = new Map<number, number>()
 
@@ -66,8 +61,8 @@ export class AppliedBlock {
   }
 
   /**
-   * Records that this block (bulk write) has changed the key that the given cursor points to. May only be called while
-   * the block is being applied.
+   * Records that this block has changed the key that the given cursor points to. May only be called while the block is
+   * being applied.
    */
   add({ start, database }: SavedKeyCursor, generation: number, expiresAtMs = Infinity): void {
     this.#offsets.push(start)
@@ -119,7 +114,7 @@ export class AppliedBlock {
   }
 }
 
-/** Finds the newest change that any of the applied bulk writes (`blocks`, oldest first) has made to a record. */
+/** Finds the newest change that any of the applied `blocks` (oldest first) has made to a record. */
 export function findInBlocks(
   blocks: readonly AppliedBlock[],
   bucket: Bucket,

@@ -59,10 +59,7 @@ const SLOT_GROWTH_SHARE = 3 / 4
 
 export interface EntryOptions {
   readonly revision: Revision
-  /**
-   * How far the logged time (the partition's replicated clock) is ahead of the estimated true time, in ms
-   * (`CommandEntry.aheadMs`).
-   */
+  /** How far the logged time is ahead of the estimated true time, in ms (`CommandEntry.aheadMs`). */
   readonly aheadMs: number
   readonly listsChanges: boolean
   readonly idempotencyBytesMax: number
@@ -200,8 +197,8 @@ export class EntryApplier {
   }
 
   /**
-   * Applies the logged writes of a program (Redis commands that ran on the master). The master computed them against
-   * exactly this state. They already include the freeing of the B+trees of collections that were replaced.
+   * Applies the logged writes of a program. The master computed them against exactly this state. They already include
+   * the freeing of the B+trees of collections that were replaced.
    * @param timeMs the logged time that the program saw. For a commit, it may have advanced since
    */
   #applyEffects(effects: Effects, timeMs = this.#counts.timeMs): StoreResult {

@@ -34,10 +34,7 @@ export interface KeyLocation {
 /** Bytes that a record takes beyond its key and value: bucket, revision, checksum, and the database's overhead. */
 export const RECORD_OVERHEAD_BYTES = 32
 
-/**
- * Returns where a client's key is stored. The record key includes the database's current generation, a number that
- * increases each time the database is cleared.
- */
+/** Returns where a client's key is stored. The record key includes the database's current generation. */
 export function locateKey(
   counts: Pick<PartitionCounters, 'generation'>,
   bucket: Bucket,
@@ -98,7 +95,7 @@ export const hasExpired = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, ti
  */
 export class EntryWriteSet {
   readonly writes: KvWrite[] = []
-  /** The blocks (bulk writes) that the entry has applied. A record in `writes` overrides the same record in these. */
+  /** The blocks that the entry has applied. A record in `writes` overrides the same record in these. */
   readonly blocks: AppliedBlock[] = []
   /**
    * The log entry's partial updates (patches) of the B+tree records that store collections. They take effect before
@@ -168,8 +165,8 @@ export class EntryWriteSet {
   }
 
   /**
-   * Records the write or deletion of one key of a bulk write (block): the key at the cursor `at`. After the block's
-   * last key, the caller must add the block to `blocks`.
+   * Records the write or deletion of one key of a block: the key at the cursor `at`. After the block's last key, the
+   * caller must add the block to `blocks`.
    */
   replaceInBlock(
     block: AppliedBlock,
@@ -178,8 +175,8 @@ export class EntryWriteSet {
     before: StoredValue | undefined,
     after: StoredValue | undefined
   ): void {
-    // Write this key on its own, outside the bulk write (block), if it had an expiry or was already written on its own.
-    // A block can neither delete an old expiry index entry nor override such a write.
+    // Write this key on its own, outside the block, if it had an expiry or was already written on its own. A block can
+    // neither delete an old expiry index entry nor override such a write.
     if (before?.expiresAtMs !== undefined || this.#isWritten(place.text)) return this.replace(place, before, after)
     this.#count(place, before, after)
     block.add(at, place.generation, after?.expiresAtMs)

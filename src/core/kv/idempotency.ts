@@ -26,8 +26,7 @@ export const IDEMPOTENCY_MS = 10 * 60_000
  */
 export const KEPT_VALUE_BYTES_MAX = 64 * 1024
 /**
- * Extra lifetime of the record of an idempotency slot (an idempotency key that is reused for successive writes), so
- * that a busy slot's expiry needs updating only once a minute.
+ * Extra lifetime of the record of an idempotency slot, so that a busy slot's expiry needs updating only once a minute.
  */
 const SLOT_EXTRA_MS = 60_000
 /**
@@ -36,8 +35,8 @@ const SLOT_EXTRA_MS = 60_000
  */
 const SMALL_RESULT_BYTES = 40
 /**
- * A bulk write (block) may start to use a new idempotency key (slot) only while the stored idempotency records take
- * less than this fraction of their byte limit. The rest is reserved for ordinary transactions.
+ * A block may start to use a new idempotency slot only while the stored idempotency records take less than this
+ * fraction of their byte limit. The rest is reserved for ordinary transactions.
  */
 const BLOCK_SLOT_SHARE = 1 / 2
 const SEQUENCE_BYTES = 8

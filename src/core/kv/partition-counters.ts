@@ -34,11 +34,11 @@ export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'ca
  * generations, and the logged time. All of it but `expired` and `expiring` is replicated state.
  */
 export class PartitionCounters {
-  /** The logged time: the partition's replicated clock, which log entries advance. Unix time in ms; never decreases. */
+  /** The logged time, as Unix time in ms; never decreases. */
   timeMs: number
   /**
-   * Commands that began at or before this time are rejected: the sessions (records of applied commands) from that time
-   * may have been removed, so a duplicate could go undetected. The value never decreases.
+   * Commands that began at or before this time are rejected: the sessions from that time may have been removed, so a
+   * duplicate could go undetected. The value never decreases.
    */
   forgottenMs: number
   /** The state of two-phase commit (`locks.ts`). */

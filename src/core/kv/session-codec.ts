@@ -16,11 +16,10 @@ const FIELD = {
 } as const
 
 /**
- * Encodes a session (the results of the commands that came from one node) as a record's payload. The node's peer id is
- * in the record's key. Under load, sessions are written all the time, so the format is compact: each result takes about
- * two bytes. The results are stored in three columns:
+ * Encodes a session as a record's payload. The node's peer id is in the record's key. Under load, sessions are written
+ * all the time, so the format is compact: each result takes about two bytes. The results are stored in three columns:
  * - the differences between successive sequence numbers;
- * - the absolute differences between successive revisions (a revision is the partition's change counter);
+ * - the absolute differences between successive revisions;
  * - the kind of each result and the sign of its revision difference, run-length encoded.
  *
  * The results of transactions and clears follow, if there are any: each with its position in the columns.

@@ -4,8 +4,8 @@ import type { CommandResult } from '../../../protocols/kv/index.js'
 import { withoutResults } from './idempotency.js'
 
 /**
- * To respond to retries, a session (the state kept for one sending node) retains the results of its newest committed
- * transactions, up to this many bytes. For older transactions it records only that they were committed.
+ * To respond to retries, a session retains the results of its newest committed transactions, up to this many bytes. For
+ * older transactions it records only that they were committed.
  */
 const RESULT_BYTES_MAX = 64 * 1024
 /**

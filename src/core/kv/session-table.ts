@@ -53,8 +53,8 @@ export class SessionTable {
 
   /**
    * Calls `run` with the session of the node whose commands are to be applied, so that `run` can add their results.
-   * `run` gets undefined instead if the commands come from an earlier process (generation) of the node, or if the table
-   * is full. In that case, none of the commands may take effect.
+   * `run` gets undefined instead if the commands come from an earlier generation of the node, or if the table is full.
+   * In that case, none of the commands may take effect.
    * @param changedSessions the peers of changed sessions are added to this set
    */
   enter(origin: OriginCommands, changedSessions: Set<PeerId>, run: (session: Session | undefined) => void): void {

@@ -17,7 +17,7 @@ export const STAMP_MAX = 2 ** 52
  * A partition's record of the commands that came from one node, called their origin. It ensures that each command is
  * applied at most once, no matter how often it appears in the log. Sessions are permanent, except that those of members
  * without replicas expire when idle. Even after its stored results have been dropped, a session rejects old commands:
- * those of earlier processes (generations) of the origin, and those with sequence numbers below `floor`.
+ * those of earlier generations of the origin, and those with sequence numbers below `floor`.
  */
 export class Session {
   readonly peer: PeerId
@@ -51,10 +51,7 @@ export class Session {
     this.newestMs = init.newestMs ?? 0
   }
 
-  /**
-   * The newest generation (count of process starts) of the sending node whose commands were applied here. It never
-   * decreases.
-   */
+  /** The newest generation of the sending node whose commands were applied here. It never decreases. */
   get generation(): Generation {
     return this.#generation
   }
@@ -101,9 +98,9 @@ export class Session {
   }
 
   /**
-   * Merges another partition's session (deduplication state) for the same node process into this one, when the two
-   * partitions merge. The merged session applies a command only if both sessions would have applied it. If both have a
-   * result for a command, it is the same result, from before the partitions were split.
+   * Merges another partition's session for the same node process into this one, when the two partitions merge. The
+   * merged session applies a command only if both sessions would have applied it. If both have a result for a command,
+   * it is the same result, from before the partitions were split.
    */
   merge(other: Session): void {
     assert(

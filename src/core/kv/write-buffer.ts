@@ -15,8 +15,8 @@ const SIZES_SHARE = 1 / 4
  */
 const FILTER_SHARE = 1 / 4
 /**
- * The Bloom filter of the buffered keys is dropped after this many consecutive ordinary writes without a bulk write
- * (block), to save the cost of updating it.
+ * The Bloom filter of the buffered keys is dropped after this many consecutive ordinary writes without a block, to save
+ * the cost of updating it.
  */
 const FILTER_IDLE_COUNT = 65_536
 /**
@@ -37,7 +37,7 @@ interface StoredWrites {
  */
 export interface WriteBufferObserver {
   onWrite(write: KvWrite): void
-  /** Reports a block (bulk write). Equivalent to calling `onWrite` for each of its writes. */
+  /** Reports a block. Equivalent to calling `onWrite` for each of its writes. */
   onBlockWrite(block: AppliedBlock): void
   /**
    * Invalidates the observer's cache. Called when the state has changed without a reported write, for example by a
@@ -66,11 +66,11 @@ export class WriteBuffer {
   #releasing: StoredWrites | undefined
   #releasedCount = 0
   /**
-   * The blocks (bulk writes) that are applied but not in the database yet, by bucket, oldest first. If a record is also
-   * in `#writes`, the version there is at least as new.
+   * The blocks that are applied but not in the database yet, by bucket, oldest first. If a record is also in `#writes`,
+   * the version there is at least as new.
    */
   readonly #blocks = new Map<Bucket, AppliedBlock[]>()
-  /** The blocks (bulk writes) that were handed to the disk, grouped by storage batch, oldest batch first. */
+  /** The blocks that were handed to the disk, grouped by storage batch, oldest batch first. */
   readonly #storedBlocks: Array<{ readonly batch: BatchNumber; readonly blocks: readonly AppliedBlock[] }> = []
   readonly #filterBytes: number
   #filter: KeyBloomFilter | undefined
@@ -129,8 +129,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Buffers a block (bulk write). The caller must put it into a storage batch ahead of any pending single write.
-   * Buffered single writes of the block's records are updated to the block's values.
+   * Buffers a block. The caller must put it into a storage batch ahead of any pending single write. Buffered single
+   * writes of the block's records are updated to the block's values.
    * @returns the new single writes that the caller must put into a batch, as `put` does
    */
   putBlock(block: AppliedBlock): UnflushedWrite[] {
@@ -195,7 +195,7 @@ export class WriteBuffer {
     for (const write of writes) stored.writes.push(write)
   }
 
-  /** Records that these bulk writes (blocks) have been added to the disk batch with the number `batch`. */
+  /** Records that these blocks have been added to the disk batch with the number `batch`. */
   storeBlocks(blocks: readonly AppliedBlock[], batch: BatchNumber): void {
     this.#storedBlocks.push({ batch, blocks })
   }
@@ -289,16 +289,15 @@ export class WriteBuffer {
   }
 
   /**
-   * The buffered single-key writes, unordered; bulk writes (blocks) are not included. A few may have just been flushed.
-   * A later write of the same key may mutate a returned object.
+   * The buffered single-key writes, unordered; blocks are not included. A few may have just been flushed. A later write
+   * of the same key may mutate a returned object.
    */
   get unflushed(): Iterable<KvWrite> {
     return this.#writes.values()
   }
 
   /**
-   * The bucket's unflushed blocks (bulk writes), oldest first. Writes in `unflushed` override them. The returned list
-   * is immutable.
+   * The bucket's unflushed blocks, oldest first. Writes in `unflushed` override them. The returned list is immutable.
    */
   blocksOf(bucket: Bucket): readonly AppliedBlock[] {
     return this.#blocks.get(bucket) ?? NO_BLOCKS

@@ -7,7 +7,7 @@ import { compareStatements, deadAsSuspect, isLeap, isPresent } from './precedenc
 
 /**
  * A summary of the member records that a node has: only the version of each. A version consists of the member's
- * generation (how often its process has started), its incarnation and its health.
+ * generation, its incarnation and its health.
  */
 export type Digest = Omit<MembershipMessage & { readonly kind: 'digest' }, 'kind'>
 

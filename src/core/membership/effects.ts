@@ -5,9 +5,9 @@ import { isPresent, isSameContent } from './precedence.js'
 
 /**
  * `joined`: the member is listed for the first time, or again after its removal from the list. `restarted`: it has a
- * higher generation (count of process starts), so its old process has ended, even if no node noticed that. `recovered`:
- * a member that was `suspect`, `dead` or `left` is alive again in the same generation. `changed`: only its addresses or
- * name have changed.
+ * higher generation, so its old process has ended, even if no node noticed that. `recovered`: a member that was
+ * `suspect`, `dead` or `left` is alive again in the same generation. `changed`: only its addresses or name have
+ * changed.
  */
 export type MembershipEventKind = 'joined' | 'changed' | 'suspected' | 'recovered' | 'died' | 'left' | 'restarted'
 
@@ -20,9 +20,9 @@ export interface MembershipEvent {
 
 /**
  * A peer has sent a member record about this node that is signed with this node's key, but was not made by this
- * process. The record has a later generation (count of process starts), or the same generation with contents that this
- * process never announced. Either another process runs with the same peer id, or the stored generation was lost. The
- * record is not accepted. The caller should stop the node and report the reason.
+ * process. The record has a later generation, or the same generation with contents that this process never announced.
+ * Either another process runs with the same peer id, or the stored generation was lost. The record is not accepted. The
+ * caller should stop the node and report the reason.
  */
 export interface IdentityConflict {
   readonly kind: 'later-generation' | 'same-generation'
@@ -35,8 +35,8 @@ export interface MembershipEffects {
   readonly sends: ReadonlyArray<{ readonly to: PeerId; readonly message: MembershipMessage }>
   readonly events: readonly MembershipEvent[]
   /**
-   * The state that peers reported in probes and responses: the version (epoch) of their cluster map, and their newest
-   * durable disk batch.
+   * The state that peers reported in probes and responses: the epoch of their cluster map, and their newest durable
+   * disk batch.
    */
   readonly peerReports: ReadonlyArray<{
     readonly peer: PeerId

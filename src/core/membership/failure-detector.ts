@@ -23,10 +23,7 @@ const RESENDS_MAX = 3
 interface Probe {
   readonly sequence: number
   readonly target: PeerId
-  /**
-   * The target's generation (number of process starts) when the probe began. The result of the probe says nothing about
-   * a later process.
-   */
+  /** The target's generation when the probe began. The result of the probe says nothing about a later process. */
   readonly generation: Generation
   /** The time at which the ping was last sent. */
   sentMs: number

@@ -64,10 +64,7 @@ export class GossipOverlay {
     return this.#isOn ? this.#watched : this.#members
   }
 
-  /**
-   * Whether the peer is one of this node's neighbours in the overlay: the few members that it probes and gossips to in
-   * a large cluster. False while the overlay is off.
-   */
+  /** Whether the peer is one of this node's neighbours in the overlay. False while the overlay is off. */
   isNeighbour(peer: PeerId): boolean {
     return this.#neighbours.has(peer)
   }

@@ -56,10 +56,7 @@ export const CORRECTIONS_PER_GOSSIP_MAX = 16
  * the member no higher one to refute it (memberlist #359).
  */
 export const INCARNATION_LEAP_MAX = 2 ** 20
-/**
- * How far one received record may advance a member's generation (its count of process starts). No node is ever started
- * this many times.
- */
+/** How far one received record may advance a member's generation. No node is ever started this many times. */
 export const GENERATION_LEAP_MAX = 2 ** 32
 
 /**

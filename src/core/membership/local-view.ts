@@ -25,9 +25,9 @@ import { isSigned, isSameSignature } from './signatures.js'
 import { Suspicion, suspicionLimits } from './suspicion.js'
 
 /**
- * How a statement (a received record) about a member arrived. In `gossip`, a `dead` record means that another node has
- * just declared the member dead. In a `sync` (two nodes reconcile their member lists), a `dead` record only shows what
- * the sender has in its list.
+ * How a statement about a member arrived. In `gossip`, a `dead` record means that another node has just declared the
+ * member dead. In a `sync` (two nodes reconcile their member lists), a `dead` record only shows what the sender has in
+ * its list.
  */
 export type Channel = 'gossip' | 'sync'
 

@@ -9,10 +9,7 @@ import type { Suspicion } from './suspicion.js'
 /** A member other than this node, with what this node has observed of it. */
 export interface Member {
   readonly record: MemberRecord
-  /**
-   * The time at which this node last saw a change in the member's health or generation (how many times its process has
-   * started).
-   */
+  /** The time at which this node last saw a change in the member's health or generation. */
   readonly sinceMs: number
   /** Defined only while the member is suspect. */
   readonly suspicion: Suspicion | undefined

@@ -4,10 +4,7 @@ import type { Member } from './member-list.js'
 /** A member as this node sees it now. */
 export interface MemberView {
   readonly record: MemberRecord
-  /**
-   * The time at which this node last saw a change in the member's health or generation (how many times its process has
-   * started).
-   */
+  /** The time at which this node last saw a change in the member's health or generation. */
   readonly sinceMs: number
   /**
    * Smoothed round-trip time to the member in ms (RFC 6298), from pings that the member itself acked. Undefined before

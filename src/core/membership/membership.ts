@@ -39,7 +39,7 @@ export class Membership {
   #lastMs: number
 
   /**
-   * @param self this node, with a generation (number of process starts) that is already durable
+   * @param self this node, with a generation that is already durable
    * @param options settings in which `validateMembershipOptions` finds no error
    * @param nowMs the time of a monotonic clock, here and in all methods
    * @param signatures signs with the key of `self.peer`
@@ -84,8 +84,8 @@ export class Membership {
   }
 
   /**
-   * Like `onConnectionOpened`, but for a listener: a peer that probes members and requests their records, but never
-   * appears in the member list. Its gossip about others is ignored, and it is forgotten once its connection has closed.
+   * Like `onConnectionOpened`, but for a listener. Its gossip about others is ignored, and it is forgotten once its
+   * connection has closed.
    */
   onListenerConnected(peer: PeerId): void {
     this.#view.listeners.add(peer)
@@ -133,8 +133,8 @@ export class Membership {
   #handleListenerMessage(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'digest' && message.reply) this.#sender.respondToDigest(from, message, false)
     if (message.kind === 'digest' || message.kind === 'sync') return
-    // From a listener (a non-member that observes the cluster), accept only an update about this node. That update may
-    // say that this node is dead, and the listener would keep believing so unless this node refutes it.
+    // From a listener, accept only an update about this node. That update may say that this node is dead, and the
+    // listener would keep believing so unless this node refutes it.
     const accusation = message.updates.find(({ peer }) => peer === this.#own.record.peer)
     if (accusation !== undefined) this.#view.receive([accusation], from, 'gossip', nowMs)
     if (message.kind === 'ping') this.#sender.ack(from, message.sequence)
@@ -216,9 +216,9 @@ export class Membership {
   }
 
   /**
-   * Raises this node's generation (its count of process starts) after another process has used this node's identity, so
-   * that members prefer this node's membership record to the other process's. The caller must be certain that this node
-   * is the original, not the copy. The new generation must already be durable.
+   * Raises this node's generation after another process has used this node's identity, so that members prefer this
+   * node's membership record to the other process's. The caller must be certain that this node is the original, not the
+   * copy. The new generation must already be durable.
    */
   supersede(generation: Generation, nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -226,10 +226,7 @@ export class Membership {
     this.#view.broadcasts.add(this.#own.record)
   }
 
-  /**
-   * Sets the version of the cluster map (epoch) and the newest durable disk batch that this node reports in its probes
-   * and responses.
-   */
+  /** Sets the epoch and the newest durable disk batch that this node reports in its probes and responses. */
   setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
     this.#sender.setReportedState(state)
   }

@@ -27,8 +27,7 @@ export class MessageSender {
   }
 
   /**
-   * Sets what this node reports in its probes and responses: its version of the cluster map (epoch), and the number of
-   * its last fsynced disk batch.
+   * Sets what this node reports in its probes and responses: its epoch, and the number of its last fsynced disk batch.
    */
   setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
     this.#epoch = state.epoch
@@ -113,8 +112,7 @@ export class MessageSender {
     if (receiver !== undefined && (isStale || receiver.health !== 'alive')) add(receiver)
     const subject = about === undefined ? undefined : list.get(about)?.record
     if (subject !== undefined && subject.health !== 'alive') add(subject)
-    // Send no queued gossip to a listener (a peer that follows the membership without being a member). Each update is
-    // sent only a few times, and a listener would not pass it on.
+    // Send no queued gossip to a listener. Each update is sent only a few times, and a listener would not pass it on.
     if (this.#view.listeners.has(to)) return [...updates.values()]
 
     const remainingCount = Math.max(0, this.#options.updatesPerMessageMax - updates.size)

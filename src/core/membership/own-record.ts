@@ -102,9 +102,8 @@ export class OwnMemberRecord {
   }
 
   /**
-   * Raises the generation (count of process starts) in this node's own record. Needed when other members have accepted
-   * a record from another process that uses this node's private key: the higher generation makes this node's record the
-   * newer one.
+   * Raises the generation in this node's own record. Needed when other members have accepted a record from another
+   * process that uses this node's private key: the higher generation makes this node's record the newer one.
    */
   supersede(generation: Generation): void {
     assert(generation > this.#record.generation, 'generations only rise')
@@ -112,8 +111,8 @@ export class OwnMemberRecord {
   }
 
   /**
-   * Announces that this node is leaving. The announcement applies only to the current process (generation), so the node
-   * can join again after a restart.
+   * Announces that this node is leaving. The announcement applies only to the current generation, so the node can join
+   * again after a restart.
    */
   leave(): void {
     this.#record = signRecord({ ...this.#record, health: 'left' }, this.#signatures)

@@ -35,7 +35,7 @@ export class ViewExchange {
   readonly #sender: MessageSender
   readonly #options: MembershipOptions
   readonly #random: Prng
-  /** The peers with which this node has yet to complete its first exchange of views (member lists). */
+  /** The peers with which this node has yet to complete its first exchange of views. */
   readonly #pending = new Map<PeerId, PendingExchange>()
   /** Unacknowledged reconnect pings by sequence number, oldest first. */
   readonly #reconnectPings = new Map<number, PeerId>()
@@ -56,7 +56,7 @@ export class ViewExchange {
     this.#nextSyncMs = parts.nowMs + parts.random.between(1, parts.options.syncIntervalMs)
   }
 
-  /** The number of peers with which this node has yet to complete its first exchange of views (member lists). */
+  /** The number of peers with which this node has yet to complete its first exchange of views. */
   get pendingCount(): number {
     return this.#pending.size
   }

@@ -1,8 +1,8 @@
 import type { Pools, ZoneSpreadConstraint } from './zones.js'
 
 /**
- * Which members (cluster nodes) may hold each partition's replicas, and how many each partition needs. Partitions and
- * members are numbered from 0.
+ * Which members may hold each partition's replicas, and how many each partition needs. Partitions and members are
+ * numbered from 0.
  */
 export interface AssignmentInput extends Pools {
   /** If given, each partition's members are spread evenly over the zones. */

@@ -38,9 +38,9 @@ export interface Move<Member> {
  * The next moves on the way to the placement that `balance` computes. Partitions that lack replicas, or have a replica
  * on a removed member, come first. Among these, the partitions with the fewest remaining replicas come first. Then come
  * moves that spread a set over more zones, and then those that balance the number of replicas. Once no replica has to
- * move, the role of preferred master (the replica that should be the Raft leader) is spread evenly over the members.
- * That moves no data, so the move limits do not apply. Partitions that are moving already are left alone, unless their
- * replica set contains a removed member. Such a partition may get a new move, because its current one would never end.
+ * move, the role of preferred master is spread evenly over the members. That moves no data, so the move limits do not
+ * apply. Partitions that are moving already are left alone, unless their replica set contains a removed member. Such a
+ * partition may get a new move, because its current one would never end.
  */
 export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>> {
   const { partitions, busy } = input

@@ -13,10 +13,7 @@ export class CommandError extends Error {
 /** The kind of limit that was exceeded. */
 export type Limit = 'size' | 'work' | 'time' | 'memory'
 
-/**
- * Thrown when a limit is exceeded. The whole step (one command or `MULTI`) fails and changes nothing. A script cannot
- * catch it.
- */
+/** Thrown when a limit is exceeded. The whole step fails and changes nothing. A script cannot catch it. */
 export class LimitError extends Error {
   override readonly name = 'LimitError'
   readonly what: string
@@ -55,10 +52,7 @@ export class RollbackError extends Error {
  */
 export const needsRollback = (text: string): boolean => /^(?:LIMIT|UNSUPPORTED|CROSSSLOT) /.test(text)
 
-/**
- * Thrown to undo the current step (one command or `MULTI`) and to end the program (a sequence of steps) before it. A
- * script cannot catch it.
- */
+/** Thrown to undo the current step and to end the program before it. A script cannot catch it. */
 export class StepInterruption extends Error {
   override readonly name = 'Interruption'
   readonly stop: ProgramStop

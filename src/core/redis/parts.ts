@@ -155,8 +155,8 @@ export function readPart(
 }
 
 /**
- * Writes the collections in a block (a bulk write of a restore or an import), as one step. A large collection arrives
- * in several parts, and is built under a temporary key until its last part has come.
+ * Writes the collections in a block, as one step. A large collection arrives in several parts, and is built under a
+ * temporary key until its last part has come.
  * @param unfinishedName returns that temporary key for a collection's key
  * @returns the counts of the completed collections, or the reason why the block was rejected and nothing has changed
  * @throws what the keyspace's source or clock throws

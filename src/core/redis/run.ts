@@ -34,19 +34,18 @@ import type { Keyspace, StepCost } from './storage/keyspace.js'
 import { COST } from './work-meter.js'
 
 /**
- * A program (a sequence of steps, each one command or `MULTI`) begins no further step once its writes and replies take
- * this many bytes, or once it has spent this many work units. A record counts once, however many steps write it.
+ * A program begins no further step once its writes and replies take this many bytes, or once it has spent this many
+ * work units. A record counts once, however many steps write it.
  */
 export const PROGRAM_BUDGET = { bytes: 256 * 1024, work: 30_000 } as const
 /**
- * A program is a sequence of steps, each one Redis command or `MULTI`. If the program goes into the Raft log, the reply
- * to a read-only step may have at most this many bytes. If the reply is longer, the program ends before that step,
- * unless the step is its first.
+ * If a program goes into the Raft log, the reply to a read-only step may have at most this many bytes. If the reply is
+ * longer, the program ends before that step, unless the step is its first.
  */
 export const LOGGED_READ_BYTES_MAX = 16 * 1024
 /**
- * While disk space is `short`, a step (one command or `MULTI`) that removes something may still grow the data by this
- * many bytes. That lets job queues drain: a worker that takes a job also writes its lock, and later its result.
+ * While disk space is `short`, a step that removes something may still grow the data by this many bytes. That lets job
+ * queues drain: a worker that takes a job also writes its lock, and later its result.
  */
 const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 /**
@@ -70,17 +69,15 @@ const tooManyRecords = (): LimitError =>
 const DEFECT =
   'INTERNAL the command has met a bug in GoKeyDB; nothing was changed; please report it, with the log of the node that ran it'
 
-/**
- * The circumstances that restrict what a sequence of Redis commands (a program) may do, such as the free disk space.
- */
+/** The circumstances that restrict what a program may do, such as the free disk space. */
 export interface Conditions {
   /** Whether the program's changes go into the Raft log. If not, it stops before a step that changes anything. */
   readonly isLogged: boolean
   readonly freeSpace: FreeSpace
   /**
    * If true, a blocking command such as `BLPOP` must stop instead of popping an element. Such a command may pop only in
-   * response to an offer (the master's notice that an element is ready), and the master has no open offer for it now.
-   * This prevents a pop for a client that disconnected before the element was pushed.
+   * response to an offer, and the master has no open offer for it now. This prevents a pop for a client that
+   * disconnected before the element was pushed.
    */
   readonly needsOffer?: boolean
   /**
@@ -125,10 +122,9 @@ export function keysOfCommand([name = '', ...args]: Words): Words {
 }
 
 /**
- * Runs a program: a sequence of steps, each one command or `MULTI`. Call `keys.beginProgram` first; the changes are
- * buffered in `keys`. The program stops early if, for example, it uses up `PROGRAM_BUDGET`, lacks a script, or has to
- * block. The output's `stop` then gives the reason, and `replies` covers only the completed steps. After any exception,
- * the caller must undo the program's changes.
+ * Runs a program. Call `keys.beginProgram` first; the changes are buffered in `keys`. The program stops early if, for
+ * example, it uses up `PROGRAM_BUDGET`, lacks a script, or has to block. The output's `stop` then gives the reason, and
+ * `replies` covers only the completed steps. After any exception, the caller must undo the program's changes.
  * @returns `disk-full` if the first step needs more disk space than is free
  * @throws {WorkLimitError} if a step exceeds its work limit and `conditions.hasWorker` is set
  * @throws any error from reading the stored data or the clock
@@ -152,9 +148,9 @@ export function runProgram(
     keys.keepStep()
   }
   /**
-   * Whether a step (one command or `MULTI`) is read-only, and follows other steps in a batch (program) that goes into
-   * the Raft log. If its reply is too long to log, or it is too much work, the batch stops before this step. The
-   * sending node then retries the step as a read that is not logged, and may split it.
+   * Whether a step is read-only, and follows other steps in a program that goes into the Raft log. If its reply is too
+   * long to log, or it is too much work, the batch stops before this step. The sending node then retries the step as a
+   * read that is not logged, and may split it.
    */
   const isLoggedRead = (step: ProgramStep): boolean => conditions.isLogged && replies.length > 0 && !hasWrites([step])
   const spentBefore = work.spent
@@ -235,8 +231,8 @@ function failureText(error: unknown, step: ProgramStep, host: Host): ByteString 
 }
 
 /**
- * Whether there is enough free disk space for a step (one command or `MULTI`). A step that only removes data is always
- * allowed, although a B+tree may need a few bytes more afterwards.
+ * Whether there is enough free disk space for a step. A step that only removes data is always allowed, although a
+ * B+tree may need a few bytes more afterwards.
  */
 const fits = ({ grownBytes, hasAdded, hasRemoved }: StepCost, freeSpace: FreeSpace): boolean =>
   freeSpace === 'ample' ||
@@ -244,8 +240,7 @@ const fits = ({ grownBytes, hasAdded, hasRemoved }: StepCost, freeSpace: FreeSpa
   grownBytes <= (hasRemoved && freeSpace === 'short' ? DRAINING_GROWTH_BYTES_MAX : 0)
 
 /**
- * Returns the size in bytes of the reply to a step (one command or `MULTI`), plus the pub/sub messages that the step
- * has published.
+ * Returns the size in bytes of the reply to a step, plus the pub/sub messages that the step has published.
  * @throws {LimitError} if this output is too large, alone or together with the step's changes
  */
 function checkedOutputBytes(

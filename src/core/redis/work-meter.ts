@@ -1,8 +1,8 @@
 import { LimitError, WorkLimitError } from './errors.js'
 
 /**
- * The maximum work units of one step (a command or `MULTI`) on the event loop. A unit takes about 1 µs. Steps do not
- * yield, so the limit is far below the election timeout. A step that needs more runs again in a worker thread.
+ * The maximum work units of one step on the event loop. A unit takes about 1 µs. Steps do not yield, so the limit is
+ * far below the election timeout. A step that needs more runs again in a worker thread.
  */
 export const STEP_WORK_MAX = 300_000
 /** The work units between two calls of a meter's `checkLimits`. They cover the copying of about 256 KiB. */
@@ -11,10 +11,7 @@ const CHECK_INTERVAL_WORK = 2000
 /** The estimated CPU cost of each thing that a Redis command does, in work units of about 1 µs. */
 export const COST = { command: 2, error: 8, read: 12, write: 4, byte: 1 / 128, item: 0.06 } as const
 
-/**
- * Counts the estimated CPU work of Redis commands, in the units of `COST`, and enforces the limit for one command or
- * `MULTI` (a step).
- */
+/** Counts the estimated CPU work of Redis commands, in the units of `COST`, and enforces the limit for one step. */
 export class WorkMeter {
   spent = 0
   readonly #checkLimits: ((stepWork: number) => void) | undefined
@@ -28,7 +25,7 @@ export class WorkMeter {
     this.#checkLimits = checkLimits
   }
 
-  /** The work units that the current step (one command or `MULTI`) may still spend. */
+  /** The work units that the current step may still spend. */
   get left(): number {
     return this.#limit - this.spent
   }

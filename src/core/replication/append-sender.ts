@@ -34,9 +34,7 @@ const READ_PAUSE_MS = 1
 export class AppendSender {
   readonly #state: ReplicaState
   readonly #rounds: HeartbeatRoundCounter
-  /**
-   * Whether appends offer quiescence (no more heartbeats in this group) to the followers, because no work is pending.
-   */
+  /** Whether appends offer quiescence to the followers, because no work is pending. */
   offersQuiescence = false
   /**
    * The time at which a quorum last acknowledged this leader, to be reported in the next appends. Undefined if there is

@@ -14,7 +14,7 @@ export class CheckQuorum {
   #seenContactMs: number
   /** The time at which the leader steps down, unless it hears from a quorum before then. */
   #endsAtMs: number
-  /** Whether the leader has stopped its heartbeats, because the group is quiescent (idle). */
+  /** Whether the leader has stopped its heartbeats, because the group is quiescent. */
   #isSuspended = false
 
   constructor(options: GroupTuning, nowMs: number) {

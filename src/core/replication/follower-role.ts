@@ -21,14 +21,13 @@ export class FollowerRole {
   #isTrusted = false
   #electionMs: number
   /**
-   * Nonzero if the leader's newest append offered to make the group quiescent (idle, without Raft heartbeats). The
-   * value identifies the sequence of node-to-node heartbeats from the leader's node that would replace them (see
-   * `NodeLiveness`).
+   * Nonzero if the leader's newest append offered to make the group quiescent. The value identifies the sequence of
+   * node-to-node heartbeats from the leader's node that would replace them (see `NodeLiveness`).
    */
   #offeredSession = 0
   /**
-   * Whether the group is quiescent (idle). Heartbeats between the nodes then replace those of the leader, and there is
-   * no election timer.
+   * Whether the group is quiescent. Heartbeats between the nodes then replace those of the leader, and there is no
+   * election timer.
    */
   #isQuiescent = false
   /** The last index up to which this log is known to agree with the leader's. */
@@ -80,8 +79,8 @@ export class FollowerRole {
   }
 
   /**
-   * The latest time as of which the applied state is known to be up to date (`FreshnessTracker`). An idle (quiescent)
-   * Raft group sends no appends, so its time comes from the heartbeats between the two nodes.
+   * The latest time as of which the applied state is known to be up to date (`FreshnessTracker`). A quiescent Raft
+   * group sends no appends, so its time comes from the heartbeats between the two nodes.
    */
   get asOfMs(): number {
     const { liveness, partition, freshness, appliedIndex } = this.#state
@@ -91,9 +90,9 @@ export class FollowerRole {
   }
 
   /**
-   * The time as of which a quiescent (idle) follower's state is up to date, given its last contact with the leader.
-   * Such a follower has everything that is committed, unless its leader was replaced and has not noticed that yet. A
-   * replaced leader notices within an election timeout, so the result is one election timeout before `contactMs`.
+   * The time as of which a quiescent follower's state is up to date, given its last contact with the leader. Such a
+   * follower has everything that is committed, unless its leader was replaced and has not noticed that yet. A replaced
+   * leader notices within an election timeout, so the result is one election timeout before `contactMs`.
    */
   #quiescentAsOfMs(contactMs: number): number {
     const { appliedIndex, commitIndex, options } = this.#state
@@ -126,16 +125,15 @@ export class FollowerRole {
   }
 
   /**
-   * Ends quiescence (the idle state without heartbeats of the group), because the node-to-node heartbeats no longer
-   * show that the leader is still in office.
+   * Ends quiescence, because the node-to-node heartbeats no longer show that the leader is still in office.
    * @param heardMs the time at which the leader's node was last heard
    * @param contactMs the send time of this node's newest heartbeat that was echoed by the leader's node
    */
   onWoken(heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
-    // Tell the leader that this replica is no longer quiescent (idle). The leader may not know: the node heartbeat that
-    // woke this replica may have been sent before the leader's offer to quiesce.
+    // Tell the leader that this replica is no longer quiescent. The leader may not know: the node heartbeat that woke
+    // this replica may have been sent before the leader's offer to quiesce.
     if (this.#leader !== undefined) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.recordFreshAsOf(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
@@ -216,16 +214,16 @@ export class FollowerRole {
       message.quorumAgeMs,
       this.#state.appliedIndex
     )
-    // An append that does not offer quiescence (an idle state without heartbeats) wakes this replica. An append from an
-    // old heartbeat round does not, because it may have been sent before the offer.
+    // An append that does not offer quiescence wakes this replica. An append from an old heartbeat round does not,
+    // because it may have been sent before the offer.
     if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
     if (outcome.kind === 'rejected') {
       this.#rejection = outcome
       return
     }
-    // A follower that lacks entries must not accept the leader's offer to become quiescent (idle, without heartbeats).
-    // An offer from an outdated heartbeat round is ignored too, because the leader may have appended entries since.
+    // A follower that lacks entries must not accept the leader's offer to become quiescent. An offer from an outdated
+    // heartbeat round is ignored too, because the leader may have appended entries since.
     if (message.commitIndex <= outcome.index && message.round === this.#round)
       this.#offeredSession = message.quiesceSession
     this.#recordMatch(outcome.index)
@@ -350,9 +348,9 @@ export class FollowerRole {
   }
 
   /**
-   * Becomes quiescent (idle, without heartbeats of the group) if the leader has offered it, the log ends at `index`,
-   * and all of the log is durable and committed. Returns the session id from the leader's offer, to be sent in the
-   * reply, or 0 if this replica stays awake.
+   * Becomes quiescent if the leader has offered it, the log ends at `index`, and all of the log is durable and
+   * committed. Returns the session id from the leader's offer, to be sent in the reply, or 0 if this replica stays
+   * awake.
    */
   #quiesce(index: LogIndex): number {
     const { log, commitIndex, installing, liveness, partition, term, nowMs } = this.#state

@@ -103,8 +103,8 @@ export class ReplicationGroup extends GroupView {
    * once it is committed.
    */
   changeConfiguration(change: ConfigurationChange, nowMs: number): ConfigurationProposal {
-    // Update the group's clock first. In a quiescent (idle) group it may be stale, which would make a new member look
-    // as if it had been silent for a long time.
+    // Update the group's clock first. In a quiescent group it may be stale, which would make a new member look as if it
+    // had been silent for a long time.
     this.#touch(nowMs)
     const role = this.#roles.current
     const { configurations, commitIndex } = this.#state
@@ -146,7 +146,7 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Only for quiescent (idle) groups, which send no heartbeats of their own. To be called when `member` has ended the
+   * Only for quiescent groups, which send no heartbeats of their own. To be called when `member` has ended the
    * quiescence (woken the group), or when that member's node has fallen silent.
    */
   onWoken({ member, heardMs, contactMs }: WakeUp, nowMs: number): void {
@@ -263,10 +263,9 @@ export class ReplicationGroup extends GroupView {
     state.fitness = fitness
     const role = this.#roles.current
     if (role.role === 'leader' && fitness === 'unfit') role.transferIfUnfit()
-    // Wake the group if it is quiescent (idle), so that the leader learns that this replica is fit to lead again.
+    // Wake the group if it is quiescent, so that the leader learns that this replica is fit to lead again.
     if (role.role === 'follower' && fitness === 'fit') role.wake()
-    // Wake the Raft group, or a quiescent (idle) leader would not learn that this node is draining (about to shut
-    // down).
+    // Wake the Raft group, or a quiescent leader would not learn that this node is draining (about to shut down).
     if (role.role === 'follower' && beginsToDrain) role.wake()
   }
 
@@ -415,8 +414,8 @@ export class ReplicationGroup extends GroupView {
     const state = this.#state
     this.#touch(nowMs)
     if (this.#roles.current.role !== 'follower') this.#roles.follow(state.term)
-    // Wake the group if it is quiescent (idle): the request for a snapshot goes in a heartbeat reply, and a quiescent
-    // group sends no heartbeats.
+    // Wake the group if it is quiescent: the request for a snapshot goes in a heartbeat reply, and a quiescent group
+    // sends no heartbeats.
     this.#roles.wake()
     state.installing = true
     this.#roles.forwarded.rejectAll()
@@ -458,8 +457,8 @@ export class ReplicationGroup extends GroupView {
     const effects = state.takeEffects(Math.max(this.#learnedIndex, state.appliedIndex + committedCountMax))
     const hadBacklog = state.hasBacklog
     state.hasBacklog = this.hasUnapplied
-    // This replica has applied its backlog, and so can lead again. Wake the group, or a quiescent (idle) leader would
-    // not learn that.
+    // This replica has applied its backlog, and so can lead again. Wake the group, or a quiescent leader would not
+    // learn that.
     if (hadBacklog && !state.hasBacklog && role.role === 'follower') role.wake()
     return effects
   }

@@ -60,8 +60,8 @@ export class LeaderRole {
   /** The commit index at the last heartbeat. A follower whose log reaches it counts as caught up. */
   #previousCommitIndex = toLogIndex(0)
   /**
-   * When the next heartbeat is due. While the group is quiescent (no heartbeats): when to transfer leadership to the
-   * preferred leader, or Infinity.
+   * When the next heartbeat is due. While the group is quiescent: when to transfer leadership to the preferred leader,
+   * or Infinity.
    */
   #nextHeartbeatMs: number
   /**
@@ -276,9 +276,7 @@ export class LeaderRole {
     return true
   }
 
-  /**
-   * Ends the group's idle state without heartbeats (quiescence), because there is work or this leadership is ending.
-   */
+  /** Ends the group's quiescence, because there is work or this leadership is ending. */
   wake(): void {
     if (!this.#sender.offersQuiescence) return
     this.#sender.offersQuiescence = false
@@ -546,10 +544,7 @@ export class LeaderRole {
     return this.leadershipTransfer.begin(to)
   }
 
-  /**
-   * To be called if this node is unfit (its disk or event loop is too slow). Transfers leadership if the other voters
-   * on fit nodes form a quorum.
-   */
+  /** To be called if this node is unfit. Transfers leadership if the other voters on fit nodes form a quorum. */
   transferIfUnfit(): void {
     this.#readLiveness()
     if (this.isReady && this.leadershipTransfer.transferIfUnfit()) this.scheduleHeartbeat()
@@ -620,8 +615,8 @@ export class LeaderRole {
     }
     this.#checkQuorum.suspend()
     this.#mustSendToAwake = [...this.#progress.values()].some(({ isQuiescent }) => !isQuiescent)
-    // Begin a new heartbeat round for the followers that have not become quiescent (idle) yet. A follower acknowledges
-    // each round only once, and its last reply may have been lost.
+    // Begin a new heartbeat round for the followers that have not become quiescent yet. A follower acknowledges each
+    // round only once, and its last reply may have been lost.
     if (this.#mustSendToAwake) this.#rounds.beginTimed(nowMs)
     this.#nextHeartbeatMs = this.#mustSendToAwake
       ? this.#nextBeat() + UNREACHABLE_BEATS * this.#state.options.heartbeatMs

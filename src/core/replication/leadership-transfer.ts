@@ -31,8 +31,8 @@ interface Transfer {
  * possible during the attempt.
  *
  * Two kinds of transfer begin automatically. Leadership returns to the preferred voter once that voter has kept up for
- * long enough. And a leader transfers leadership if its node is unfit (its disk or event loop is too slow). That
- * transfer does not wait for the leader's own disk writes to finish.
+ * long enough. And a leader transfers leadership if its node is unfit. That transfer does not wait for the leader's own
+ * disk writes to finish.
  */
 export class LeadershipTransfer {
   readonly #state: ReplicaState
@@ -80,10 +80,9 @@ export class LeadershipTransfer {
   }
 
   /**
-   * The earliest time at which leadership may return to the preferred voter; until then, the group may be quiescent
-   * (idle, without heartbeats). Infinity if no return is planned, for example because the preferred voter is
-   * unreachable. Quiescence does not prevent a later return, because even a quiescent leader notices when that voter
-   * can be reached again.
+   * The earliest time at which leadership may return to the preferred voter; until then, the group may be quiescent.
+   * Infinity if no return is planned, for example because the preferred voter is unreachable. Quiescence does not
+   * prevent a later return, because even a quiescent leader notices when that voter can be reached again.
    */
   get returnMs(): number {
     const { preferred, voters, nowMs, returnDelay } = this.#state

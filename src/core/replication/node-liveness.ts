@@ -4,8 +4,8 @@ import type { GroupTuning } from './options.js'
 import { HeartbeatRoundCounter } from './heartbeat-round-counter.js'
 
 /**
- * A quiescent (idle) Raft group that must wake up on this node, because `member` has woken its own replica or has
- * fallen silent.
+ * A quiescent Raft group that must wake up on this node, because `member` has woken its own replica or has fallen
+ * silent.
  */
 export interface WakeUp {
   readonly partition: PartitionId
@@ -60,8 +60,8 @@ class HeartbeatLink {
    */
   peerSession = 0
   /**
-   * The Raft groups that are quiescent (idle, without heartbeats of their own) between this node and the peer, and
-   * their terms. A leader adds a group as soon as it has proposed quiescence to its follower.
+   * The Raft groups that are quiescent between this node and the peer, and their terms. A leader adds a group as soon
+   * as it has proposed quiescence to its follower.
    */
   readonly quiescent = new Map<PartitionId, Term>()
   /**
@@ -72,8 +72,8 @@ class HeartbeatLink {
   readonly rounds: HeartbeatRoundCounter
   heardRound = 0
   /**
-   * Whether the peer is waiting for this node to acknowledge (echo) a node heartbeat. The peer has reactivated idle
-   * (quiescent) Raft groups, and lists them in each heartbeat until one of these heartbeats is acknowledged.
+   * Whether the peer is waiting for this node to acknowledge (echo) a node heartbeat. The peer has reactivated
+   * quiescent Raft groups, and lists them in each heartbeat until one of these heartbeats is acknowledged.
    */
   mustEcho = false
   heardMs: number
@@ -99,8 +99,7 @@ class HeartbeatLink {
 
   /**
    * Whether node-to-node heartbeats must still be sent to the peer. They must if the two nodes share a quiescent Raft
-   * group (idle, without heartbeats of its own), or if one node has reactivated such a group and the other has not
-   * acknowledged that yet.
+   * group, or if one node has reactivated such a group and the other has not acknowledged that yet.
    */
   get isNeeded(): boolean {
     return this.quiescent.size > 0 || this.woken.size > 0 || this.mustEcho
@@ -158,8 +157,8 @@ export class NodeLiveness {
   }
 
   /**
-   * Records a leader's offer to `member` to make the group quiescent (idle, without Raft heartbeats). Returns the id of
-   * this node's heartbeat session with that member, to be sent with the offer.
+   * Records a leader's offer to `member` to make the group quiescent. Returns the id of this node's heartbeat session
+   * with that member, to be sent with the offer.
    */
   offerQuiescence(member: MemberId, partition: PartitionId, term: Term, nowMs: number): number {
     const link = this.#open(member, nowMs)
@@ -194,9 +193,8 @@ export class NodeLiveness {
 
   /**
    * Makes the next node-level heartbeats to `member` list the Raft group as woken, unless this node still counts the
-   * group as quiescent (idle, without heartbeats of its own). This corrects a peer that has missed the wake-up. That
-   * can happen if the leader's offer to become quiescent is delayed, and arrives after the heartbeats that listed the
-   * group as woken.
+   * group as quiescent. This corrects a peer that has missed the wake-up. That can happen if the leader's offer to
+   * become quiescent is delayed, and arrives after the heartbeats that listed the group as woken.
    *
    * There are two uses. The node that made an offer calls this for every acceptance that it receives, after its replica
    * has handled the message, and even if that replica has stopped. A follower calls this when it wakes, to take back
@@ -209,8 +207,8 @@ export class NodeLiveness {
   }
 
   /**
-   * Handles a change of the peer's heartbeat session id. All agreements on quiescent (idle) Raft groups from its
-   * previous session are void, so those groups wake. `link.woken` is kept: the peer may have accepted earlier offers of
+   * Handles a change of the peer's heartbeat session id. All agreements on quiescent Raft groups from its previous
+   * session are void, so those groups wake. `link.woken` is kept: the peer may have accepted earlier offers of
    * quiescence for the groups in it, and must still learn that they have woken.
    */
   #enterSession(member: MemberId, link: HeartbeatLink, peerSession: number, nowMs: number): void {
@@ -223,9 +221,8 @@ export class NodeLiveness {
   }
 
   /**
-   * Makes the next node-to-node heartbeats tell `member` that the partition's Raft group is no longer quiescent (idle,
-   * without heartbeats of its own). To be called when the local replica becomes active again, or its role or leader
-   * changes.
+   * Makes the next node-to-node heartbeats tell `member` that the partition's Raft group is no longer quiescent. To be
+   * called when the local replica becomes active again, or its role or leader changes.
    */
   announceWake(member: MemberId, partition: PartitionId): void {
     const link = this.#links.get(member)
@@ -243,8 +240,8 @@ export class NodeLiveness {
 
   /**
    * The time at which this node sent the newest node-to-node heartbeat that `member` has acknowledged. These heartbeats
-   * stand in for those of quiescent (idle) Raft groups. Returns -Infinity if the partition's group is not quiescent
-   * with that member.
+   * stand in for those of quiescent Raft groups. Returns -Infinity if the partition's group is not quiescent with that
+   * member.
    */
   contactMs(member: MemberId, partition: PartitionId): number {
     const link = this.#links.get(member)

@@ -98,10 +98,7 @@ export class Progress {
   heldBackSinceMs = Infinity
   /** The follower has promised not to help elect another leader until this time, measured on this node's clock. */
   promisedUntilMs = -Infinity
-  /**
-   * Whether the follower is quiescent (the group is idle and sends it no messages). Node heartbeats then count as its
-   * replies.
-   */
+  /** Whether the follower is quiescent. Node heartbeats then count as its replies. */
   isQuiescent = false
   /**
    * Whether the follower reports that its node is stopping or cannot do a leader's work, or that its disk is nearly
@@ -159,8 +156,8 @@ export class Progress {
 
   /**
    * Records the follower's status from a reply, such as its free space. Ignores the reply if the follower has already
-   * acknowledged a later heartbeat round. Replies can overtake each other, and an idle (quiescent) group sends no
-   * heartbeats, so no further reply would correct an outdated status.
+   * acknowledged a later heartbeat round. Replies can overtake each other, and a quiescent group sends no heartbeats,
+   * so no further reply would correct an outdated status.
    */
   recordStatus({
     round,
@@ -220,8 +217,8 @@ export class Progress {
   }
 
   /**
-   * Whether the follower has not replied for an election timeout. An idle group may stop its heartbeats (quiesce)
-   * without the agreement of such a follower.
+   * Whether the follower has not replied for an election timeout. An idle group may quiesce without the agreement of
+   * such a follower.
    */
   isUnreachable(nowMs: number): boolean {
     return nowMs - this.repliedMs > this.#unreachableAfterMs

@@ -32,8 +32,8 @@ export class RoleStateMachine {
    */
   #hasYielded = false
   /**
-   * Whether, since it last heard from a leader, this replica has delayed a campaign because its node is not fit to lead
-   * (slow disk or event loop). It delays only once, because it may be the only replica that can win.
+   * Whether, since it last heard from a leader, this replica has delayed a campaign because its node is not fit to
+   * lead. It delays only once, because it may be the only replica that can win.
    */
   #hasDeferred = false
   /** Number of campaigns since this replica last heard from a leader. */
@@ -83,14 +83,14 @@ export class RoleStateMachine {
     return this.#current.role === 'follower' || this.#current.role === 'leader' ? this.#current.hearsLeader : false
   }
 
-  /** Wakes this replica if it is quiescent (idle, without heartbeats and election timer). */
+  /** Wakes this replica if it is quiescent. */
   wake(): void {
     if (this.#current.role === 'follower' || this.#current.role === 'leader') this.#current.wake()
   }
 
   /**
-   * To be called when `candidate` campaigns. Ends quiescence (the idle state without heartbeats or timers): a follower
-   * wakes itself, and a leader treats the candidate as awake.
+   * To be called when `candidate` campaigns. Ends quiescence: a follower wakes itself, and a leader treats the
+   * candidate as awake.
    */
   onWokenBy(candidate: MemberId): void {
     if (this.#current.role === 'follower') this.#current.wake()

@@ -40,7 +40,7 @@ const SLOW_SHARE = 1 / 4
  * not queue behind log entries. Afterwards only the regular stream is used again.
  */
 const OVERTAKING_MS = 1000
-/** A member's send window (the limit on bytes in flight to that member) is discarded after this many ms without use. */
+/** A member's send window is discarded after this many ms without use. */
 const UNUSED_MS = 60_000
 
 /**
@@ -187,7 +187,7 @@ export class SendWindow {
   }
 }
 
-/** One `SendWindow` (a limit on bytes in flight) for each member that this node sends entries to. */
+/** One `SendWindow` for each member that this node sends entries to. */
 export class SendWindowTable {
   readonly #windows = new Map<MemberId, SendWindow>()
 

@@ -20,10 +20,7 @@ import type { Keyspace } from '../storage/keyspace.js'
  */
 export type Args = Words
 
-/**
- * Records which keys of a database are written. The methods' `generation` parameter is the database's generation, a
- * number that increases each time the database is cleared.
- */
+/** Records which keys of a database are written. The methods' `generation` parameter is the database's generation. */
 export interface Journal {
   /**
    * Returns the current position in this journal of written keys, to be passed to `keysSince` later. Starts recording
@@ -37,7 +34,7 @@ export interface Journal {
   keysSince(database: number, generation: number, mark: string): Words | undefined
 }
 
-/** The services that a node provides to the programs (sequences of Redis commands) that it runs. */
+/** The services that a node provides to the programs that it runs. */
 export interface Host {
   readonly random: Prng
   /** The engine that runs Lua scripts. Undefined if this node cannot run scripts. */
@@ -46,7 +43,7 @@ export interface Host {
   readonly journal?: Journal
   /**
    * The number of subscribers in the whole cluster for a Pub/Sub message that a script publishes.
-   * @param index the message's position among those published by its step (one command or `MULTI`)
+   * @param index the message's position among those published by its step
    */
   countReceivers?(message: ProgramMessage, index: number): number
   /**
@@ -82,8 +79,8 @@ export interface Context {
   readonly program: Program
   readonly step: ProgramStep
   /**
-   * The index of the current step (one command or `MULTI`) in `program`, the list of steps being run. The next field is
-   * the index of the current command in that step.
+   * The index of the current step in `program`, the list of steps being run. The next field is the index of the current
+   * command in that step.
    */
   readonly stepIndex: number
   commandIndex: number

@@ -1,6 +1,6 @@
 /**
- * Commands that a replica cannot run itself, such as `KEYS`. It delegates them to the origin: the node that sent the
- * program (`../DESIGN.md`, "Listings").
+ * Commands that a replica cannot run itself, such as `KEYS`. It delegates them to the origin (`../DESIGN.md`,
+ * "Listings").
  */
 import { wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, ListingScope, Words } from '../../../../protocols/kv/index.js'
@@ -12,8 +12,8 @@ import type { Context } from './command.js'
 import { createMatcher } from './members.js'
 
 /**
- * The size limit of a command, such as `KEYS` in a script, that the master cannot run and delegates to the client's
- * node (the origin). The limit is needed because such a command is stored in the Raft log.
+ * The size limit of a command, such as `KEYS` in a script, that the master cannot run and delegates to the origin. The
+ * limit is needed because such a command is stored in the Raft log.
  */
 const COMMAND_BYTES_MAX = 16_384
 
@@ -23,8 +23,8 @@ type Page = readonly [cursor: ByteString, keys: Words]
 export const isListing = (name: string | undefined): boolean => name === 'keys' || name === 'scan'
 
 /**
- * Returns the reply to a command that is delegated to the origin (the node that sent the program). If the partition has
- * the whole database, a reply about keys is updated for writes made since.
+ * Returns the reply to a command that is delegated to the origin. If the partition has the whole database, a reply
+ * about keys is updated for writes made since.
  * @throws {StepInterruption} if the step has no usable reply. The origin then executes the command, and sends the step
  * again
  */

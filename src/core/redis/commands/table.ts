@@ -29,7 +29,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
   gokeydb: [...EXTENSION_COMMANDS, ...QUEUE_COMMANDS]
 }
 
-/** All commands that a program (Redis commands on the keys of one bucket) may contain, by name. */
+/** All commands that a program may contain, by name. */
 export const PROGRAM_COMMANDS: ReadonlyMap<string, Command> = new Map(
   Object.values(COMMAND_GROUPS)
     .flat()

@@ -35,7 +35,7 @@ import { UndoableRecordMap } from './undoable-record-map.js'
 /** Passed in place of a step's hash tag to allow any key, when the partition is known to have all of them. */
 export const ANY_TAG = Symbol('any tag')
 
-/** How much a step (one command or `MULTI`) has written, and whether it has added or removed data. */
+/** How much a step has written, and whether it has added or removed data. */
 export interface StepCost {
   /**
    * The total size in bytes of the records that the Redis command or transaction has written. Each record counts in
@@ -91,10 +91,7 @@ export class Keyspace {
    */
   readonly #written = new Set<ByteString>()
   #tag: ByteString | typeof ANY_TAG | undefined
-  /**
-   * Whether the current step (one command or `MULTI` transaction) has removed data. `#hasAdded` is whether it has added
-   * data. See `StepCost`.
-   */
+  /** Whether the current step has removed data. `#hasAdded` is whether it has added data. See `StepCost`. */
   #hasRemoved = false
   #hasAdded = false
   /** Whether the program has removed data, and (next field) whether it has added data. Undone steps do not count. */
@@ -484,7 +481,7 @@ export class Keyspace {
   }
 
   /**
-   * The bytes that earlier commands of this batch (program) wrote to records which the current command or `MULTI` has
+   * The bytes that earlier commands of this program wrote to records which the current command or `MULTI` has
    * overwritten. The caller subtracts them from its total, so that a record that is written several times counts only
    * once.
    */
@@ -501,10 +498,9 @@ export class Keyspace {
   }
 
   /**
-   * Whether the current step (one command or `MULTI` transaction) has removed elements from a collection that still has
-   * a buffered write from an earlier step.
+   * Whether the current step has removed elements from a collection that still has a buffered write from an earlier
+   * step.
    * @param isChosen selects the keys to check. `isOwn` says whether the earlier step belongs to the current program
-   * (sequence of steps)
    */
   removesFromWritten(isChosen: (key: ByteString, isOwn: boolean) => boolean): boolean {
     for (const [key, old] of this.#keys.beforeStep) {
@@ -522,8 +518,8 @@ export class Keyspace {
   }
 
   /**
-   * The bytes that the changes of the current step (one command or `MULTI`) would take in the Raft log by themselves,
-   * without the other steps of its batch. Never more than `StepCost.writtenBytes`.
+   * The bytes that the changes of the current step would take in the Raft log by themselves, without the other steps of
+   * its batch. Never more than `StepCost.writtenBytes`.
    */
   get loggedStepBytes(): number {
     return changesBytes({
@@ -575,7 +571,7 @@ export class Keyspace {
     this.#changed.clear()
   }
 
-  /** Ends the current program (a sequence of Redis commands), and returns its buffered writes for the Raft log. */
+  /** Ends the current program, and returns its buffered writes for the Raft log. */
   takeChanges(): Changes {
     const revision = this.#endProgram()
     const changed = new Map<Bucket, TreeEffect[]>()
@@ -607,8 +603,7 @@ export class Keyspace {
   }
 
   /**
-   * Ends one client's program (sequence of Redis commands) within a batch of several clients' programs, and adds its
-   * changes to `merger`.
+   * Ends one client's program within a batch of several clients' programs, and adds its changes to `merger`.
    * @returns the partition's newest revision
    */
   mergeChanges(merger: ChangeMerger): number {
@@ -630,8 +625,8 @@ export class Keyspace {
   }
 
   /**
-   * Ends a program (a sequence of Redis commands that run together), and records which keys it has written. Returns the
-   * partition's newest revision once the program's changes are included.
+   * Ends a program, and records which keys it has written. Returns the partition's newest revision once the program's
+   * changes are included.
    */
   #endProgram(): number {
     let isRevised = false

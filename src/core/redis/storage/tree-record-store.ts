@@ -37,7 +37,7 @@ export interface TreeTotals {
    * pushed onto a stack of garbage, to be freed later.
    */
   pushedBytes: number
-  /** The number of ids that the current batch of Redis commands (program) has allocated for new B+tree records. */
+  /** The number of ids that the current program has allocated for new B+tree records. */
   idCount: number
 }
 
@@ -51,8 +51,8 @@ export class TreeRecordStore {
   readonly work: WorkMeter
   totals: TreeTotals
   /**
-   * The revision that the running Redis commands (the program) get if they change anything. No other program has that
-   * revision, so it serves as the prefix of new record ids.
+   * The revision that the running program gets if it changes anything. No other program has that revision, so it serves
+   * as the prefix of new record ids.
    */
   revision = 0
   readonly #source: TreeSource

@@ -1,11 +1,11 @@
 /**
- * A cache of records by name, whose changes can be undone: either those of the current step (one command or `MULTI`),
- * or those of the whole program (a sequence of steps).
+ * A cache of records by name, whose changes can be undone: either those of the current step, or those of the whole
+ * program.
  */
 export class UndoableRecordMap<Value extends object> {
   /**
-   * Undo logs, by record name. `beforeStep` has the previous values of the records changed by the current Redis command
-   * or transaction (step). `beforeProgram` has those changed by earlier steps of the same request (program).
+   * Undo logs, by record name. `beforeStep` has the previous values of the records changed by the current step.
+   * `beforeProgram` has those changed by earlier steps of the same program.
    */
   readonly beforeStep = new Map<string, Value | undefined>()
   readonly beforeProgram = new Map<string, Value | undefined>()
@@ -57,8 +57,8 @@ export class UndoableRecordMap<Value extends object> {
   }
 
   /**
-   * Returns the changes of the current program (a sequence of Redis commands or `MULTI`s), and clears the program's
-   * undo log. The last command or `MULTI` must already have been kept or undone.
+   * Returns the changes of the current program, and clears the program's undo log. The last command or `MULTI` must
+   * already have been kept or undone.
    */
   takeChanges<Change>(change: (name: string, before: Value | undefined, after: Value | undefined) => Change): Change[] {
     const changes = this.#changes(this.beforeProgram, change)
