@@ -121,8 +121,8 @@ export class EventRouter implements PartListener {
   }
 
   /**
-   * A partition's hash buckets have changed, or it was sealed (closed for a merge) or unsealed. The next step of a move
-   * or merge may now be possible.
+   * A partition's hash buckets have changed, or it was sealed or unsealed. The next step of a move or merge may now be
+   * possible.
    */
   onSliceChanged(): void {
     this.#parts.watches.onSliceChanged()
@@ -243,8 +243,8 @@ export function dispatchCall(parts: NodeParts, call: StoreCall): void {
 function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
   if (isDataKey(key)) {
     const record = parseDataKey(key)
-    // A bucket has two storage areas (sides), and only the active side holds its data. Repair a record only if it is on
-    // that side. A record on the inactive side is about to be deleted, or is checked again when it is read.
+    // Only the active side holds a bucket's data. Repair a record only if it is on that side. A record on the inactive
+    // side is about to be deleted, or is checked again when it is read.
     if (parts.sides.dataKey(record.bucket, record.key).equals(key))
       parts.repairs.reportDamage(record.bucket, record.key, reason, 'disk')
   } else repairMetadataRecord(parts, key, reason)

@@ -12,7 +12,7 @@ import type { EarlyFrame } from './connections/early-frame-buffer.js'
 /** Decodes the frames received from peers, and passes each message to the node's component that handles it. */
 export class FrameDispatcher {
   readonly #parts: NodeParts
-  /** The epoch (version) of this node's cluster map when a frame was last deferred until the node has a newer map. */
+  /** The epoch of this node's cluster map when a frame was last deferred until the node has a newer map. */
   #heldAtEpoch = 0
 
   constructor(parts: NodeParts) {

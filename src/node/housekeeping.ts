@@ -6,9 +6,9 @@ import type { NodeInput } from '../ports/index.js'
  */
 export const TICK_MS = 10
 /**
- * A node counts as busy if its main loop ran at least this many turns (iterations) in the previous tick of `TICK_MS`.
- * Only a busy node skips housekeeping in some turns. With fewer turns, skipping costs more than it saves, because the
- * skipped work may need an extra turn at the end of the tick.
+ * A node counts as busy if its main loop ran at least this many turns in the previous tick of `TICK_MS`. Only a busy
+ * node skips housekeeping in some turns. With fewer turns, skipping costs more than it saves, because the skipped work
+ * may need an extra turn at the end of the tick.
  */
 const BUSY_TURNS_MIN = 4
 

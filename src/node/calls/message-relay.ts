@@ -25,8 +25,7 @@ export class MessageRelay {
   }
 
   /**
-   * Sends a message to the voters of the system partition, the Raft group that replicates the cluster map. That group's
-   * master is the coordinator, which decides on changes to the cluster.
+   * Sends a message to the voters of the system partition, whose master is the coordinator.
    * @returns whether the message was sent to at least one voter, or to a helper (a member that forwards it)
    */
   sendToVoters(message: ForwardableMessage): boolean {

@@ -16,10 +16,7 @@ const REQUEST_SOON_MS = 20
  */
 const VOTERLESS_MS = 3000
 
-/**
- * Requests admission from the voters of the system partition (the Raft group that replicates the cluster map), until
- * the map lists this node.
- */
+/** Requests admission from the voters of the system partition, until the map lists this node. */
 export class AdmissionRequester {
   readonly #cluster: ClusterView
   readonly #outbox: Outbox

@@ -19,10 +19,7 @@ export interface JoinRequest extends Pick<MapMember, 'zone' | 'preferredZone'> {
   readonly invite?: PeerId
 }
 
-/**
- * The response to a peer that requests admission. It comes from the coordinator, the node that decides all changes to
- * the cluster map.
- */
+/** The response to a peer that requests admission. It comes from the coordinator. */
 export type Admission =
   | { readonly kind: 'propose'; readonly command: MapCommand }
   | { readonly kind: 'reject'; readonly code: RejectionCode; readonly reason: string }

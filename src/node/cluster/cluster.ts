@@ -174,8 +174,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   /**
-   * Queries some connected peers for the map changes since epoch (version) `after`. Used when `history` no longer goes
-   * back that far.
+   * Queries some connected peers for the map changes since epoch `after`. Used when `history` no longer goes back that
+   * far.
    */
   requestOldChanges(after: Epoch): void {
     this.#exchange.requestOldChanges(after)
@@ -403,7 +403,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
 
   /**
    * A second process with this node's identity has connected to another node, so it must be running on a copy of this
-   * node's disk. This node writes a new random number (mark) to its own disk, so that the two disks can be told apart.
+   * node's disk. This node writes a new mark to its own disk, so that the two disks can be told apart.
    */
   onCloneDetected(by: string, multiaddr: Multiaddr): void {
     this.notices.onSelfDuplicated(by, multiaddr)
@@ -411,9 +411,9 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   /**
-   * Called when a clone (a process on a copy of this node's disk) has announced the generation (start count)
-   * `announced`. If this process is established as the original, takes a higher generation, so that members prefer this
-   * process to the clone. `begin` gets the new generation once it is durable.
+   * Called when a clone (a process on a copy of this node's disk) has announced the generation `announced`. If this
+   * process is established as the original, takes a higher generation, so that members prefer this process to the
+   * clone. `begin` gets the new generation once it is durable.
    */
   supersedeClone(announced: Generation, begin: (generation: Generation) => void): void {
     this.#identity.supersedeClone(announced, begin, this.#nowMs)
@@ -439,8 +439,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   /**
-   * Called when a SWIM probe or its ack arrives from a peer. It carries the epoch (version) of the peer's cluster map,
-   * and the number of the peer's newest durable disk batch.
+   * Called when a SWIM probe or its ack arrives from a peer. It carries the epoch of the peer's cluster map, and the
+   * number of the peer's newest durable disk batch.
    */
   onProbe(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
     this.#handshakes.recordBatch(peer, durableBatch)

@@ -18,17 +18,14 @@ const UNCONTRADICTED_MS = 10_000
  */
 const ESTABLISHED_MS = 10_000
 /**
- * A node writes a new random number (a mark) to its disk when it hears that a copy of the disk is in use, so that peers
- * can tell the two apart. It does so at most once in this many ms.
+ * A node writes a new mark to its disk when it hears that a copy of the disk is in use, so that peers can tell the two
+ * apart. It does so at most once in this many ms.
  */
 const MARK_EVERY_MS = 600_000
 
 /** The part of the cluster that `DiskIdentity` uses. `Cluster` implements it. */
 export interface IdentityOwner extends MemberContacts {
-  /**
-   * Sends every connected peer a new handshake. It contains the disk's current lineage: a list of random numbers that
-   * distinguishes this disk from copies of it.
-   */
+  /** Sends every connected peer a new handshake. It contains the disk's current lineage. */
   introduceAgain(): void
 }
 
@@ -49,9 +46,8 @@ export class DiskIdentity {
    */
   #lineage: Lineage
   /**
-   * Whether this disk's lineage is unchanged since an earlier process of this node announced it to peers. The lineage
-   * is a list of random numbers that distinguishes a disk from its copies. If it is unchanged, a copy of the disk that
-   * was made in the meantime could announce the same lineage.
+   * Whether this disk's lineage is unchanged since an earlier process of this node announced it to peers. If it is
+   * unchanged, a copy of the disk that was made in the meantime could announce the same lineage.
    */
   readonly #isLineageInherited: boolean
   /**
@@ -59,10 +55,7 @@ export class DiskIdentity {
    * it waits, the node keeps announcing this batch as its newest one. Undefined once it is accepted.
    */
   #unrecognisedSince: BatchNumber | undefined
-  /**
-   * The time at which this process last wrote a new mark (a random number) to its disk because a copy of the disk was
-   * detected.
-   */
+  /** The time at which this process last wrote a new mark to its disk because a copy of the disk was detected. */
   #markedMs = -Infinity
   /**
    * The time at which a cluster member first accepted this process's claim to be this node, rather than a copy of its
@@ -70,7 +63,7 @@ export class DiskIdentity {
    */
   #welcomeMs = Infinity
 
-  /** @param seed seeds the generator of the marks (random numbers that tell this disk from a copy) */
+  /** @param seed seeds the generator of the marks */
   constructor(
     cluster: IdentityOwner,
     commit: GroupCommit,
@@ -87,8 +80,8 @@ export class DiskIdentity {
     this.#startedMs = nowMs
     this.#lineage = lineage
     this.#unrecognisedSince = unrecognisedSince
-    // At startup, `claimDisk` sets `unrecognisedSince` to `durableBatch - 1` if it extends the disk's lineage (the
-    // random numbers that tell it from copies). Any other value means that the lineage is still the previous process's.
+    // At startup, `claimDisk` sets `unrecognisedSince` to `durableBatch - 1` if it extends the disk's lineage. Any
+    // other value means that the lineage is still the previous process's.
     this.#isLineageInherited = unrecognisedSince !== durableBatch - 1
   }
 
@@ -139,8 +132,8 @@ export class DiskIdentity {
   }
 
   /**
-   * Called when a process on a copy of this disk has connected to a member. Writes a new mark (a random number) to this
-   * disk, which distinguishes it from the copy from now on.
+   * Called when a process on a copy of this disk has connected to a member. Writes a new mark to this disk, which
+   * distinguishes it from the copy from now on.
    */
   onCloneDetected(nowMs: number): void {
     if (nowMs - this.#markedMs < MARK_EVERY_MS) return
@@ -148,10 +141,7 @@ export class DiskIdentity {
     this.#extendLineage()
   }
 
-  /**
-   * Adds a mark (a random number that tells this disk from a copy) to the disk's lineage, its list of marks. Announces
-   * the mark to peers once it is durable.
-   */
+  /** Adds a mark to the disk's lineage. Announces the mark to peers once it is durable. */
   #extendLineage(): void {
     const lineage = extendLineage(this.#record.now.lineage, this.#random.uint32())
     this.#record.update({ lineage })
@@ -162,9 +152,9 @@ export class DiskIdentity {
   }
 
   /**
-   * Raises this node's generation (start count) above the one `announced` by a clone (a process on a copy of this
-   * disk), so that members accept this process again. `begin` gets the new generation once it is durable. Does nothing
-   * if the generation is already higher, or if this process is not yet established as the original.
+   * Raises this node's generation above the one `announced` by a clone (a process on a copy of this disk), so that
+   * members accept this process again. `begin` gets the new generation once it is durable. Does nothing if the
+   * generation is already higher, or if this process is not yet established as the original.
    */
   supersedeClone(announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
     if (announced < this.#record.now.generation || !this.isEstablished(nowMs)) return

@@ -12,9 +12,9 @@ const REQUEST_INTERVAL_MS_MIN = 100
 const OLD_CHANGES_PEERS_MAX = 5
 
 /**
- * Sends the cluster map (the list of members and partitions) to other nodes, and requests it from them. If the sender
- * still knows all changes that the receiver lacks, it sends those. Otherwise it sends the full map
- * (`src/core/cluster-map/DESIGN.md`, "Map propagation").
+ * Sends the cluster map to other nodes, and requests it from them. If the sender still knows all changes that the
+ * receiver lacks, it sends those. Otherwise it sends the full map (`src/core/cluster-map/DESIGN.md`, "Map
+ * propagation").
  */
 export class MapExchange {
   readonly #mapStore: LocalMapStore
@@ -41,8 +41,8 @@ export class MapExchange {
   }
 
   /**
-   * Queries some peers, different ones each time, for the changes after an epoch (map version). Used if this node does
-   * not remember that far back.
+   * Queries some peers, different ones each time, for the changes after an epoch. Used if this node does not remember
+   * that far back.
    */
   requestOldChanges(after: Epoch): void {
     const peers = this.#handshakes.accepted()

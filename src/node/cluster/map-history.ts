@@ -10,19 +10,19 @@ interface KeptChange {
 }
 
 /**
- * The most recent changes of the cluster map. They are consecutive, and end at this node's newest version (epoch). They
- * are sent to nodes with an older map, and to clients that watch the map. They are only in memory, so a new process
- * starts without them.
+ * The most recent changes of the cluster map. They are consecutive, and end at this node's newest epoch. They are sent
+ * to nodes with an older map, and to clients that watch the map. They are only in memory, so a new process starts
+ * without them.
  */
 export class MapHistory {
-  /** The epoch (version) of the cluster map just before the oldest change in this history. */
+  /** The epoch of the cluster map just before the oldest change in this history. */
   #since = toEpoch(0)
   #changes: KeptChange[] = []
   #sizeBytes = 0
   /** The names of removed members whose removals are still in the history. */
   readonly #removed = new Map<MemberId, NodeName>()
 
-  /** The epoch (version) of the cluster map at which this history starts. Every later change of the map is known. */
+  /** The epoch of the cluster map at which this history starts. Every later change of the map is known. */
   get since(): Epoch {
     return this.#since
   }
@@ -39,7 +39,7 @@ export class MapHistory {
 
   /**
    * Appends a change of the cluster map to the history, and drops the oldest changes beyond the size limits.
-   * @param command the change that led to the map's next version (epoch)
+   * @param command the change that led to the map's next epoch
    * @param before the map that the change was applied to
    */
   add(command: MapCommand, before: ClusterMap): void {

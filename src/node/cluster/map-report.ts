@@ -8,9 +8,7 @@ import type { MapChange, MapReport } from '../../ports/index.js'
 /** The name of a member, for reports. */
 export type NameOf = (member: MemberId) => string
 
-/**
- * Converts the cluster map (the replicated list of members and partitions) to a report that refers to members by name.
- */
+/** Converts the cluster map to a report that refers to members by name. */
 export function mapReport(map: ClusterMap): MapReport {
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? unnamed(member)
   const { plan } = map

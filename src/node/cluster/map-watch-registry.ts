@@ -33,9 +33,9 @@ interface Watcher {
 }
 
 /**
- * Clients that wait for the map to change. Each client sends the epoch (version) that it has, and gets all later
- * changes in order, once the newest map is durable here. Epochs are the same on all nodes, so a client may continue at
- * another node.
+ * Clients that wait for the map to change. Each client sends the epoch that it has, and gets all later changes in
+ * order, once the newest map is durable here. Epochs are the same on all nodes, so a client may continue at another
+ * node.
  */
 export class MapWatchRegistry {
   readonly #cluster: Cluster
@@ -149,8 +149,8 @@ export class MapWatchRegistry {
 
   /**
    * Builds the response to a node that is long-polling for a newer cluster map.
-   * @param responses a cache of the responses built in this call of `tick`, keyed by the map version (epoch) that the
-   * watcher already has
+   * @param responses a cache of the responses built in this call of `tick`, keyed by the epoch that the watcher already
+   * has
    * @returns the response, or undefined if the watcher has to keep waiting
    */
   #buildResponse(

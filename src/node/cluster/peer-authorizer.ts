@@ -54,7 +54,7 @@ export class PeerAuthorizer {
     this.#invite = invite
   }
 
-  /** The cluster map version (epoch) in which a token or a node was last revoked, or 0 if none ever was. */
+  /** The epoch in which a token or a node was last revoked, or 0 if none ever was. */
   get revokedEpoch(): number {
     return this.#node.cluster.map?.revokedEpoch ?? 0
   }

@@ -154,14 +154,11 @@ export class HandshakeManager {
   readonly #links = new Map<PeerId, Link>()
   /** The number of the newest durable storage batch that each peer ever announced. */
   readonly #heard = new Map<PeerId, BatchNumber>()
-  /**
-   * The newest known mark of each member's disk. A mark is a random number that a node adds to its disk at each start,
-   * so that the disk can be told from its copies.
-   */
+  /** The newest known mark of each member's disk. */
   readonly #marks = new Map<PeerId, LineageMark>()
   /**
-   * For each peer whose disk was rolled back to an older state, that disk's newest mark: the random number that a node
-   * adds to its disk at startup. This node recognises the disk by that mark.
+   * For each peer whose disk was rolled back to an older state, that disk's newest mark. This node recognises the disk
+   * by that mark.
    */
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
@@ -265,10 +262,7 @@ export class HandshakeManager {
     return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.isAuthoritative(peer))
   }
 
-  /**
-   * The newest known mark of a member's disk (a random number added at each start, to tell the disk from its copies),
-   * or undefined if none is known.
-   */
+  /** The newest known mark of a member's disk, or undefined if none is known. */
   markOf(peer: PeerId): LineageMark | undefined {
     return this.#marks.get(peer)
   }
@@ -360,7 +354,7 @@ export class HandshakeManager {
 
   /**
    * Sends all peers a new handshake, and accepts those that belong to the same cluster. Called when this node's cluster
-   * has changed, or its lineage (the random numbers that distinguish its disk from copies).
+   * has changed, or its lineage.
    */
   repeatAll(nowMs: number): void {
     this.#checkAtMs = nowMs + REPEAT_MS
@@ -527,8 +521,8 @@ export class HandshakeManager {
 
   /**
    * Rejects a peer whose disk was rolled back: it lacks a write batch that the peer had announced as durable. From then
-   * on, this node recognises the disk by its marks, the random numbers that a node adds to its disk at startup. The
-   * batch number is not enough for that: later writes raise it again without restoring the lost data.
+   * on, this node recognises the disk by its marks. The batch number is not enough for that: later writes raise it
+   * again without restoring the lost data.
    * @returns whether the peer was rejected
    */
   #rejectIfRolledBack(peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
@@ -545,8 +539,8 @@ export class HandshakeManager {
         : 'your disk was found to be rolled back earlier, and still lacks the lost data'
     )
     const newest = lineage === undefined ? undefined : newestMark(lineage)
-    // Remember the rolled-back disk by its newest mark (a random number added at each start). Skip this unless the mark
-    // is newer than the peer's known one, because the original disk could have it too.
+    // Remember the rolled-back disk by its newest mark. Skip this unless the mark is newer than the peer's known one,
+    // because the original disk could have it too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
       this.#rolledBack.set(peer, newest)
       this.#parts.cluster.onMemberMarked(peer)
@@ -555,9 +549,9 @@ export class HandshakeManager {
   }
 
   /**
-   * A node adds a random number (a mark) to its disk at each start. Rejects a peer whose disk lacks the newest mark
-   * that this node has seen from that peer. Such a disk was either rolled back to an older state, or was copied, and
-   * the mark was then written to the other copy.
+   * A node adds a mark to its disk at each start. Rejects a peer whose disk lacks the newest mark that this node has
+   * seen from that peer. Such a disk was either rolled back to an older state, or was copied, and the mark was then
+   * written to the other copy.
    * @returns whether the peer was rejected
    */
   #rejectIfOtherDisk(peer: PeerId, hello: Hello): boolean {
@@ -581,8 +575,8 @@ export class HandshakeManager {
   }
 
   /**
-   * Remembers the newest mark of a member's disk (a random number added at each start, to tell the disk from its
-   * copies). If this node is not a member itself, it relies on what members report instead (`learnMark`).
+   * Remembers the newest mark of a member's disk. If this node is not a member itself, it relies on what members report
+   * instead (`learnMark`).
    * @param isSure whether the peer's process counts as the original node. Its mark then replaces the known one, even if
    * the peer has restarted so often that the marks in its handshake no longer include the known mark
    */
@@ -617,11 +611,10 @@ export class HandshakeManager {
   }
 
   /**
-   * Handles another member's report of the newest mark on `peer`'s disk. A mark is a random number that tells a disk
-   * from an older copy of it. This node might not know the mark if it joined recently, or was disconnected when `peer`
-   * last started. If a process with the identity of `peer` is connected here and its disk lacks the mark, the process
-   * is rejected, and what it has announced is forgotten. But if the process was accepted here at least
-   * `UNCONTRADICTED_MS` ago, the report is ignored.
+   * Handles another member's report of the newest mark on `peer`'s disk. This node might not know the mark if it joined
+   * recently, or was disconnected when `peer` last started. If a process with the identity of `peer` is connected here
+   * and its disk lacks the mark, the process is rejected, and what it has announced is forgotten. But if the process
+   * was accepted here at least `UNCONTRADICTED_MS` ago, the report is ignored.
    */
   learnMark(peer: PeerId, mark: LineageMark, nowMs: number): void {
     const { cluster, transport } = this.#parts
@@ -662,8 +655,8 @@ export class HandshakeManager {
     // lost.
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
     if (!isNew) return
-    // Send the peer the known disk marks (random numbers that tell a disk from its copies). A new node needs the marks
-    // of all disks. A member only needs those of disks that have been copied.
+    // Send the peer the known disk marks. A new node needs the marks of all disks. A member only needs those of disks
+    // that have been copied.
     for (const [member, known] of this.#marks)
       if (!isMember || this.#copied.has(member))
         this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
@@ -752,8 +745,8 @@ export class HandshakeManager {
 
   /**
    * To be called after a process on a copied disk has connected with a member's identity. Broadcasts that member's
-   * newest mark: a random number that a node adds to its disk at each start, and that older copies therefore lack.
-   * Without the broadcast, members that were disconnected when the original node last started would accept the copy.
+   * newest mark. Without the broadcast, members that were disconnected when the original node last started would accept
+   * the copy.
    */
   #announceMark(peer: PeerId): void {
     const { cluster, transport, outbox } = this.#parts

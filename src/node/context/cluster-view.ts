@@ -2,8 +2,8 @@ import type { ClusterId, Epoch, MemberId, PeerId } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 
 /**
- * Gives other parts of the node read access to the cluster's members and to the cluster map (the replicated list of all
- * members and partitions). `Cluster` implements this interface.
+ * Gives other parts of the node read access to the cluster's members and to the cluster map. `Cluster` implements this
+ * interface.
  */
 export interface ClusterView {
   /** Undefined until this node belongs to a cluster. */

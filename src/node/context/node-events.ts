@@ -17,10 +17,7 @@ export interface NodeEvents {
   sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
   /** The slave `to` needs the applied state of a partition as a snapshot stream. */
   requestSnapshot(partition: PartitionId, to: MemberId): void
-  /**
-   * A local replica's hash buckets have changed, or its partition was sealed (closed to requests before a merge) or
-   * unsealed.
-   */
+  /** A local replica's hash buckets have changed, or its partition was sealed or unsealed. */
   onSliceChanged(): void
   /**
    * A replica was removed, or its data was deleted from this node's disk, which frees its hash buckets.
@@ -36,10 +33,7 @@ export interface NodeEvents {
   peerAccepted(peer: PeerId, hello: Hello): void
   /** A peer of another cluster has sent its handshake. */
   onForeignPeer(peer: PeerId, hello: Hello): void
-  /**
-   * Called when a member reports a new mark, which this node then has to store. A mark is a random number that a node
-   * adds to its disk at every start, so that a disk can be told from a copy of it.
-   */
+  /** Called when a member reports a new mark, which this node then has to store. */
   onMemberMarked(peer: PeerId): void
   /** This cluster map is now durable on this node. There may be a newer map that is not durable yet. */
   mapStored(map: ClusterMap): void

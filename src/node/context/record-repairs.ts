@@ -10,10 +10,7 @@ export interface RecordName {
   readonly key: Uint8Array
 }
 
-/**
- * The result of fetching a replacement for a damaged record. `record` and `hole` (the placeholder for a lost value) are
- * in their disk encoding.
- */
+/** The result of fetching a replacement for a damaged record. `record` and `hole` are in their disk encoding. */
 export type FetchResult =
   | { readonly kind: 'record'; readonly record: Uint8Array }
   /**
@@ -33,7 +30,7 @@ export type FetchResult =
 
 /**
  * The result of a repair. `changed` means that the reader should retry: the record was repaired or replaced, or has
- * become a hole (the placeholder for a lost value).
+ * become a hole.
  */
 export type RepairOutcome =
   | { readonly kind: 'changed' | 'lost' }
@@ -86,8 +83,8 @@ export interface RecordRepairs {
    */
   readonly overflowed: ReadonlySet<Bucket>
   /**
-   * Removes the bucket from `overflowed`, and retries the repair of its lost records. To be called when a scrub (the
-   * background check of the disk's data) begins to read the bucket.
+   * Removes the bucket from `overflowed`, and retries the repair of its lost records. To be called when a scrub begins
+   * to read the bucket.
    */
   markRescanned(bucket: Bucket): void
 }

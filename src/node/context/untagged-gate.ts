@@ -6,10 +6,7 @@ import type { KvErrorDetail } from '../../base/index.js'
  */
 export type GateOutcome = 'open' | 'partitioned' | KvErrorDetail
 
-/**
- * Decides whether untagged transactions (those whose keys have no common hash tag) may run. `UntaggedTransactionGate`
- * implements this interface.
- */
+/** Decides whether untagged transactions may run. `UntaggedTransactionGate` implements this interface. */
 export interface UntaggedGate {
   /** Whether this node's map has one partition, so that transactions may span its buckets. */
   readonly isSinglePartition: boolean

@@ -19,9 +19,8 @@ const CHECK_EVERY_MS = 1000
 /** How long to wait before proposing a postponed edit again, in ms. A change of the map ends the wait early. */
 const RETRY_MS = 10_000
 /**
- * How long to wait before proposing an edit again after the coordinator abandoned the edit's plan, in ms. A plan is the
- * series of steps that executes a change. Only one plan can run at a time, so the pause gives operators a chance to
- * start another.
+ * How long to wait before proposing an edit again after the coordinator abandoned the edit's plan, in ms. Only one plan
+ * can run at a time, so the pause gives operators a chance to start another.
  */
 const RETRY_ABORTED_MS = 60_000
 
@@ -35,9 +34,9 @@ const MESSAGES = {
 const NO_RESPONSE = 'no coordinator is elected, or it cannot be reached; "gokeydb members" shows which'
 
 /**
- * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages
- * the cluster map), and logs the outcome of each (`src/core/cluster-map/SETTINGS.md`, "Files and commands"). An edit
- * stays open, even across restarts, until its plan is completed or the edit is dropped.
+ * Proposes the settings that were edited in this node's configuration file to the coordinator, and logs the outcome of
+ * each (`src/core/cluster-map/SETTINGS.md`, "Files and commands"). An edit stays open, even across restarts, until its
+ * plan is completed or the edit is dropped.
  */
 export class ConfigEditProposer {
   readonly #node: ClusterContext
@@ -49,8 +48,8 @@ export class ConfigEditProposer {
   /** For each setting that was edited in the configuration file, the last outcome of the edit that was logged. */
   readonly #outcomes = new Map<SettingName, EditOutcome>()
   /**
-   * The cluster map's epoch (version) in the coordinator's last response. Until this node's own map has reached that
-   * epoch, no edit of the configuration file is marked completed or proposed again.
+   * The cluster map's epoch in the coordinator's last response. Until this node's own map has reached that epoch, no
+   * edit of the configuration file is marked completed or proposed again.
    */
   #respondedEpoch = 0
   #requestedMs = -Infinity

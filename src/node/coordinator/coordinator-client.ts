@@ -33,9 +33,8 @@ const NOT_BY_TOKEN: KvErrorDetail = {
 }
 
 /**
- * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that
- * replicates the cluster map). A request either changes the cluster, or queries a plan (a change of the number of
- * partitions).
+ * Passes requests of this node's clients on to the coordinator. A request either changes the cluster, or queries a
+ * plan.
  */
 export class CoordinatorClient {
   readonly #node: ClusterContext
@@ -53,7 +52,7 @@ export class CoordinatorClient {
     return planReport(plan, map)
   })
 
-  /** @param rpc queries the coordinator about resharding plans (changes to the number of partitions) */
+  /** @param rpc queries the coordinator about resharding plans */
   constructor(node: ClusterContext, changes: MapChangeProposer, rpc: CoordinatorRpc<'plan'>) {
     this.#node = node
     this.#changes = changes
@@ -154,7 +153,7 @@ export class CoordinatorClient {
       )
   }
 
-  /** Requests that the coordinator cancels the running plan (a change to the number or placement of partitions). */
+  /** Requests that the coordinator cancels the running plan. */
   cancelPlan(options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     this.change(
       { kind: 'cancel', epoch: undefined, reason: 'an operator cancelled it', byOperator: true },

@@ -17,8 +17,7 @@ type PlanResponse = RpcReply<'plan'> | undefined
 
 /**
  * Handles the requests of clients and other nodes to the coordinator: whether a change to the cluster map is allowed,
- * which nodes are admitted, and what a plan (a change of the number of partitions) would do. The coordinator is the
- * leader of the Raft group that replicates the cluster map.
+ * which nodes are admitted, and what a plan would do.
  */
 export class CoordinatorService implements ChangeReview {
   readonly #node: ClusterContext
@@ -85,10 +84,7 @@ export class CoordinatorService implements ChangeReview {
       : undefined
   }
 
-  /**
-   * Fills in the details of a cluster map command that only the coordinator (the node that decides on changes of the
-   * map) knows, or rejects the command.
-   */
+  /** Fills in the details of a cluster map command that only the coordinator knows, or rejects the command. */
   complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Rejected {
     const { health } = this.#node
     switch (command.kind) {

@@ -70,10 +70,9 @@ const REPORT_WAIT_MS = 5000
 /**
  * Decides which members should hold each partition's replicas: the desired placement in the cluster map (`DESIGN.md`,
  * "How replicas move"). It replaces members that have been gone for a long time, moves all replicas off members that
- * leave, and keeps up to five voters in the system partition (the Raft group that replicates the map). It moves no data
- * itself: each partition's master executes the placement in safe steps, and reports each step. The failure detector can
- * cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only the one on the system
- * partition's master proposes changes.
+ * leave, and keeps up to five voters in the system partition. It moves no data itself: each partition's master executes
+ * the placement in safe steps, and reports each step. The failure detector can cause data to be moved, but it never
+ * decides an election. Every node has a `Coordinator`; only the one on the system partition's master proposes changes.
  *
  * Vocabulary of this folder:
  * - A member is *awaited* if it is present or expected back (`AvailabilityTracker`).
@@ -95,9 +94,8 @@ export class Coordinator {
   readonly #scaling: ScalePlanExecutor
   readonly #availability: AvailabilityTracker
   /**
-   * Maps each leaving member to which the cluster map no longer assigns any replica to the map epoch (version) in which
-   * this was first seen. Empty while another node is the coordinator, because that node may assign replicas to them
-   * again.
+   * Maps each leaving member to which the cluster map no longer assigns any replica to the map epoch in which this was
+   * first seen. Empty while another node is the coordinator, because that node may assign replicas to them again.
    */
   readonly #undesiredSince = new Map<MemberId, Epoch>()
   /**

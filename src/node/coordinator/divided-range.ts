@@ -8,8 +8,8 @@ interface HeldReplica {
 }
 
 /**
- * Some of a lost partition's buckets (parts of the key space), and the replica to restore them from. `source` is
- * undefined if no replica is left.
+ * Some of a lost partition's buckets, and the replica to restore them from. `source` is undefined if no replica is
+ * left.
  */
 export interface Subrange<Held> {
   readonly range: BucketRange

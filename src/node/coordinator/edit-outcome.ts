@@ -24,7 +24,7 @@ export interface EditOutcome {
 
 /**
  * The outcome of changing `setting` to `value` in the configuration file of the node `self`. It is derived from the
- * response of the coordinator, the node that decides on such changes.
+ * response of the coordinator.
  */
 export function editOutcome(
   { requests, rejection }: SettingsResponse,

@@ -21,11 +21,10 @@ interface Reported {
 }
 
 /**
- * The failure tolerance: how many nodes can fail while all data stays available. It is reported by the coordinator, the
- * node that leads the Raft group of the cluster's metadata (the system partition). A node can compute the tolerance
- * itself if the masters of all partitions report to it, but in large clusters they report to only a few members. The
- * other members query the coordinator. They do so only when the value is read, because each request can keep an
- * otherwise unused connection open.
+ * The failure tolerance: how many nodes can fail while all data stays available. It is reported by the coordinator. A
+ * node can compute the tolerance itself if the masters of all partitions report to it, but in large clusters they
+ * report to only a few members. The other members query the coordinator. They do so only when the value is read,
+ * because each request can keep an otherwise unused connection open.
  */
 export class FailureToleranceCache {
   readonly #rpc: CoordinatorRpc<'plan'>

@@ -4,11 +4,10 @@ import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.
 import type { MasterReportStore } from './master-report-store.js'
 
 /**
- * Tracks members that have not died or left, but might fail to store what the masters send them: their
- * disks are nearly full, or a master does not hear from them. A plan (a change of the number of partitions) has to know
- * these members before it begins a merge, because they can prolong an outage: a partition that is being merged serves
- * no requests after a log entry called the seal, and the merge has to wait until the partition's replicas have stored
- * that entry.
+ * Tracks members that have not died or left, but might fail to store what the masters send them: their disks are nearly
+ * full, or a master does not hear from them. A plan has to know these members before it begins a merge, because they
+ * can prolong an outage: a partition that is being merged serves no requests after a log entry called the seal, and the
+ * merge has to wait until the partition's replicas have stored that entry.
  */
 export class LaggingMemberTracker {
   readonly #reports: MasterReportStore
@@ -19,23 +18,20 @@ export class LaggingMemberTracker {
    * nothing about the disk of a member that has never responded to it.
    */
   #full: ReadonlySet<MemberId> = new Set()
-  /** Members that did not store the last seal (the log entry that stops a partition for a merge) in time. */
+  /** Members that did not store the last seal in time. */
   readonly #missed = new Set<MemberId>()
 
   constructor(reports: MasterReportStore) {
     this.#reports = reports
   }
 
-  /** Forgets which members have lagged. Called when another plan (a change of the number of partitions) begins. */
+  /** Forgets which members have lagged. Called when another plan begins. */
   reset(): void {
     this.#sinceMs.clear()
     this.#missed.clear()
   }
 
-  /**
-   * Updates which members are lagging, from the masters' last reports. Called regularly while a plan (a change of the
-   * number of partitions) runs.
-   */
+  /** Updates which members are lagging, from the masters' last reports. Called regularly while a plan runs. */
   update(map: ClusterMap, nowMs: number): void {
     const lagging = new Set(this.#missed)
     this.#full = new Set(map.partitions.flatMap(({ id }) => this.#reports.of(id)?.full ?? []))
@@ -47,18 +43,12 @@ export class LaggingMemberTracker {
     for (const member of lagging) if (!this.#sinceMs.has(member)) this.#sinceMs.set(member, nowMs)
   }
 
-  /**
-   * Records that a merge was abandoned because these members had not stored the seal, the log entry that stops a
-   * partition for a merge.
-   */
+  /** Records that a merge was abandoned because these members had not stored the seal. */
   recordMissedSeal(members: readonly MemberId[]): void {
     for (const member of members) this.#missed.add(member)
   }
 
-  /**
-   * Records that all `replicas` except `unconfirmed` have stored the seal, the log entry that stops a partition for a
-   * merge.
-   */
+  /** Records that all `replicas` except `unconfirmed` have stored the seal. */
   recordStoredSeal(replicas: readonly MemberId[], unconfirmed: readonly MemberId[]): void {
     for (const member of replicas) if (!unconfirmed.includes(member)) this.#missed.delete(member)
   }
@@ -86,9 +76,9 @@ export class LaggingMemberTracker {
   }
 
   /**
-   * Why a member is not expected to store a partition's seal (the log entry that closes the partition before a merge),
-   * as text for operators. Returns undefined if the member is likely to store it. A nearly full disk may still have
-   * enough free space for the seal, so it only counts as a problem after the member has failed to store a seal in time.
+   * Why a member is not expected to store a partition's seal, as text for operators. Returns undefined if the member is
+   * likely to store it. A nearly full disk may still have enough free space for the seal, so it only counts as a
+   * problem after the member has failed to store a seal in time.
    */
   findSealBlocker(map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { silent = [], unavailable = [], unusable = [] } = this.#reports.of(partition.id) ?? {}

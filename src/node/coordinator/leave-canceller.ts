@@ -7,9 +7,9 @@ import type { Coordinator } from './coordinator.js'
 /** Milliseconds between two checks for requests to leave the cluster that have to be cancelled. */
 const CHECK_EVERY_MS = 500
 /**
- * If a member that requested to leave is absent, the coordinator (the node that decides on placement) assumes that the
- * member's process has exited. A new coordinator waits this many ms before assuming so: if its own process has just
- * started, it might not have heard from the member yet.
+ * If a member that requested to leave is absent, the coordinator assumes that the member's process has exited. A new
+ * coordinator waits this many ms before assuming so: if its own process has just started, it might not have heard from
+ * the member yet.
  */
 const SETTLE_MS = 2000
 

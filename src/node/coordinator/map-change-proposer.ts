@@ -87,10 +87,7 @@ export interface ChangeReview {
    * coordinator rejects it.
    */
   complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Rejected
-  /**
-   * Called when the coordinator has proposed `requests` as the map's new list of requested settings (number of
-   * partitions, placement).
-   */
+  /** Called when the coordinator has proposed `requests` as the map's new list of requested settings. */
   onRecorded(map: ClusterMap, requests: readonly SettingRequest[]): void
 }
 
@@ -109,7 +106,7 @@ interface Proposed {
   readonly command: MapCommand
   /**
    * Whether this is a `scale` command that is recorded in the map's list of requested settings, but changes nothing
-   * else. The map's epoch (version) then does not reveal whether the command is committed.
+   * else. The map's epoch then does not reveal whether the command is committed.
    */
   readonly isOnlyRecorded: boolean
   readonly forgetAtMs: number

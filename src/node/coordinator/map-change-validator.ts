@@ -126,7 +126,7 @@ export class MapChangeValidator {
    * - too few of those members can hold a usable replica of one of its partitions,
    * - one of its partitions has lost its quorum permanently, or
    * - the configuration file places replicas on it. That placement can change after the member began to leave: a node
-   *   may be started with a new file, or a plan (a change of the number of partitions) may be cancelled.
+   *   may be started with a new file, or a plan may be cancelled.
    */
   isNeeded(map: ClusterMap, member: MemberId, nowMs: number): boolean {
     if (isInConfiguredGroup(map, member)) return true

@@ -88,8 +88,8 @@ export class MasterReportStore {
   }
 
   /**
-   * Whether a partition has its desired buckets (parts of the key space) and replicas according to its master's last
-   * report, and is not being merged.
+   * Whether a partition has its desired buckets and replicas according to its master's last report, and is not being
+   * merged.
    */
   isSettled({ id, range, replicas, merge }: MapPartition): boolean {
     const slice = this.#placements.get(id)?.slice

@@ -10,10 +10,10 @@ export const MOVES_MAX = 64
 const MOVES_PER_MEMBER_MAX = 16
 /**
  * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. That
- * is enough data to keep the receiving member occupied until the coordinator (the node that starts moves) next checks
- * the placement and can start more moves. The limit does not set the speed of moves: the transport throttles snapshots
- * while the sender or receiver is busy. Small partitions do not count towards the limit (`MasterReportStore.weightOf`).
- * A partition that is larger than the limit may still move to a member if only small partitions are moving there.
+ * is enough data to keep the receiving member occupied until the coordinator next checks the placement and can start
+ * more moves. The limit does not set the speed of moves: the transport throttles snapshots while the sender or receiver
+ * is busy. Small partitions do not count towards the limit (`MasterReportStore.weightOf`). A partition that is larger
+ * than the limit may still move to a member if only small partitions are moving there.
  */
 const BYTES_PER_MEMBER_FACTOR = 512
 /**

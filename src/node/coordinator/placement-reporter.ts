@@ -12,9 +12,9 @@ import type { ReportedPlacement } from './master-report-store.js'
 const REPORT_TO_ALL_MAX = 32
 
 /**
- * The listeners: the members that masters report to. The voters of the system partition (the cluster map's Raft group)
- * always listen, because any of them can become that group's leader. That leader is the coordinator, which decides on
- * placement. In small clusters, all other members listen too, and use the reports for their `/status`.
+ * The listeners: the members that masters report to. The voters of the system partition always listen, because any of
+ * them can become its leader. That leader is the coordinator. In small clusters, all other members listen too, and use
+ * the reports for their `/status`.
  */
 export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly MemberId[] =>
   members

@@ -3,7 +3,7 @@ import { memberById, UNTAGGED_WARNING } from '../../core/cluster-map/index.js'
 import type { ClusterMap, PlanView } from '../../../protocols/cluster/index.js'
 import type { PlanReport } from '../../ports/index.js'
 
-/** A plan (a change of the number of partitions) as operators see it, with members identified by name. */
+/** A plan as operators see it, with members identified by name. */
 export function planReport(view: PlanView, map: ClusterMap): PlanReport {
   const namesOf = (members: readonly MemberId[]): string[] =>
     members.map((member) => memberById(map, member)?.name ?? `member ${member}`)

@@ -18,7 +18,7 @@ export interface PlannedPartition {
 
 /**
  * The members that the configuration file assigns to the partition that begins at hash bucket `firstBucket`. Returns
- * undefined if replicas are placed automatically, by the coordinator (the node that directs rebalancing).
+ * undefined if replicas are placed automatically, by the coordinator.
  */
 export function groupAt(
   { partitionCount, groups }: ClusterShape,

@@ -5,8 +5,8 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { SliceCommand } from '../../../protocols/kv/index.js'
 
 /**
- * What a partition's master passes to `nextSliceCommand`: the buckets (parts of the key space) that the
- * partition has now, and the cluster map, which says which buckets it should have.
+ * What a partition's master passes to `nextSliceCommand`: the buckets that the partition has now, and the cluster map,
+ * which says which buckets it should have.
  */
 export interface RangeView {
   readonly self: MemberId

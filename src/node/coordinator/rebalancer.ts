@@ -35,10 +35,7 @@ import { UntaggedTransactionGate } from './untagged-transaction-gate.js'
  * `CoordinatorClient` passes on operators' requests. Every node has a `Rebalancer`, whatever its role.
  */
 export class Rebalancer {
-  /**
-   * Passes requests of this node's clients on to the coordinator: the master of the system partition,
-   * which holds the cluster map.
-   */
+  /** Passes requests of this node's clients on to the coordinator. */
   readonly client: CoordinatorClient
   /** Handles requests if this node is the coordinator. */
   readonly service: CoordinatorService

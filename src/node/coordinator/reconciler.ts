@@ -27,10 +27,7 @@ import { spareReplicaPolicyOf, withoutSpares } from './spare-replicas.js'
 import { addUnusableTime } from './unusable-replicas.js'
 import type { UnusableReplicaTimes } from './unusable-replicas.js'
 
-/**
- * Milliseconds between two checks while some group does not have its desired replicas or buckets (parts of the key
- * space).
- */
+/** Milliseconds between two checks while some group does not have its desired replicas or buckets. */
 const STEP_EVERY_MS = 100
 /**
  * Milliseconds between the splits of two neighbouring partitions, when all partitions have to split. The partitions are
@@ -55,8 +52,7 @@ const CHECK_AT_REST_EVERY_MS = 10_000
  * Milliseconds between two reports from a group's master in the following cases. Reports are repeated because earlier
  * ones may have been missed.
  * - The group does not have its desired replicas and buckets yet.
- * - A plan (a change of the number of partitions) is running, or a member is leaving. Both wait until the coordinator,
- *   which decides on placement, has a report on every partition.
+ * - A plan is running, or a member is leaving. Both wait until the coordinator has a report on every partition.
  * - The group has unavailable members. These reports may be the only way for such a member to learn who the master is.
  */
 const REPORT_MOVING_EVERY_MS = 1000
@@ -82,8 +78,7 @@ interface Progress {
   readonly configuration: LoggedConfiguration
   readonly sliceVersion: number
   /**
-   * While the partition is sealed (closed to requests before a merge): how many of its replicas have not stored the
-   * sealed state yet. Otherwise undefined.
+   * While the partition is sealed: how many of its replicas have not stored the sealed state yet. Otherwise undefined.
    */
   readonly unconfirmedCount: number | undefined
   readonly full: readonly MemberId[]
@@ -248,8 +243,8 @@ export class PlacementReconciler {
     const seal =
       slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
     const known = this.#progress.get(partition)
-    // Wait at least `#silenceMsMax` before reporting a follower as silent: in quiescent (unused) groups, followers
-    // respond rarely.
+    // Wait at least `#silenceMsMax` before reporting a follower as silent: in quiescent groups, followers respond
+    // rarely.
     const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax)
     const { followers } = replica.group
     const silent = followers
@@ -478,9 +473,9 @@ export class PlacementReconciler {
 
   /**
    * Takes the next step of a partition towards the buckets and replicas that the cluster map assigns to it. A partition
-   * splits before its replicas move, so that new replicas get only the assigned buckets. For a merge, it is closed to
-   * requests by a log entry (the seal), but only after its replicas have moved. From then on, the set of replicas does
-   * not change until the merge is complete, so that all of them reach that entry.
+   * splits before its replicas move, so that new replicas get only the assigned buckets. For a merge, it is sealed, but
+   * only after its replicas have moved. From then on, the set of replicas does not change until the merge is complete,
+   * so that all of them reach the seal.
    * @returns whether there is nothing left to do
    */
   #step(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): boolean {
@@ -590,10 +585,9 @@ export class PlacementReconciler {
   }
 
   /**
-   * Reports how far a group's seal (the log entry that stops the partition for a merge) is replicated. The report gives
-   * a log position at or after the seal, and lists the replicas that have not stored the log up to that position.
-   * Returns undefined until this node and a majority of the voters have the partition's state and have stored the log
-   * that far.
+   * Reports how far a group's seal is replicated. The report gives a log position at or after the seal, and lists the
+   * replicas that have not stored the log up to that position. Returns undefined until this node and a majority of the
+   * voters have the partition's state and have stored the log that far.
    */
   #sealed({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
     const { appliedIndex: index, followers, durableIndex } = group

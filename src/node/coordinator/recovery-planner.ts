@@ -63,10 +63,10 @@ export class RecoveryPlanner {
   }
 
   /**
-   * The term in which the system partition (which replicates the cluster map) continues after a recovery. This term
-   * must be higher than the terms of earlier recoveries, even if no replica is left. Otherwise the new master's reports
-   * would look outdated. The map does not record the earlier terms, so its epoch (version) is used instead. That works
-   * because each recovery raises the epoch by at least the number of terms that it skips.
+   * The term in which the system partition continues after a recovery. This term must be higher than the terms of
+   * earlier recoveries, even if no replica is left. Otherwise the new master's reports would look outdated. The map
+   * does not record the earlier terms, so its epoch is used instead. That works because each recovery raises the epoch
+   * by at least the number of terms that it skips.
    */
   nextSystemTerm({ epoch }: ClusterMap): Term {
     return recoveryTerm(this.#byPartition.get(SYSTEM_PARTITION) ?? [], toTerm(epoch))
@@ -76,8 +76,8 @@ export class RecoveryPlanner {
    * The partitions that cannot continue without a recovery, and the member that continues each of them: the one with
    * the newest replica. If no replica of a partition is left, its keys may be in replicas of other partitions, from
    * before a split or a merge. If the replicas needed are spread over several members, the partition is divided: it
-   * keeps the start of its range of buckets (parts of the key space), and new partitions get the rest. The new
-   * partitions get the next free ids, and are listed in the result after the divided partition.
+   * keeps the start of its range of buckets, and new partitions get the rest. The new partitions get the next free ids,
+   * and are listed in the result after the divided partition.
    * @param remaining the members that can take over a partition that has no surviving replica
    */
   planRecoveries({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {

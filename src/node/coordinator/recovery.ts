@@ -48,7 +48,7 @@ interface ReplicaInventory {
  * that has no quorum without them continues from the newest remaining replica. Nothing is decided before all members
  * that are present (not known to be down) have reported their replicas. The cluster map then names the one member on
  * which each group continues (`LOSSES.md`, "Recovery from permanent quorum loss"). Every node has a `QuorumRecovery`,
- * not only the coordinator (the node that manages the map).
+ * not only the coordinator.
  */
 export class QuorumRecovery {
   readonly #node: ClusterContext
@@ -64,8 +64,8 @@ export class QuorumRecovery {
    */
   readonly #requested = new Map<string, { readonly sinceMs: number; readonly lastMs: number }>()
   /**
-   * The members to query, and the first epoch (version) of the map with exactly these members. Responses from earlier
-   * epochs are ignored: a group may have been recovered on another member in the meantime.
+   * The members to query, and the first epoch of the map with exactly these members. Responses from earlier epochs are
+   * ignored: a group may have been recovered on another member in the meantime.
    */
   #members: ClusterMap['members'] = []
   #sinceEpoch = toEpoch(0)
@@ -210,11 +210,11 @@ export class QuorumRecovery {
   }
 
   /**
-   * Restores the system partition (the Raft group that replicates the cluster map) if too few members are left to elect
-   * its master, which is the coordinator. Called when a node other than the coordinator gets a recovery request. The
-   * member with the newest replica of the system partition's log continues from that replica. If no replica is left,
-   * the first remaining member continues from its own cluster map, as soon as no other member has a newer map. All
-   * nodes choose the same member, so that there are never two coordinators.
+   * Restores the system partition if too few members are left to elect its master, which is the coordinator. Called
+   * when a node other than the coordinator gets a recovery request. The member with the newest replica of the system
+   * partition's log continues from that replica. If no replica is left, the first remaining member continues from its
+   * own cluster map, as soon as no other member has a newer map. All nodes choose the same member, so that there are
+   * never two coordinators.
    * @returns why a recovery is impossible, or undefined if it has begun here, is up to another member, or is not
    * decided yet
    */

@@ -26,9 +26,8 @@ import type { ReplicaPlacement } from './scaling.js'
 import type { FailureBackoffTracker } from './failure-backoff-tracker.js'
 
 /**
- * Some placement changes create no new replica, for example a change of the preferred master (the member that should be
- * the Raft leader). One call of `placeReplicas` returns at most this many of them. Changes to small partitions are not
- * counted.
+ * Some placement changes create no new replica, for example a change of the preferred master. One call of
+ * `placeReplicas` returns at most this many of them. Changes to small partitions are not counted.
  */
 const LARGE_CHANGES_MAX = 8
 
@@ -381,9 +380,9 @@ export class ReplicaPlacer implements ReplicaPlacement {
    * - a member that is stopping, or whose disk is nearly full, but only if all replicas are up and have their data, so
    * that another can take over its vote;
    * - a member in the zone with the most replicas, so that the voters are spread evenly too.
-   * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster
-   * map). This member is made the only voter of every other partition too, so that the cluster survives the loss of the
-   * other member. If each member were the voter of some partitions, the loss of either member would stop the cluster.
+   * @param soleVoter in a cluster of two members, the only voter of the system partition. This member is made the only
+   * voter of every other partition too, so that the cluster survives the loss of the other member. If each member were
+   * the voter of some partitions, the loss of either member would stop the cluster.
    */
   #inOrderOfRoles(
     map: ClusterMap,

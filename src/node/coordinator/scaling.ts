@@ -38,10 +38,7 @@ import type { MasterReportStore } from './master-report-store.js'
 import { groupAt, planSteps } from './plan-steps.js'
 import type { PlannedPartition } from './plan-steps.js'
 
-/**
- * Milliseconds that a partition may stay sealed (closed to all requests, in preparation for a merge) before the attempt
- * to merge it is abandoned.
- */
+/** Milliseconds that a partition may stay sealed before the attempt to merge it is abandoned. */
 const SEALED_MS_MAX = 2000
 /**
  * The backoff after the first failed attempt to merge a partition, in ms. It doubles with each failure, because every
@@ -49,21 +46,15 @@ const SEALED_MS_MAX = 2000
  */
 const MERGE_RETRY_MS = 3000
 const MERGE_RETRY_MS_MAX = 300_000
-/** Maximum number of partitions that may be sealed (closed to requests for a merge) at once. */
+/** Maximum number of partitions that may be sealed at once. */
 const SEALS_MAX = 4
 
-/**
- * If a plan (a change of the number of partitions) stalls for this many ms, operators are shown what it waits for.
- * Shorter stalls are normal.
- */
+/** If a plan stalls for this many ms, operators are shown what it waits for. Shorter stalls are normal. */
 const REPORT_AFTER_MS = 3000
 /** How often the plan's remaining steps are counted, in ms. */
 const COUNT_EVERY_MS = 500
 
-/**
- * How the coordinator (the leader of the Raft group that replicates the cluster map) places replicas. `ReplicaPlacer`
- * implements this interface.
- */
+/** How the coordinator places replicas. `ReplicaPlacer` implements this interface. */
 export interface ReplicaPlacement {
   /** Members that may be given replicas. */
   candidates(map: ClusterMap, nowMs: number): readonly MemberId[]
@@ -122,10 +113,7 @@ interface MergeAttempt {
   readonly nowMs: number
 }
 
-/**
- * The coordinator's state for the plan (a change to the number of partitions) in progress. Reset when another plan
- * begins, or when the plan is cancelled.
- */
+/** The coordinator's state for the plan in progress. Reset when another plan begins, or when the plan is cancelled. */
 interface PlanProgress {
   readonly epoch: Epoch
   readonly state: ScalePlan['state']
@@ -134,30 +122,26 @@ interface PlanProgress {
    */
   stepsLeft: number
   countAtMs: number
-  /** The time at which the plan (the running change of the number of partitions) last made progress. */
+  /** The time at which the plan last made progress. */
   advancedMs: number
-  /**
-   * What the scaling plan (a change of the number of partitions) waits for, as text for operators. Empty if this has
-   * not been determined yet.
-   */
+  /** What the scaling plan waits for, as text for operators. Empty if this has not been determined yet. */
   waitingFor: string
   readonly retries: Map<PlanStepKind, number>
 }
 
 /**
- * Executes a scaling plan, which changes the number of partitions. Runs on the coordinator (the node that decides on
- * placement). It splits partitions that have too many buckets. If adjacent partitions have too few, it moves both to
- * the same members and merges them. Finally it moves replicas to where they belong. Every decision is recorded in the
- * cluster map, so that the next coordinator can resume the plan. If a plan is cancelled, further steps restore the old
- * number of partitions.
+ * Executes a scaling plan, which changes the number of partitions. Runs on the coordinator. It splits partitions that
+ * have too many buckets. If adjacent partitions have too few, it moves both to the same members and merges them.
+ * Finally it moves replicas to where they belong. Every decision is recorded in the cluster map, so that the next
+ * coordinator can resume the plan. If a plan is cancelled, further steps restore the old number of partitions.
  */
 export class ScalePlanExecutor {
   readonly #parts: ScalingParts
   readonly #stallMsMax: number
   #progress: PlanProgress | undefined
   /**
-   * The time at which the coordinator began to wait for a partition to be sealed for its merge. The key is the epoch
-   * (map version) of the merge.
+   * The time at which the coordinator began to wait for a partition to be sealed for its merge. The key is the epoch of
+   * the merge.
    */
   readonly #sealedMs = new Map<Epoch, number>()
   /** For each partition whose merge timed out and was abandoned: the backoff until the merge may be tried again. */
@@ -447,9 +431,9 @@ export class ScalePlanExecutor {
     this.#sealedMs.set(epoch, sinceMs)
     const reported = this.#parts.reports.of(partition)?.slice?.seal
     const seal = reported?.epoch === epoch ? reported : undefined
-    // Before a merge, the replicas must confirm that they have stored the seal, the log entry that stops the partition
-    // from serving requests. A member that the scaling plan no longer waits for might have recovered. So if it is
-    // reachable, it also gets some time to confirm, unless it is known to still have a problem.
+    // Before a merge, the replicas must confirm that they have stored the seal. A member that the scaling plan no
+    // longer waits for might have recovered. So if it is reachable, it also gets some time to confirm, unless it is
+    // known to still have a problem.
     const mayConfirm = (member: MemberId): boolean =>
       right.replicas.includes(member) &&
       this.#parts.availability.isPresent(member) &&
@@ -484,9 +468,8 @@ export class ScalePlanExecutor {
   }
 
   /**
-   * Before a merge, a partition is closed for reads and writes by a log entry (the seal). Checks whether every member
-   * that the merge has to wait for is likely to store that entry. Returns undefined if so, and otherwise the blocker,
-   * as text for operators.
+   * Before a merge, a partition is sealed. Checks whether every member that the merge has to wait for is likely to
+   * store that entry. Returns undefined if so, and otherwise the blocker, as text for operators.
    */
   #findBlocker(
     map: ClusterMap,

@@ -28,11 +28,10 @@ const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
 export type SettingsResponse = RpcReply<'settings'>
 
 /**
- * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a
- * node's configuration file changes the cluster's settings (`src/core/cluster-map/SETTINGS.md`, "Files and commands").
- * The map records these edits in a list of requests. Each decision overwrites the whole list, so it must start from the
- * latest one. The service therefore decides on one file at a time, and only while the group's log has no unapplied
- * entry.
+ * Runs on the coordinator, and decides whether an edit of a node's configuration file changes the cluster's settings
+ * (`src/core/cluster-map/SETTINGS.md`, "Files and commands"). The map records these edits in a list of requests. Each
+ * decision overwrites the whole list, so it must start from the latest one. The service therefore decides on one file
+ * at a time, and only while the group's log has no unapplied entry.
  */
 export class SettingsService {
   readonly #node: ClusterContext

@@ -7,7 +7,7 @@ import type { SeenChangeParts } from './seen-changes.js'
 
 /**
  * A hash that no token has. It is sent in the request to revoke a token whose name this node does not know, so that the
- * coordinator (the node that changes the cluster map) decides whether the token exists.
+ * coordinator decides whether the token exists.
  */
 const NO_HASH = '0'.repeat(64)
 

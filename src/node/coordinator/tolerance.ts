@@ -39,8 +39,8 @@ export interface ToleranceView {
   /**
    * The failure tolerance (how many nodes may fail) to assume for a partition whose master has not reported to this
    * node. In a large cluster, masters report only to some nodes. If this node is one of them, the result is 0.
-   * Otherwise it is the tolerance that the coordinator (the master of the system partition) has computed from all
-   * reports, or undefined until the coordinator has sent that number.
+   * Otherwise it is the tolerance that the coordinator has computed from all reports, or undefined until the
+   * coordinator has sent that number.
    */
   reported(): number | undefined
   /** The pairs of members that are connected only through a relay. */
@@ -49,8 +49,7 @@ export interface ToleranceView {
 
 /**
  * The failure tolerance: the largest N such that all data stays readable and writable if any N nodes fail. This is the
- * minimum over all partitions, including the system partition, which holds the cluster map. Returns undefined if it is
- * not known yet.
+ * minimum over all partitions, including the system partition. Returns undefined if it is not known yet.
  *
  * - If this node has a usable replica of a partition, the tolerance is computed for both the committed and the latest
  *   Raft configuration, and the lower number is used. So an uncommitted change cannot raise the tolerance. Without such

@@ -14,10 +14,7 @@ export const groupsOf = (map: ClusterMap): Group[] => [
 
 export interface UnderReplicationView {
   readonly map: ClusterMap
-  /**
-   * Partitions that lack replicas. The coordinator (the node that decides on placement) is about to choose new members
-   * for them.
-   */
+  /** Partitions that lack replicas. The coordinator is about to choose new members for them. */
   readonly toRepair: ReadonlySet<PartitionId>
   /** The last report from a partition's master, or undefined if none has arrived yet. */
   reportOf(partition: PartitionId): Pick<GroupPlacement, 'voters' | 'learners' | 'incomplete'> | undefined
@@ -26,9 +23,8 @@ export interface UnderReplicationView {
 }
 
 /**
- * The number of partitions, including the system partition (which holds the cluster map), that have fewer replicas than
- * they could have. Until the missing replicas are complete, the loss of another member may destroy data. The following
- * do not count as missing:
+ * The number of partitions, including the system partition, that have fewer replicas than they could have. Until the
+ * missing replicas are complete, the loss of another member may destroy data. The following do not count as missing:
  * - A replica that is only moving to another member. The old replica stays until the new one is complete.
  * - A replica on an absent member that is expected back, unless the replica was incomplete when the member went away.
  * - A replica for a node that is listed in the configuration file but has never joined. That node may be started later.

@@ -13,9 +13,9 @@ interface Waiter {
 }
 
 /**
- * Holds back untagged transactions (those whose keys have no common hash tag) until this node's cluster map has
- * `hasUntaggedTransactions`. The flag must be committed before the first of them runs, or else an automatic split could
- * begin under an application that depends on them (`SCALING.md`, "Untagged transactions").
+ * Holds back untagged transactions until this node's cluster map has `hasUntaggedTransactions`. The flag must be
+ * committed before the first of them runs, or else an automatic split could begin under an application that depends on
+ * them (`SCALING.md`, "Untagged transactions").
  */
 export class UntaggedTransactionGate implements UntaggedGate {
   readonly #node: ClusterContext

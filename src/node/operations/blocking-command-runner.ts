@@ -208,8 +208,8 @@ export class BlockingCommandRunner {
   }
 
   /**
-   * To be called at the end of each iteration (turn) of the main loop. Counts it, and schedules another one if a woken
-   * command, such as `BLPOP`, has yet to take its element.
+   * To be called at the end of each turn of the main loop. Counts it, and schedules another one if a woken command,
+   * such as `BLPOP`, has yet to take its element.
    */
   endTurn(): void {
     this.#turnCount++

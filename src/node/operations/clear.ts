@@ -39,8 +39,8 @@ const LANE_COUNT = 4
 const PAGE_KEY_COUNT = { min: 64, max: 2048 }
 const PAGE_TIMEOUT_SHARE = 1 / 8
 /**
- * The number of keys that a clear deletes in one bulk write (block). Clients' writes have to wait while a block is
- * applied. Even with keys of 1 KiB, a block stays within `BLOCK_SIZE_BYTES_MAX`.
+ * The number of keys that a clear deletes in one block. Clients' writes have to wait while a block is applied. Even
+ * with keys of 1 KiB, a block stays within `BLOCK_SIZE_BYTES_MAX`.
  */
 const BLOCK_KEY_COUNT = 256
 

@@ -67,8 +67,8 @@ interface Queue {
 type CreateDecoder = (bucket: Bucket) => (response: CommandResponse) => ProgramResponse
 
 /**
- * Whether a program (a list of Redis commands) that writes can be batched with other clients' programs. It must be
- * small, and use no option, such as scripts or permissions, that a batch cannot keep separately for each client.
+ * Whether a program that writes can be batched with other clients' programs. It must be small, and use no option, such
+ * as scripts or permissions, that a batch cannot keep separately for each client.
  */
 export const isBatchable = (program: Program): boolean =>
   program.scripts.length === 0 &&
@@ -96,8 +96,8 @@ export class CommandBatcher {
   }
 
   /**
-   * Adds a client's program (a sequence of Redis commands), which must be `isBatchable`, to a batch for the Raft log.
-   * Must be called before `flush` in the same iteration of the main loop.
+   * Adds a client's program, which must be `isBatchable`, to a batch for the Raft log. Must be called before `flush` in
+   * the same iteration of the main loop.
    */
   add(program: Program, options: StoreOptions, callback: (result: ProgramResponse) => void): void {
     const { gateway, turn } = this.#node

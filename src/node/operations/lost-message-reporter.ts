@@ -10,10 +10,10 @@ const RETRY_MS = 500
 const EMPTY_STEP = { commands: [], isTransaction: true, checks: [], tag: undefined, originReplies: [] }
 
 /**
- * If a batch of Redis commands (a program) ends with an unknown outcome, its `PUBLISH` messages are never delivered.
- * This class then tells subscribers that they may have missed messages (a gap). The program may still commit after they
- * have reloaded their data. So they are told again once a fence has committed: an empty program that keeps the earlier
- * one from committing later (`../pubsub/DESIGN.md`, "Gaps").
+ * If a program ends with an unknown outcome, its `PUBLISH` messages are never delivered. This class then tells
+ * subscribers that they may have missed messages (a gap). The program may still commit after they have reloaded their
+ * data. So they are told again once a fence has committed: an empty program that keeps the earlier one from committing
+ * later (`../pubsub/DESIGN.md`, "Gaps").
  */
 export class LostMessageReporter {
   nextDeadlineMs = Infinity

@@ -54,7 +54,7 @@ interface KeptOutput {
 export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>
   bucketOf(bytesOf(step?.tag ?? ''), database)
 
-/** A program without steps (commands), which the node sends for its own housekeeping, such as garbage collection. */
+/** A program without steps, which the node sends for its own housekeeping, such as garbage collection. */
 export const ownProgram = (bucket: Bucket, database: number): Program => ({
   bucket,
   database,
@@ -63,10 +63,7 @@ export const ownProgram = (bucket: Bucket, database: number): Program => ({
   scripts: []
 })
 
-/**
- * Executes `StoreApi.run`: sends a program (a list of Redis commands) to the partition that holds its keys, as a read
- * or as a write.
- */
+/** Executes `StoreApi.run`: sends a program to the partition that holds its keys, as a read or as a write. */
 export class ProgramDispatcher {
   readonly batcher: CommandBatcher
   /** The requests that were sent to the transaction coordinator. */
@@ -271,10 +268,10 @@ export class ProgramDispatcher {
   }
 
   /**
-   * A partition retains the output of each batch of Redis commands (program), in case this node retries it. This method
-   * tracks those outputs, and acknowledges them explicitly once they total `UNCONFIRMED_BYTES_MAX`. Normally they are
-   * acknowledged by the floor that is logged with each write: this node's lowest pending sequence number. But a write
-   * that waits for another partition holds the floor back, and the last outputs would stay until the next write.
+   * A partition retains the output of each program, in case this node retries it. This method tracks those outputs, and
+   * acknowledges them explicitly once they total `UNCONFIRMED_BYTES_MAX`. Normally they are acknowledged by the floor
+   * that is logged with each write: this node's lowest pending sequence number. But a write that waits for another
+   * partition holds the floor back, and the last outputs would stay until the next write.
    * @param loggedFloor a lower bound of the floor that was logged with this program
    */
   #recordOutput(bucket: Bucket, output: KeptOutput, loggedFloor: number): void {

@@ -1,7 +1,4 @@
-/**
- * Runs read-only programs (lists of Redis commands) at a replica, and responds to blocking commands whose wait has
- * timed out.
- */
+/** Runs read-only programs at a replica, and responds to blocking commands whose wait has timed out. */
 import { keyText, toRevision } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { countUnread, Keyspace, ReadClock, runProgram, WorkLimitError, WorkMeter } from '../../core/redis/index.js'
@@ -24,8 +21,7 @@ const BYTES_PER_WORK = 128
 const LONG_READ = 'a long command runs only at the master'
 
 /**
- * Runs a read-only program (a list of Redis commands) on the replica's state, and responds to the pending request
- * `work`.
+ * Runs a read-only program on the replica's state, and responds to the pending request `work`.
  * @throws {DiskError | DecodeError}
  */
 export function readProgram(

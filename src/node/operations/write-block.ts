@@ -34,8 +34,8 @@ export function writeBlock(
   const [bucket, database] = [blockBucket(block), databaseOfParts(block)]
   gateway.command(
     bucket,
-    // A bulk write (block) of Redis collections is sent as a `program`, which the master executes before logging the
-    // result, because only the master can build their B+trees.
+    // A block of Redis collections is sent as a `program`, which the master executes before logging the result, because
+    // only the master can build their B+trees.
     database === undefined
       ? { op: 'block', block }
       : { op: 'program', program: { ...ownProgram(bucket, database), block } },

@@ -5,9 +5,8 @@ import { FlapDetector } from './flap-detector.js'
 import type { MemberHealth } from './member-health.js'
 
 /**
- * Tells which members are *awaited*: present, or absent and expected back. The coordinator, which decides where
- * replicas are placed, waits for awaited members only. So a member that never returns blocks nothing. A member is not
- * awaited in these cases:
+ * Tells which members are *awaited*: present, or absent and expected back. The coordinator waits for awaited members
+ * only. So a member that never returns blocks nothing. A member is not awaited in these cases:
  * - It has been gone for `replaceAfterMs`, or has not joined within that time.
  * - It was told to leave the cluster, and is absent.
  * - A new node has replaced it (`MapMember.replacedBy`), and it is absent.

@@ -12,10 +12,7 @@ export const UNREACHED_AFTER_MS = 10_000
 const ON_DEMAND_FORGET_MS = 60_000
 
 interface Failures {
-  /**
-   * The member's generation (start count) when the dials to it failed. After the member restarts, these failures no
-   * longer count.
-   */
+  /** The member's generation when the dials to it failed. After the member restarts, these failures no longer count. */
   readonly generation: Generation
   readonly firstMs: number
   lastMs: number

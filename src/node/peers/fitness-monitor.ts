@@ -82,8 +82,8 @@ export class FitnessMonitor {
   }
 
   /**
-   * To be called at the start of each iteration (turn) of the node's main loop. Records by how much this iteration and
-   * the disk flush in progress are overdue.
+   * To be called at the start of each turn of the node's main loop. Records by how much this turn and the disk flush in
+   * progress are overdue.
    * @param flushDueMs the time by which the flush in progress should have ended, or Infinity if no flush is in progress
    */
   turn(flushDueMs: number, nowMs: number): void {

@@ -20,7 +20,7 @@ const FLAPPING_COUNT = 3
 const STEADY_MS = 10_000
 
 interface Known {
-  /** The newest generation (start count) that this node has seen for the member. */
+  /** The newest generation that this node has seen for the member. */
   readonly generation: Generation | undefined
   readonly isAbsent: boolean
   /**

@@ -12,8 +12,8 @@ const FORGET_MS = 5000
 
 /**
  * Members that report that their own disks hang. Such members respond to the failure detector's probes, but their
- * replicas and votes cannot be relied on. So the coordinator, which decides on placement, counts them as gone from the
- * moment when their disks began to hang.
+ * replicas and votes cannot be relied on. So the coordinator counts them as gone from the moment when their disks began
+ * to hang.
  */
 export class HangingDiskTracker {
   readonly #known = new Map<MemberId, { readonly sinceMs: number; readonly heardMs: number }>()

@@ -75,7 +75,7 @@ export class MemberHealth {
     return peer !== undefined && this.#peers.isSuspect(peer)
   }
 
-  /** The generation (start count) of a member's newest process, or undefined if this node has heard of none. */
+  /** The generation of a member's newest process, or undefined if this node has heard of none. */
   generationOf(member: MemberId): Generation | undefined {
     const peer = this.#cluster.peerOf(member)
     return peer === undefined ? undefined : this.#peers.generationOf(peer)

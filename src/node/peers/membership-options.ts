@@ -8,10 +8,7 @@ import type { NodeTuning } from '../../ports/index.js'
  * up just to probe.
  */
 const PROBE_DELAY_SHARE_MAX = 0.45
-/**
- * A listener (a member without replicas) gets no gossip. So it syncs its member list with another member once in this
- * many probe intervals.
- */
+/** A listener gets no gossip. So it syncs its member list with another member once in this many probe intervals. */
 const LISTENER_SYNC_PROBES = 2
 
 /** Builds the options of the membership protocol (SWIM) from the configurable settings, with defaults for the rest. */

@@ -7,9 +7,7 @@ export interface PeerHealth {
    * of it.
    */
   goneSinceMs(peer: PeerId): number | undefined
-  /**
-   * Whether this node knows the peer id of a member (a node in the cluster map), and that peer has not died or left.
-   */
+  /** Whether this node knows the peer id of a member, and that peer has not died or left. */
   isPresent(member: MemberId): boolean
   /**
    * Whether a member's process is certainly running. If the process is killed, this becomes false seconds before the
@@ -34,6 +32,6 @@ export interface PeerHealth {
    * connections stay open anyway, the voters of the cluster map, and members without replicas.
    */
   audience(): PeerId[]
-  /** The generation (start count) of a peer's newest process, or undefined if this node has heard of none. */
+  /** The generation of a peer's newest process, or undefined if this node has heard of none. */
   generationOf(peer: PeerId): Generation | undefined
 }

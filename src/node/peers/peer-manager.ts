@@ -58,8 +58,8 @@ const CHECK_EVERY_MS = 500
 const DEAD_HANG_UP_PROBES = 2
 
 /**
- * Listeners (members without replicas) are pinged once in this many probe intervals. `DeadConnectionDetector` then
- * closes the connections of those that have vanished.
+ * Listeners are pinged once in this many probe intervals. `DeadConnectionDetector` then closes the connections of those
+ * that have vanished.
  */
 const LISTENER_PING_PROBES = 5
 
@@ -286,9 +286,7 @@ export class PeerManager implements PeerHealth {
     return this.#membership.get(peer)?.record.health === 'suspect'
   }
 
-  /**
-   * The newest generation (number of starts) of a peer that this node has heard of, or undefined if it knows of none.
-   */
+  /** The newest generation of a peer that this node has heard of, or undefined if it knows of none. */
   generationOf(peer: PeerId): Generation | undefined {
     return this.#membership.get(peer)?.record.generation
   }
@@ -647,10 +645,10 @@ export class PeerManager implements PeerHealth {
     if (output.conflict !== undefined) {
       const { kind, record, from } = output.conflict
       const [elsewhere] = record.multiaddrs
-      // Another process has announced a newer generation (start count) of this node. If that process used one of this
-      // node's addresses, it was an earlier run of this node, whose disk has since been lost. If it used another
-      // address, it runs on a copy of this node's disk. Members know whether this process or the copy belongs to the
-      // cluster, and say so in their handshakes.
+      // Another process has announced a newer generation of this node. If that process used one of this node's
+      // addresses, it was an earlier run of this node, whose disk has since been lost. If it used another address, it
+      // runs on a copy of this node's disk. Members know whether this process or the copy belongs to the cluster, and
+      // say so in their handshakes.
       if (
         elsewhere === undefined ||
         transport

@@ -88,8 +88,8 @@ export interface BootState {
    */
   readonly partitions: Map<PartitionId, PartitionBoot>
   /**
-   * Each bucket has two storage areas (sides) in the database. This says which side holds the bucket's data. An
-   * incoming snapshot is written to the other side before it replaces the data (`BucketDoubleBuffer`).
+   * Which side holds each bucket's data. An incoming snapshot is written to the other side before it replaces the data
+   * (`BucketDoubleBuffer`).
    */
   readonly sides: Sides
   /**
@@ -98,10 +98,7 @@ export interface BootState {
    */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
   readonly history: WatchHistoryLoader
-  /**
-   * The stored record of the scrubber (the background check of the disk's data), still encoded: the scrubber decodes it
-   * itself. Absent if there is none.
-   */
+  /** The stored record of the scrubber, still encoded: the scrubber decodes it itself. Absent if there is none. */
   readonly scrub?: Uint8Array
 }
 
@@ -493,8 +490,8 @@ function requiredClusterVersion(records: readonly DiskEntry[], knownClusterVersi
 }
 
 /**
- * Claims the disk for this process: returns operations that store the node's record with the new generation (number of
- * starts). These operations must be durable before anything is sent to other nodes.
+ * Claims the disk for this process: returns operations that store the node's record with the new generation. These
+ * operations must be durable before anything is sent to other nodes.
  * @param mark a random number below `LINEAGE_MARK_MAX`, which distinguishes this disk from its copies
  * @returns the operations, and the boot state as it will be once they are durable
  * @throws {DiskError} code `corrupt` if the disk belongs to another node, and `departed` if its node has left its
@@ -537,8 +534,8 @@ export function claimDisk(
     // `promiseMs` is how long this node's replicas promise a leader not to elect another one. Longer promises of the
     // previous process may still be valid, so keep the maximum. `OwnNodeRecord` lowers it once they have expired.
     promiseMs: Math.max(before?.promiseMs ?? 0, promiseMsOf(tuning)),
-    // The lineage is a list of random numbers (marks) that distinguishes a disk from its copies. Each start adds a
-    // mark, unless the previous process on this disk was never accepted by a cluster member.
+    // The lineage is a list of marks that distinguishes a disk from its copies. Each start adds a mark, unless the
+    // previous process on this disk was never accepted by a cluster member.
     lineage:
       before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,
     unrecognisedSince: before?.unrecognisedSince ?? boot.durableBatch,
@@ -555,8 +552,8 @@ export function claimDisk(
 }
 
 /**
- * The buckets whose inactive side (storage area) has to be emptied, according to the `draft` record of an unfinished
- * snapshot. Returns all buckets if the record is damaged.
+ * The buckets whose inactive side has to be emptied, according to the `draft` record of an unfinished snapshot. Returns
+ * all buckets if the record is damaged.
  */
 function draftRange(partition: PartitionId, value: Uint8Array): BucketRange {
   try {

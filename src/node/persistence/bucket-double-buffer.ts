@@ -34,13 +34,11 @@ export class BucketDoubleBuffer {
   readonly #parts: BucketSidesParts
   readonly #now: boolean[]
   /**
-   * For each partition with a draft (a staged snapshot), the buckets that the draft covers. These buckets may have data
-   * in both of their storage areas (sides).
+   * For each partition with a draft, the buckets that the draft covers. These buckets may have data in both of their
+   * sides.
    */
   readonly #drafts: Map<PartitionId, BucketRange>
-  /**
-   * Callbacks to run the next time that a draft (an incoming snapshot, staged beside the live data) has been deleted.
-   */
+  /** Callbacks to run the next time that a draft has been deleted. */
   #waiting: Array<() => void> = []
 
   constructor(parts: BucketSidesParts, { sides, drafts }: Pick<BootState, 'sides' | 'drafts'>) {
@@ -50,32 +48,30 @@ export class BucketDoubleBuffer {
     for (const partition of drafts.keys()) this.#clear(partition, 0)
   }
 
-  /** For each bucket, which of its two storage areas (sides) currently holds its data. */
+  /** For each bucket, which of its two sides currently holds its data. */
   get now(): Sides {
     return this.#now
   }
 
-  /** The key under which a client's key is stored on disk, in the bucket's active storage area (side). */
+  /** The key under which a client's key is stored on disk, in the bucket's active side. */
   dataKey(bucket: Bucket, key: Uint8Array): Buffer {
     return dataKey(bucket, key, this.#now[bucket])
   }
 
   /**
-   * The storage key for a record of a snapshot. A bucket has two storage areas (sides): the key is on the inactive side
-   * if `isDraft` is true, and otherwise on the active side.
+   * The storage key for a record of a snapshot. The key is on the inactive side if `isDraft` is true, and otherwise on
+   * the active side.
    */
   keyOf(record: Uint8Array, isDraft: boolean): Uint8Array {
     return dataKeyOn((this.#now[parseDataKey(record).bucket] === true) !== isDraft, record)
   }
 
-  /** Whether the inactive side (storage area) of these buckets is empty, so that a snapshot can be staged there. */
+  /** Whether the inactive side of these buckets is empty, so that a snapshot can be staged there. */
   isFree({ first, last }: BucketRange): boolean {
     return [...this.#drafts.values()].every((range) => range.first > last || range.last < first)
   }
 
-  /**
-   * Calls back once, the next time that a draft (a staged snapshot, or the old data that it replaced) has been deleted.
-   */
+  /** Calls back once, the next time that a draft has been deleted. */
   afterNextDeletion(callback: () => void): void {
     this.#waiting.push(callback)
   }
@@ -91,8 +87,8 @@ export class BucketDoubleBuffer {
   }
 
   /**
-   * In the next disk batch, replaces the data of these buckets with the draft (the snapshot staged in their inactive
-   * storage area). Then deletes the old data. The draft must be durable.
+   * In the next disk batch, replaces the data of these buckets with the draft. Then deletes the old data. The draft
+   * must be durable.
    * @param kept buckets whose data is not replaced, because they belong to other partitions now
    */
   replace(partition: PartitionId, { first, last }: BucketRange, kept: readonly BucketRange[]): void {
@@ -125,8 +121,8 @@ export class BucketDoubleBuffer {
   }
 
   /**
-   * Called when the key range with the index `at` has been deleted from the inactive side (storage area) of the
-   * partition's buckets. Deletes the next range, if there is one.
+   * Called when the key range with the index `at` has been deleted from the inactive side of the partition's buckets.
+   * Deletes the next range, if there is one.
    */
   rangeCleared(partition: PartitionId, at: number): void {
     this.#clear(partition, at + 1)
@@ -152,8 +148,8 @@ export class BucketDoubleBuffer {
   }
 
   /**
-   * The disk key ranges of the inactive storage area (side) of the partition's buckets, where an incoming snapshot is
-   * staged. Empty if the partition has no draft (staged snapshot).
+   * The disk key ranges of the inactive side of the partition's buckets, where an incoming snapshot is staged. Empty if
+   * the partition has no draft.
    */
   #others(partition: PartitionId): readonly KeyRange[] {
     const range = this.#drafts.get(partition)
@@ -179,7 +175,7 @@ export class BucketDoubleBuffer {
     }))
   }
 
-  /** The key ranges in which drafts (incoming snapshots, staged beside the live data) are being written or deleted. */
+  /** The key ranges in which drafts are being written or deleted. */
   get drafts(): readonly DiskUse[] {
     return [...this.#drafts.keys()]
       .flatMap((partition) => this.#others(partition))

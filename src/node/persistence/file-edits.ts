@@ -28,9 +28,9 @@ function valuesIn(configuration: string): SettingValues | undefined {
 
 /**
  * Compares the configuration of this start with that of the previous start, and returns the fields to store in the
- * node's record. Each changed setting becomes an edit, which the node proposes to the coordinator (the node that
- * manages the cluster map). A node that belongs to no cluster yet has nothing to propose. A start without a file keeps
- * the stored configuration and its pending edits.
+ * node's record. Each changed setting becomes an edit, which the node proposes to the coordinator. A node that belongs
+ * to no cluster yet has nothing to propose. A start without a file keeps the stored configuration and its pending
+ * edits.
  */
 export function withEdits(
   before: NodeRecord | undefined,

@@ -32,11 +32,11 @@ export interface PartitionBoot {
    * (`ReplicaStateRecord.skippedBuckets`).
    */
   readonly skippedBuckets?: readonly Bucket[]
-  /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
+  /** The state of the system partition; undefined for other partitions. */
   readonly map: ClusterMap | undefined
   /**
-   * Whether the replica was retired (removed by its group), and no other replica of the partition has been created here
-   * since. Any remaining data of the retired replica has to be deleted.
+   * Whether the replica was retired, and no other replica of the partition has been created here since. Any remaining
+   * data of the retired replica has to be deleted.
    */
   readonly isRetired: boolean
   /**

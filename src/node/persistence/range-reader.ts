@@ -57,7 +57,7 @@ export interface BucketRecord {
    * header with an empty value, or is meaningless if the header is lost too.
    */
   readonly damage?: Damage
-  /** Set if `damage.bytes` is an intact hole: a placeholder that keeps the header of a lost value. */
+  /** Set if `damage.bytes` is an intact hole. */
   readonly isHole?: true
 }
 

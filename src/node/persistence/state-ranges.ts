@@ -7,7 +7,7 @@ import type { KeyRange } from '../../ports/index.js'
 /**
  * Returns the ranges of storage keys that contain a partition's state.
  * @param buckets the partition's hash buckets, or undefined if they are unknown or the partition has none
- * @param sides each bucket has two storage areas (sides); this tells which of them holds the bucket's data
+ * @param sides which side holds the bucket's data
  */
 export function stateRanges(
   partition: PartitionId,

@@ -107,7 +107,7 @@ export class ReliableLink {
     return this.quietChecks >= PROBE_CHECKS
   }
 
-  /** The generation (start count) of the peer's process. Undefined until the peer's session number is known. */
+  /** The generation of the peer's process. Undefined until the peer's session number is known. */
   get peerGeneration(): number | undefined {
     return this.peerSession === 0 ? undefined : generationOfId(this.peerSession)
   }

@@ -13,7 +13,7 @@ const ATTRIBUTION_MS = 5000
 /** A period without an established link to a member. */
 interface Outage {
   readonly sinceMs: number
-  /** The generation (start count) of the member's process before the outage. Undefined if there was no link. */
+  /** The generation of the member's process before the outage. Undefined if there was no link. */
   readonly generation: number | undefined
   /** Whether this outage seems to be caused by this node, rather than by the member that it cannot reach. */
   isLocal: boolean

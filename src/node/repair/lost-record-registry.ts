@@ -14,8 +14,8 @@ const COUNT_MAX = 10_000
  */
 const CHECK_EVERY_MS = 1000
 /**
- * How long, in ms, the placeholder (hole) of a lost record is remembered after the record was overwritten. Other
- * members may still request it for their own repairs.
+ * How long, in ms, the hole of a lost record is remembered after the record was overwritten. Other members may still
+ * request it for their own repairs.
  */
 const REPLACED_KEPT_MS = 60_000
 
@@ -54,8 +54,7 @@ export class LostRecordRegistry {
   }
 
   /**
-   * Returns the hole (the placeholder stored instead of a lost value) of a record that is lost, or that stopped being
-   * lost within the last `REPLACED_KEPT_MS`.
+   * Returns the hole of a record that is lost, or that stopped being lost within the last `REPLACED_KEPT_MS`.
    * @param text the record's disk key as a string
    */
   holeOf(text: string): Uint8Array | undefined {

@@ -25,7 +25,7 @@ export interface Remains {
    * two may be the checksum of the undamaged record.
    */
   readonly checksums: readonly number[]
-  /** Set if the record is a hole (the placeholder of a lost value). */
+  /** Set if the record is a hole. */
   readonly hole: Uint8Array | undefined
   /** Identifies the damage: reading the same damaged record again gives the same id. */
   readonly id: string
@@ -52,8 +52,8 @@ function unlessUndecodable<Result>(decode: () => Result): Result | undefined {
 }
 
 /**
- * The header (metadata) of an intact record, or of a hole (the placeholder of a lost value). Undefined for a damaged
- * record, and for a hole whose original header was lost too.
+ * The header (metadata) of an intact record, or of a hole. Undefined for a damaged record, and for a hole whose
+ * original header was lost too.
  */
 export function headOf(storageKey: Uint8Array, record: Uint8Array): RecordHeader | undefined {
   const head = unlessUndecodable(() => decodeRecordHeader(storageKey, record))
@@ -81,8 +81,8 @@ export function extractRemains({ key, head: first, bytes }: Damage): Remains {
 }
 
 /**
- * Returns the hole (the placeholder that is stored instead of a lost value) for a damaged record. Undefined unless the
- * record already is a hole, or its header is still readable.
+ * Returns the hole for a damaged record. Undefined unless the record already is a hole, or its header is still
+ * readable.
  */
 export const holeFor = (storageKey: Uint8Array, { hole, head }: Remains): Uint8Array | undefined =>
   hole ?? (head && encodeHole(storageKey, head))

@@ -128,10 +128,7 @@ interface Attempt {
    * value does not count as lost yet.
    */
   readonly undecided: Set<MemberId>
-  /**
-   * The placeholder for a lost value (a hole) that another member has sent. It supplies the record header, if the local
-   * record has lost its own.
-   */
+  /** A hole that another member has sent. It supplies the record header, if the local record has lost its own. */
   hole: Uint8Array | undefined
   /**
    * Copies of the damaged record that members have sent, and that are intact, but cannot be matched with the local
@@ -348,8 +345,8 @@ export class RecordRepairer implements RecordRepairs {
       job.damage = undefined
       return
     }
-    // Drop the record's cached size, because the record may be replaced by a hole (a placeholder) of size 0. When the
-    // key is overwritten later, every replica must subtract 0 from its byte counts, not the old size.
+    // Drop the record's cached size, because the record may be replaced by a hole of size 0. When the key is
+    // overwritten later, every replica must subtract 0 from its byte counts, not the old size.
     this.#node.writeBuffer.forgetSize(job.text)
     const { sliceVersion } = replica.machine
     const before = job.damage
@@ -581,16 +578,16 @@ export class RecordRepairer implements RecordRepairs {
   }
 
   /**
-   * Overwrites the damaged record with a good copy, or with a placeholder for a lost value (a hole). No newer value is
-   * overwritten: the caller has checked the disk in this iteration of the main loop, and any later write of the key
-   * reaches the disk after this one.
+   * Overwrites the damaged record with a good copy, or with a hole. No newer value is overwritten: the caller has
+   * checked the disk in this iteration of the main loop, and any later write of the key reaches the disk after this
+   * one.
    */
   #write(job: Job, record: Uint8Array): void {
     const { commit } = this.#node
     const storageKey = this.#storageKey(job)
     const { id } = job.damage!.remains
-    // The value does not count as lost if another member has a newer version of the key. In that case, a placeholder
-    // (hole) replaces the damaged record only so that this replica can continue to apply its log.
+    // The value does not count as lost if another member has a newer version of the key. In that case, a hole replaces
+    // the damaged record only so that this replica can continue to apply its log.
     const isLost = (job.attempt?.undecided.size ?? 0) === 0
     job.stage = 'writing'
     job.ahead.clear()

@@ -90,8 +90,8 @@ export function classifyResponse(
   const { replica, sinceIndex, remains } = damage
   const { group } = replica
   const hasRecord = record !== undefined && isIntactRecord(storageKey, record)
-  // Whether the member had lost the record too, and has since overwritten its hole (the placeholder of the lost value).
-  // If the local replica has stopped applying its log, it then writes a hole too, instead of waiting for that member.
+  // Whether the member had lost the record too, and has since overwritten its hole. If the local replica has stopped
+  // applying its log, it then writes a hole too, instead of waiting for that member.
   const wasLost = older !== undefined && isHole(older)
   if (position?.partition === replica.partition) {
     const isInLog = group.termAt(position.index) === position.term

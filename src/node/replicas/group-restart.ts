@@ -25,9 +25,8 @@ export interface GroupRestart {
   readonly self: MemberId
   readonly term: Term
   /**
-   * What this node still remembers of its earlier replica of the partition: the term, the vote, and the vote floor (the
-   * log index that a replica must reach before it votes). The restart keeps the vote floor, but replaces the term and
-   * the vote. Undefined if there was no earlier replica.
+   * What this node still remembers of its earlier replica of the partition: the term, the vote, and the vote floor. The
+   * restart keeps the vote floor, but replaces the term and the vote. Undefined if there was no earlier replica.
    */
   readonly before: PartitionBoot | undefined
 }
@@ -71,9 +70,8 @@ export function storeInheritedState(
 }
 
 /**
- * Writes the initial disk records of the system partition (the Raft group that replicates the cluster map) when it
- * starts again from this member's copy of the map. The map itself is not stored here: the caller has to call the state
- * machine's `store`.
+ * Writes the initial disk records of the system partition when it starts again from this member's copy of the map. The
+ * map itself is not stored here: the caller has to call the state machine's `store`.
  * @returns the replica's boot state
  */
 export const restartSystemPartition = (commit: GroupCommit, map: ClusterMap, restart: GroupRestart): PartitionBoot => ({

@@ -51,8 +51,7 @@ export class QuorumLossRecovery {
     this.#endLeavingOut(() => true)
     if (pending.some((placed) => this.#isForgetting(placed))) return // `replicasMayStart` will call this method again
     // First, the remaining entries of all logs are applied, from left to right (lowest buckets first). This has to come
-    // first: a merge entry needs the right-hand partition to be still sealed (closed for the merge), and `#recover`
-    // removes seals.
+    // first: a merge entry needs the right-hand partition to be still sealed, and `#recover` removes seals.
     for (const { id } of pending) this.#salvage(this.#parts.replicas.get(id))
     for (const { id } of pending) {
       const replica = this.#parts.replicas.get(id)

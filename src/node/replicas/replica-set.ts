@@ -47,7 +47,7 @@ import type { ReplicaRegistry } from './split-merge-handler.js'
 import type { SystemPartition } from './system-partition.js'
 import { WriteBackScheduler } from './replica/write-back-scheduler.js'
 
-/** The epoch (version number) of a cluster's first map. */
+/** The epoch of a cluster's first map. */
 const INITIAL_EPOCH = 1
 /** How often to check whether the replica of a partition that was merged into another is still needed, in ms. */
 const SWEEP_AGAIN_MS = 1000
@@ -74,7 +74,7 @@ interface GroupStart {
   readonly initialLeader: MemberId | undefined
 }
 
-/** All replicas of one node, including that of the system partition, which replicates the cluster map. */
+/** All replicas of one node, including that of the system partition. */
 export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistry {
   readonly #node: NodeContext
   readonly #owner: MapListener
@@ -102,8 +102,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   /** The cluster map with which `start` was last called, or undefined before the first call. */
   map: ClusterMap | undefined
   /**
-   * The Raft term in which this node must restart its replica of the system partition (which stores the cluster map),
-   * or undefined if no restart is pending.
+   * The Raft term in which this node must restart its replica of the system partition, or undefined if no restart is
+   * pending.
    */
   #mapRestartTerm: Term | undefined
   /**
@@ -473,8 +473,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Starts this node's replica of the system partition, which holds the cluster map, if the disk has one or the map
-   * assigns one to this node. Also restarts it after a recovery from quorum loss.
+   * Starts this node's replica of the system partition, if the disk has one or the map assigns one to this node. Also
+   * restarts it after a recovery from quorum loss.
    */
   #startSystem(map: ClusterMap, self: MemberId, nowMs: number): void {
     const found = this.#boots?.get(SYSTEM_PARTITION)
@@ -631,8 +631,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Handles a message of a replica on another node, or a heartbeat of that node for all quiescent (unused) groups that
-   * the two nodes share.
+   * Handles a message of a replica on another node, or a heartbeat of that node for all quiescent groups that the two
+   * nodes share.
    */
   step(from: MemberId, message: ReplicationMessage | NodeHeartbeat, nowMs: number): void {
     if (message.kind === 'node-heartbeat') this.#schedule.heartbeat(from, message, nowMs)

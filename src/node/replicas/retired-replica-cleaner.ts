@@ -34,8 +34,8 @@ export class RetiredReplicaCleaner {
   }
 
   /**
-   * The Raft state that this node keeps of its retired replica of the partition (a replica that the Raft group has
-   * removed). Undefined if there is no such replica, or if the partition has a replica on this node again.
+   * The Raft state that this node keeps of its retired replica of the partition. Undefined if there is no such replica,
+   * or if the partition has a replica on this node again.
    */
   get(partition: PartitionId): PartitionBoot | undefined {
     return this.#kept.get(partition)

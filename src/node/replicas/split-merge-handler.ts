@@ -61,10 +61,7 @@ export interface ReplicaRegistry {
   remove(replica: Replica): void
   /** Retires a replica, but does not delete the data in its hash buckets, because another replica takes them over. */
   retireWithoutBuckets(replica: Replica): void
-  /**
-   * A local replica's buckets have changed, or its partition was sealed (closed to requests before a merge) or
-   * unsealed.
-   */
+  /** A local replica's buckets have changed, or its partition was sealed or unsealed. */
   onSliceChanged(): void
 }
 
@@ -79,9 +76,8 @@ export interface SplitAndMergeParts {
 }
 
 /**
- * Changes the node's other replicas when one partition is split, merged or replaced by a snapshot. Hash buckets (the
- * fixed parts of the key space) move to another partition in the same disk batch that records the split, merge or
- * snapshot.
+ * Changes the node's other replicas when one partition is split, merged or replaced by a snapshot. Hash buckets move to
+ * another partition in the same disk batch that records the split, merge or snapshot.
  */
 export class SplitMergeHandler implements Neighbours {
   readonly #parts: SplitAndMergeParts

@@ -2,8 +2,8 @@ import type { Term } from '../../base/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
 
 /**
- * This node's access to the system partition: the Raft group that replicates the cluster map (the list of members and
- * partitions). The leader of that group is the cluster's coordinator. `ReplicaSet` implements this interface.
+ * This node's access to the system partition. Its leader is the cluster's coordinator. `ReplicaSet` implements this
+ * interface.
  */
 export interface SystemPartition {
   /** The cluster map as of the last log entry applied here, or undefined if this node is not the coordinator. */

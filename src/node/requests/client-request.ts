@@ -94,9 +94,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
    * clients' Redis commands, and only between attempts.
    */
   write: LoggedWrite | undefined
-  /**
-   * Set if this request is a batch that carries the Redis commands (programs) of several other requests as one write.
-   */
+  /** Set if this request is a batch that carries the programs of several other requests as one write. */
   programBatch: BatchedPrograms | undefined
   /**
    * The request for a batch of several clients' writes that includes this write, if any. On a failure, that request's
@@ -118,7 +116,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** Set if the client requested tracing. */
   tracer: Tracer | undefined
   requester: Requester | undefined
-  /** The version (epoch) of the cluster map against which the credential of `requester` was last checked. */
+  /** The epoch of the cluster map against which the credential of `requester` was last checked. */
   epoch = 0
   /**
    * When this node accepted the write, as Unix time in ms (see `Command.beganMs`). It may be updated only while it is

@@ -125,8 +125,8 @@ export class ForwardedRequestTracker {
   }
 
   /**
-   * Whether a request may be sent to the peer now. If not, it has to wait until other large writes have completed. Bulk
-   * writes (blocks) may wait long at their master, so they may use only half of `BYTES_MAX`.
+   * Whether a request may be sent to the peer now. If not, it has to wait until other large writes have completed.
+   * Blocks may wait long at their master, so they may use only half of `BYTES_MAX`.
    */
   admits({ bytes, write }: ClientRequest, peer: PeerId): boolean {
     if (write?.op === 'two_phase') return true // the values in flight may be waiting for its lock

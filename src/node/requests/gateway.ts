@@ -281,8 +281,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Accepts a program (a sequence of Redis commands) from a client, but holds it back so that it can be batched with
-   * others. It is not routed until `release` or `sendBatch` is called.
+   * Accepts a program from a client, but holds it back so that it can be batched with others. It is not routed until
+   * `release` or `sendBatch` is called.
    * @returns the pending request, or undefined if the program was rejected
    */
   hold(
@@ -325,10 +325,7 @@ export class Gateway implements RequestOwner {
     if (request.stage !== 'done') this.#finish(request, result)
   }
 
-  /**
-   * Sends several requests with Redis commands (programs) as one write. `callback` has to call `complete` or `release`
-   * for each of these requests.
-   */
+  /** Sends several programs as one write. `callback` has to call `complete` or `release` for each of these requests. */
   sendBatch(batch: BatchedPrograms, callback: (result: CommandResponse) => void, nowMs: number): void {
     const { key, bucket, query, consistency, timeoutMs } = batch.members[0]!
     const request = this.#admit(
@@ -765,9 +762,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Handles a write so old that the master may have dropped the deduplication record (session) that tells whether it
-   * was applied. Fails the write with `write_unknown` if an attempt may have reached a Raft log; otherwise retries it
-   * with a new start time.
+   * Handles a write so old that the master may have dropped the session that tells whether it was applied. Fails the
+   * write with `write_unknown` if an attempt may have reached a Raft log; otherwise retries it with a new start time.
    */
   #onSessionForgotten(request: ClientRequest, forgottenMs: number, reason: string): void {
     const masterMs = forgottenMs + sessionKeptMsOf(this.#node.options.tuning)

@@ -29,10 +29,7 @@ interface CursorLookup {
   keyOf(query: PlaceQuery): Uint8Array | undefined
 }
 
-/**
- * Serves queries for the point-in-time partition snapshots (exports) that this node keeps open for backups.
- * `ExportRegistry` implements it.
- */
+/** Serves queries for the exports that this node keeps open for backups. `ExportRegistry` implements it. */
 interface ExportSource {
   respond(query: HeldQuery, settle: (result: RequestResult) => void): void
 }
@@ -51,9 +48,9 @@ export class PeerRequestHandler {
   /** How many forwarded requests may wait at once; further ones are rejected. */
   readonly requestsMax: number
   /**
-   * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin
-   * (the process that received it from a client) and its sequence number. So the write is applied only once, even if it
-   * reaches the master several times and through several nodes.
+   * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin and
+   * its sequence number. So the write is applied only once, even if it reaches the master several times and through
+   * several nodes.
    */
   readonly #relayed: PeerRequestTable
   /**
@@ -158,8 +155,8 @@ export class PeerRequestHandler {
         return
       }
       const { generation, floor, command, epoch, client, origin = from } = request
-      // A non-member could forge a write in another node's name and give it a high generation (the count of that node's
-      // process starts). The partition would then reject that node's real writes, because their generation is lower.
+      // A non-member could forge a write in another node's name and give it a high generation. The partition would then
+      // reject that node's real writes, because their generation is lower.
       if (origin !== from && !this.#node.cluster.isMember(from)) {
         settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
         return

@@ -98,7 +98,7 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
  * sampled requests, and for the slowest request of the iteration.
  */
 export class RequestMeter {
-  /** The keys of all bulk writes (blocks) completed since startup, counted by outcome. */
+  /** The keys of all blocks completed since startup, counted by outcome. */
   readonly blockKeys = { written: 0, kept: 0, expired: 0, deleted: 0 }
   readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new RequestTally(kind)])) as Readonly<
     Record<RequestKind, RequestTally>
@@ -203,8 +203,8 @@ export class RequestMeter {
   }
 
   /**
-   * Records the metrics of a program: each of its steps (a Redis command or `MULTI`) counts as one request for the
-   * step's first key. If the program stopped early, the remaining steps are counted when they are resent.
+   * Records the metrics of a program: each of its steps counts as one request for the step's first key. If the program
+   * stopped early, the remaining steps are counted when they are resent.
    */
   #program({ database, steps }: ProgramRequest, response: ProgramResponse): void {
     const tally = this.#tallies[hasWrites(steps) ? 'program' : 'read_program']
@@ -235,8 +235,8 @@ export class RequestMeter {
   }
 
   /**
-   * Counts a bulk write (block). Bulk writes are throttled on purpose, so their latency is left out of the recent
-   * rates, which should show how ordinary requests are served.
+   * Counts a block. Blocks are throttled on purpose, so their latency is left out of the recent rates, which should
+   * show how ordinary requests are served.
    */
   #block(response: BlockResponse): void {
     const { outcomes, latencyMs } = this.#tallies.block

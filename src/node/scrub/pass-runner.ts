@@ -25,9 +25,8 @@ const VOTE_EVERY_MS = 1000
  */
 const RESPONSE_MS_MAX = 4000
 /**
- * A node with this many scrub passes (scans of a range of buckets) in progress takes no part in further comparisons of
- * replicas, because each pass keeps a read view (disk snapshot) open. The skipped buckets still count as not scrubbed,
- * so the node requests their comparison later.
+ * A node with this many scrub passes in progress takes no part in further comparisons of replicas, because each pass
+ * keeps a read view open. The skipped buckets still count as not scrubbed, so the node requests their comparison later.
  */
 const PASSES_MAX = 16
 

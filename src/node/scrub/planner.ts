@@ -11,12 +11,12 @@ import type { ScrubPassRunner } from './pass-runner.js'
 
 /**
  * The approximate work of one scrub pass, in the units of `COST`. A pass covers at least one bucket. With a higher
- * value, the passes' read views (disk snapshots) stay open for longer.
+ * value, the passes' read views stay open for longer.
  */
 const PASS_COST = 4 * 1024 * 1024
 /**
- * A node starts no scrub pass (a scan of a range of buckets) while this many are in progress. With two, one pass can
- * read the disk while the other waits for its hashes to be compared with those of the other replicas.
+ * A node starts no scrub pass while this many are in progress. With two, one pass can read the disk while the other
+ * waits for its hashes to be compared with those of the other replicas.
  */
 const PASSES_WANTED = 2
 /**

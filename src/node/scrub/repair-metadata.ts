@@ -3,16 +3,13 @@ import { encodeSides, historyChangesKey, KEY_PREFIX, parseMetaKey, sequenceOf } 
 import type { MetaKey } from '../../core/disk-format/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
-/**
- * The components of the node that own its metadata records (those outside the buckets). `NodeParts` implements this
- * interface.
- */
+/** The components of the node that own its metadata records. `NodeParts` implements this interface. */
 export interface RecordOwners extends Pick<ClusterContext, 'cluster' | 'commit' | 'events' | 'replicas' | 'sides'> {
   readonly watches: { dropChunk(sequence: number, reason: string): void }
 }
 
 /**
- * Rewrites a damaged metadata record (one outside the buckets) from memory, or drops it if the node can do without it.
+ * Rewrites a damaged metadata record from memory, or drops it if the node can do without it.
  * @returns false if neither is possible
  */
 export function repairMetadataRecord(parts: RecordOwners, key: Uint8Array, reason: string): boolean {

@@ -50,7 +50,7 @@ export type Verified = 'intact' | 'lost' | 'damaged' | 'interrupted'
 /** The callback through which the scrubber has damaged metadata repaired. `EventRouter` implements this interface. */
 export interface ScrubHost {
   /**
-   * Rewrites a damaged metadata record (one outside the buckets) from memory, or drops it.
+   * Rewrites a damaged metadata record from memory, or drops it.
    * @returns false if neither is possible
    */
   repair(key: Uint8Array, reason: string): boolean
@@ -83,12 +83,9 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   readonly #runs = new Map<number, number>()
   #requestedMs = -Infinity
   #metadataScan: MetadataScan | undefined
-  /** A description of the damaged metadata (records outside the buckets) that the last scan could not repair. */
+  /** A description of the damaged metadata records that the last scan could not repair. */
   #ownDamage: string | undefined
-  /**
-   * A description of the damaged metadata (records outside the buckets) that the scan in progress has found and could
-   * not repair.
-   */
+  /** A description of the damaged metadata records that the scan in progress has found and could not repair. */
   #newOwnDamage: string | undefined
   #isVerifyingFiles = false
   #fileError: string | undefined

@@ -6,14 +6,13 @@ import { KIB, TokenBucket } from '../../base/index.js'
  */
 export const COST = { record: KIB, read: 16 * KIB, entry: 256 * KIB } as const
 /**
- * The throttling cost of each additional bucket that one step of a scrub (the background check of stored data) reads,
- * on top of `COST.read`. Every bucket needs its own LevelDB iterator, which under load has to skip many old versions of
- * its keys.
+ * The throttling cost of each additional bucket that one step of a scrub reads, on top of `COST.read`. Every bucket
+ * needs its own LevelDB iterator, which under load has to skip many old versions of its keys.
  */
 export const SMALL_BUCKET_COST = 48 * KIB
 /**
- * How much work one step of a scrub (the background check of stored data) does, in the units of `COST`. A step runs
- * without interruption, so a larger value blocks the main loop for longer.
+ * How much work one step of a scrub does, in the units of `COST`. A step runs without interruption, so a larger value
+ * blocks the main loop for longer.
  */
 export const STEP_COST = 256 * KIB
 /**

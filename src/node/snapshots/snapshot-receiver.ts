@@ -50,10 +50,7 @@ const BATCH_BYTES = 1024 * 1024
  * the disk writes the other.
  */
 const UNSTORED_BYTES_MAX = 2 * BATCH_BYTES
-/**
- * At most this many holes (records whose values are lost) of a snapshot are reported to `RecordRepairer`. The next
- * scrub finds the others.
- */
+/** At most this many holes of a snapshot are reported to `RecordRepairer`. The next scrub finds the others. */
 const HOLES_MAX = 10_000
 
 type SnapshotSlice = NonNullable<SnapshotHeader['slice']>
@@ -69,8 +66,8 @@ interface Install {
   header: SnapshotHeader | undefined
   replica: Replica | undefined
   /**
-   * The hash buckets of the draft, which is the new state while it is written beside the old one
-   * (`BucketDoubleBuffer`). Undefined if the old state was deleted first, or if the draft has not begun yet.
+   * The hash buckets of the draft (`BucketDoubleBuffer`). Undefined if the old state was deleted first, or if the draft
+   * has not begun yet.
    */
   draft: BucketRange | undefined
   /** Free bytes when the snapshot began. */
@@ -343,8 +340,7 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Begins to write an incoming snapshot as a draft: a second copy of the buckets, beside the replica's current data.
-   * First waits until the data of any earlier draft has been deleted.
+   * Begins to write an incoming snapshot as a draft. First waits until the data of any earlier draft has been deleted.
    */
   #beginDraft(install: Install, replica: Replica, range: BucketRange): void {
     const { sides } = this.#node
@@ -462,8 +458,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Restores a lost value (a hole) in the snapshot from this node's old state, or returns the hole if that fails. The
-   * old state can have the value if this node was unreachable when the sender requested it.
+   * Restores a hole in the snapshot from this node's old state, or returns the hole if that fails. The old state can
+   * have the value if this node was unreachable when the sender requested it.
    */
   #fillHole(install: Install, key: Uint8Array, hole: Uint8Array): Uint8Array {
     const { disk, sides } = this.#node

@@ -143,7 +143,7 @@ export async function* snapshotFrames(
 
 /**
  * Returns a description of a record's damage, or undefined if the record is intact.
- * @throws {DecodeError} for a damaged metadata record (one outside the buckets), because those cannot be repaired
+ * @throws {DecodeError} for a damaged metadata record, because those cannot be repaired
  */
 function damageOf({ key, value, damage }: RangeEntry): Damage | undefined {
   if (!isDataKey(key)) {

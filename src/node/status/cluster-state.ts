@@ -211,7 +211,7 @@ function groupStates(
   }
 }
 
-/** Lists the master and term of each partition, as far as a survey (a query to the other members) has found them. */
+/** Lists the master and term of each partition, as far as a survey has found them. */
 export function masterNews({ cluster: { map } }: NodeView, findings: SurveyResults): MasterNews[] {
   if (map === undefined) return []
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`

@@ -74,7 +74,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
   const isMasterless = view.masterlessTime.measure(view) > ELECTION_MS_MAX
   // A replica is "contradicted" if it holds committed writes that its master lacks. Such a replica is kept even if its
   // partition is merged into another one, so it is reported under the partition that now owns the replica's first
-  // bucket (part of the key space).
+  // bucket.
   const contradicted =
     map === undefined
       ? []

@@ -15,11 +15,9 @@ import { configuredSettings } from '../cluster/bootstrap-setup.js'
 import type { SettingsResponse } from '../coordinator/settings-service.js'
 
 /**
- * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config`
- * returns them.
- * @param response a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that
- * lists who requested which value. If undefined, the values come from this node's copy of the map, and their origins
- * are unknown
+ * The cluster's settings and who requested each value, as `GET /v1/cluster/config` returns them.
+ * @param response a reply from the coordinator that lists who requested which value. If undefined, the values come from
+ * this node's copy of the map, and their origins are unknown
  */
 export function settingsReport(
   map: ClusterMap,

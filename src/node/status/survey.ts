@@ -9,8 +9,8 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { PlacementReporter } from '../coordinator/placement-reporter.js'
 
 /**
- * How long a survey (a round of requests to the other members) waits for replies, in ms. This is long enough to connect
- * across the world, and short enough for a person at a terminal.
+ * How long a survey waits for replies, in ms. This is long enough to connect across the world, and short enough for a
+ * person at a terminal.
  */
 export const SURVEY_MS_MAX = 1000
 /**
@@ -26,18 +26,15 @@ const RETRY_EVERY_MS = 250
 export const SURVEY_DIALS_MAX = 16
 
 /**
- * The subject of a survey, a status query to the other members. Callers with the same subject share a running survey.
- * `liveness` is reserved for the coordinator, so that it never joins a survey that a client began earlier.
+ * The subject of a survey. Callers with the same subject share a running survey. `liveness` is reserved for the
+ * coordinator, so that it never joins a survey that a client began earlier.
  */
 export type SurveySubject = 'members' | 'partitions' | 'masters' | 'liveness'
 
 /** A node's response to a survey. */
 export type SurveyResponse = RpcReply<'survey'>
 
-/**
- * Provides this node's response to a survey (a status query that one node sends to the other members). `LocalApi`
- * implements it.
- */
+/** Provides this node's response to a survey. `LocalApi` implements it. */
 export interface SurveySource {
   surveyResponse(wantsReported: boolean): SurveyResponse
 }
@@ -109,7 +106,7 @@ export class MemberSurveyor {
   readonly #reports: PlacementReporter
   readonly #source: SurveySource
   readonly #rpc: BroadcastRpc<'survey'>
-  /** For each running survey (a query sent to the other members), the callbacks that wait for its results. */
+  /** For each running survey, the callbacks that wait for its results. */
   readonly #running = new Map<SurveySubject, Array<(findings: SurveyResults) => void>>()
 
   constructor(node: ClusterContext, calls: RpcDispatcher, reports: PlacementReporter, source: SurveySource) {
@@ -134,8 +131,8 @@ export class MemberSurveyor {
   }
 
   /**
-   * Starts a survey (a query to the other members) on `subject`, or joins the one that is already running on it. All
-   * callers of one survey get the same results.
+   * Starts a survey on `subject`, or joins the one that is already running on it. All callers of one survey get the
+   * same results.
    * @param callback called once, when all members have responded, or after `SURVEY_MS_MAX` at the latest
    * @param isWanted selects the members that a new survey queries
    */
@@ -180,8 +177,8 @@ export class MemberSurveyor {
 }
 
 /**
- * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members
- * later in the list may be omitted because of `SURVEY_DIALS_MAX`.
+ * Lists the voters of the system partition first, because they know all masters. Members later in the list may be
+ * omitted because of `SURVEY_DIALS_MAX`.
  */
 export function selectMembersToSurvey(
   { cluster, health }: ClusterContext,

@@ -81,10 +81,7 @@ function ownCondition(view: NodeView): NodeCondition {
   }
 }
 
-/**
- * The status of each member as this node sees it, extended with what the member reported about itself in a survey (a
- * status query to all members).
- */
+/** The status of each member as this node sees it, extended with what the member reported about itself in a survey. */
 export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyResults): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
   // `cannotReach` lists only running members. A member counts as running if it responded to this survey, or responds to

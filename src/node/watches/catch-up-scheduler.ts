@@ -18,8 +18,8 @@ import type { Watch, WatchOwner } from './watch.js'
  */
 const READ_BYTES = 4 * 1024 * 1024
 /**
- * How many pulls (requests for missed changes) are exempt from the limit on concurrent reads because they have already
- * tried all nodes in vain. Such pulls may wait five seconds for an unresponsive node, and seldom get data.
+ * How many pulls are exempt from the limit on concurrent reads because they have already tried all nodes in vain. Such
+ * pulls may wait five seconds for an unresponsive node, and seldom get data.
  */
 const DOUBTFUL_PULLS_MAX = 240
 /**

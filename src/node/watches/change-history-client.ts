@@ -7,7 +7,7 @@ import type { Gateway } from '../requests/gateway.js'
 import { MASTERLESS_MS, PULL_WAIT_MS } from './change-history-server.js'
 import { hasBucket } from './ranges.js'
 
-/** A request for a watch's next changes (a pull) fails if it finds no replica with a live master for this many ms. */
+/** A pull fails if it finds no replica with a live master for this many ms. */
 export const PULL_TIMEOUT_MS = 5000
 /**
  * A request for key changes is retried on the next node if its response is this many ms overdue after the long poll's
@@ -20,18 +20,18 @@ const RESPONSE_MS_MAX = 1500
  */
 const LARGE_RESPONSE_MS_MAX = 30_000
 /**
- * How long a request for key changes (a pull) pauses before it queries all nodes again, in ms. While any such request
- * finds no replica with a master, this is also the interval between timeout checks.
+ * How long a pull pauses before it queries all nodes again, in ms. While any pull finds no replica with a master, this
+ * is also the interval between timeout checks.
  */
 const RETRY_MS = 100
 /**
- * Replaces `RETRY_MS` once a pull (a request for past changes) has queried all nodes twice, and only an unresponsive
- * node may still have the changes. It is longer because hundreds of pulls may be retrying.
+ * Replaces `RETRY_MS` once a pull has queried all nodes twice, and only an unresponsive node may still have the
+ * changes. It is longer because hundreds of pulls may be retrying.
  */
 const DOUBTFUL_RETRY_MS = 500
 /**
- * The usual interval in ms between checks for timed-out requests for changes (pulls). Checks are more frequent while a
- * pull finds no replica with a master.
+ * The usual interval in ms between checks for timed-out pulls. Checks are more frequent while a pull finds no replica
+ * with a master.
  */
 const CHECK_EVERY_MS = 500
 /**
@@ -46,9 +46,7 @@ export type PullResult =
   | { readonly kind: 'gone' }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
-/**
- * What a request for changes (a pull) fetches: the changes of `bucket` after the revision `after`. See `PullRequest`.
- */
+/** What a pull fetches: the changes of `bucket` after the revision `after`. See `PullRequest`. */
 export interface PullTarget {
   readonly bucket: Bucket
   readonly after: Revision
@@ -72,8 +70,7 @@ export class ChangeHistoryPull {
   dueMs = 0
   arrivedBytes = 0
   /**
-   * A request for past changes (a pull) tries the nodes one after another, repeatedly. These are the nodes that it has
-   * queried in the current pass.
+   * A pull tries the nodes one after another, repeatedly. These are the nodes that it has queried in the current pass.
    */
   queried: PeerId[] = []
   /**
@@ -83,8 +80,8 @@ export class ChangeHistoryPull {
   isForgotten = false
   wasForgotten = false
   /**
-   * A request for a watch's changes (a pull) tries the nodes one after another. This is true if one of them has not
-   * responded in the current pass. That node may still have the changes.
+   * A pull tries the nodes one after another. This is true if one of them has not responded in the current pass. That
+   * node may still have the changes.
    */
   isAnySilent = false
   /**

@@ -24,10 +24,7 @@ const CHECK_EVERY_MS = PULL_WAIT_MS / 2
  * default, the limit is three election timeouts.
  */
 export const MASTERLESS_MS = 3000
-/**
- * How many requests for changes (pulls) from one node may wait here: twice the maximum number of partitions. Further
- * ones are rejected.
- */
+/** How many pulls from one node may wait here: twice the maximum number of partitions. Further ones are rejected. */
 const WAITING_PER_PEER_MAX = 2048
 /**
  * Limits the key changes that are sent in response to watches' requests in one iteration of the main loop
@@ -113,10 +110,7 @@ export class ChangeHistoryServer {
     this.#ready.push({ from, request, dueMs: request.mayWait ? nowMs + PULL_WAIT_MS - CHECK_EVERY_MS : nowMs })
   }
 
-  /**
-   * Responds to the requests for changes (pulls) that can be served now. To be called in every turn, after entries
-   * have been applied.
-   */
+  /** Responds to the pulls that can be served now. To be called in every turn, after entries have been applied. */
   respond(nowMs: number): void {
     if (nowMs >= this.#checkAtMs) {
       this.#ready = this.#ready.concat(this.#waiting)

@@ -265,10 +265,7 @@ export class ChangeHistory {
     this.keepOnly((chunk) => chunk.sequence !== sequence)
   }
 
-  /**
-   * Loads one chunk (a stored run of key changes) of the change history. If it is unreadable, deletes it and returns
-   * undefined.
-   */
+  /** Loads one chunk of the change history. If it is unreadable, deletes it and returns undefined. */
   #load(chunk: Chunk): ChangeSpan | undefined {
     try {
       const record =

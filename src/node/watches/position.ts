@@ -4,8 +4,7 @@ import type { Bucket, BucketRange, ClusterId, KvErrorDetail } from '../../base/i
 import { crc32 } from '../../core/disk-format/index.js'
 
 /**
- * A watch's position (the token from which it can be resumed) that is longer than this many bytes is sent only with
- * progress events (`mark`), not with changes.
+ * A watch's position that is longer than this many bytes is sent only with progress events (`mark`), not with changes.
  */
 const SHORT_LENGTH_MAX = 512
 /**
@@ -13,10 +12,7 @@ const SHORT_LENGTH_MAX = 512
  * before base64 encoding.
  */
 const TEXT_LENGTH_MAX = 14_000
-/**
- * An error message quotes at most this many characters of an invalid watch position (the text from which a watch
- * resumes).
- */
+/** An error message quotes at most this many characters of an invalid watch position. */
 const SHOWN_LENGTH_MAX = 60
 /** The sentinel for a bucket whose revision is not known. */
 export const UNKNOWN = -1

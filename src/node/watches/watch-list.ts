@@ -15,7 +15,7 @@ import { Watch } from './watch.js'
 const WATCH_BYTES = 1024
 const TARGET_BYTES = 512
 
-/** The watches that cover the same buckets. They get their periodic `mark` (progress) events together. */
+/** The watches that cover the same buckets. They get their periodic `mark` events together. */
 export interface WatchGroup {
   readonly scope: BucketSet
   readonly watches: Set<Watch>
@@ -62,10 +62,7 @@ export class WatchList {
     return this.#groups.values()
   }
 
-  /**
-   * Adds a watch, or says why it is rejected. @param markAtMs the deadline for its first periodic `mark` (progress)
-   * event
-   */
+  /** Adds a watch, or says why it is rejected. @param markAtMs the deadline for its first periodic `mark` event */
   add(request: WatchRequest, reader: WatchReader, markAtMs: number): Watch | KvErrorDetail {
     const error = validateTargets(request.targets)
     if (error !== undefined) return error

@@ -286,8 +286,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * Enforces the queue limits, advances the watches, and sends the `mark` (progress) events that are due. To be called
-   * in every turn, after the other methods.
+   * Enforces the queue limits, advances the watches, and sends the `mark` events that are due. To be called in every
+   * turn, after the other methods.
    */
   step(map: ClusterMap, nowMs: number): void {
     if (this.#list.queued.total > this.#queuesBytesMax) this.#enforceQueueLimits()

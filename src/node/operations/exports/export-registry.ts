@@ -35,9 +35,8 @@ import { spanOf } from '../scans/key-spans.js'
  */
 const HELD_COUNT_MAX = 16
 /**
- * An export (a replica's data, frozen for a backup) is released after this many ms without a read, because it pins
- * overwritten data on disk. An export that is never read, because its request was a duplicate or its response was lost,
- * is released after `UNREAD_MS_MAX`.
+ * An export is released after this many ms without a read, because it pins overwritten data on disk. An export that is
+ * never read, because its request was a duplicate or its response was lost, is released after `UNREAD_MS_MAX`.
  */
 export const HELD_IDLE_MS_MAX = 60_000
 const UNREAD_MS_MAX = 15_000
@@ -71,15 +70,14 @@ interface OpenExport {
   readonly trees: ExportTreeReader
   readonly buckets: BucketRange
   /**
-   * A copy of the partition's counters, such as its key counts and the time in its Raft log, taken when the export (a
-   * snapshot for a backup) was opened.
+   * A copy of the partition's counters, such as its key counts and the time in its Raft log, taken when the export was
+   * opened.
    */
   readonly counts: PartitionCounters
   readonly isDiskFilling: () => boolean
   /**
-   * Called if the export (a snapshot that a backup reads) meets damage that is not limited to single records. Has the
-   * replica replaced by a copy from another node, if it still has the damaged state. The next export then comes from
-   * another replica.
+   * Called if the export meets damage that is not limited to single records. Has the replica replaced by a copy from
+   * another node, if it still has the damaged state. The next export then comes from another replica.
    */
   readonly onDamage: (reason: string) => void
   /**
@@ -197,9 +195,8 @@ export class ExportRegistry {
   }
 
   /**
-   * Handles a request to read a page of an export (a partition's snapshot for a backup) or to release that export.
-   * Calls `settle` once with the result, now or later. A failure other than `overloaded` means that the export cannot
-   * be read any more.
+   * Handles a request to read a page of an export or to release that export. Calls `settle` once with the result, now
+   * or later. A failure other than `overloaded` means that the export cannot be read any more.
    */
   respond(query: HeldQuery, settle: (result: RequestResult) => void): void {
     const { exportNumber, cursor, isRelease } = query
@@ -325,8 +322,8 @@ function selectedRanges(counts: PartitionCounters, query: HeldQuery): (bucket: B
 }
 
 /**
- * Plans the disk reads for the next page of a partition's export (snapshot for a backup). They start at `place`, and
- * cover as many non-empty buckets as are expected to fill the page.
+ * Plans the disk reads for the next page of a partition's export. They start at `place`, and cover as many non-empty
+ * buckets as are expected to fill the page.
  */
 function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPosition): BucketRead[] {
   const rangesIn = selectedRanges(counts, query)

@@ -35,7 +35,7 @@ interface Stored {
   readonly root: Uint8Array
 }
 
-/** Reads the Redis collections (hashes, lists and so on) of an export: a partition's data, frozen for a backup. */
+/** Reads the Redis collections (hashes, lists and so on) of an export. */
 export class ExportTreeReader {
   readonly #state: FrozenState
   #unflushed: ReadonlyMap<string, StoredValue | undefined> | undefined

@@ -31,14 +31,11 @@ export interface Run<Source> {
   source: Source
   /** The source has been read up to this key. */
   after: Uint8Array | undefined
-  /** Whether this run (a sorted source of keys) has no more keys for the page. */
+  /** Whether this run has no more keys for the page. */
   isDone: boolean
 }
 
-/**
- * The next read from one of the sorted key sources (runs) that a scan merges: the source, and limits on how much to
- * read.
- */
+/** The next read from one of the runs that a scan merges: the source, and limits on how much to read. */
 export interface RunRead<Source> extends PageLimits {
   readonly run: Run<Source>
 }

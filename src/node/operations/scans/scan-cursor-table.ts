@@ -19,8 +19,8 @@ import type { ScanPosition, ScanParameters } from './scan-cursor.js'
 const PLACES = 2 ** 30
 const MEMBERS = 2 ** 13
 /**
- * A node numbers the scan cursors that it remembers. Each start of the node (generation) advances the first number by
- * this much, so that numbers from before the restart are not reused.
+ * A node numbers the scan cursors that it remembers. Each generation advances the first number by this much, so that
+ * numbers from before the restart are not reused.
  */
 const PLACES_PER_GENERATION = 2 ** 24
 /**
@@ -111,9 +111,8 @@ export class ScanCursorTable {
   constructor(node: NodeContext, calls: RpcDispatcher, gateway: Gateway) {
     this.lookups = new PeerRequestTable(calls, gateway, LOOKUP_RETRY_MS)
     this.#node = node
-    // Members without replicas start at a random cursor number. They all have the same member number and generation
-    // (start count), so their cursors could collide otherwise, and a client may send one such member's cursor to
-    // another.
+    // Members without replicas start at a random cursor number. They all have the same member number and generation, so
+    // their cursors could collide otherwise, and a client may send one such member's cursor to another.
     this.#lastPlace =
       node.options.hasNoReplicas === true
         ? new Prng(`${node.options.seed}/places`).below(PLACES)

@@ -226,10 +226,7 @@ export class BlockedCommandTable {
   readonly #offers = new Map<string, Offer>()
   /** The queues of blocked commands (such as `BLPOP`) whose key may now have an element for one of those commands. */
   readonly #due = new Set<WaitQueue>()
-  /**
-   * For each pop request of a woken blocked command (such as `BLPOP`), the reservation of an element (offer) that it
-   * uses.
-   */
+  /** For each pop request of a woken blocked command (such as `BLPOP`), the offer that it uses. */
   readonly #claimed = new WeakMap<PendingWrite, Offer>()
   /** How many of the waiters read for a consumer group. */
   #groupWaiterCount = 0
@@ -388,7 +385,7 @@ export class BlockedCommandTable {
 
   /**
    * Whether a plain write or a transaction has to wait because it writes a key in which an element is reserved for a
-   * blocked command, such as `BLPOP`. It waits until that reservation (offer) ends, but not for later ones.
+   * blocked command, such as `BLPOP`. It waits until that offer ends, but not for later ones.
    */
   delays(work: PendingWrite): boolean {
     if (this.#offers.size === 0) return false
@@ -587,10 +584,7 @@ export class BlockedCommandTable {
     if (response !== undefined) waiter.work?.settle(response)
   }
 
-  /**
-   * Ends an offer: the reservation of an element for a blocked command, such as `BLPOP`. The element may still be
-   * there, so the next waiting command is considered.
-   */
+  /** Ends an offer. The element may still be there, so the next waiting command is considered. */
   #endOffer(name: string): void {
     const offer = this.#offers.get(name)
     const queue = offer?.queue && this.#queues.get(offer.queue.name)

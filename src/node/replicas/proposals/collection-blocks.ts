@@ -1,4 +1,4 @@
-/** How a master executes a block (a bulk write) that contains collections (`src/core/kv/BLOCKS.md`, "Collections"). */
+/** How a master executes a block that contains collections (`src/core/kv/BLOCKS.md`, "Collections"). */
 import { keyText, textHash, toRevision } from '../../../base/index.js'
 import { crc32 } from '../../../core/disk-format/index.js'
 import {
@@ -45,7 +45,7 @@ const rejectionResult = ({ keyIndex, isTooLarge, reason }: BlockRejection, revis
 })
 
 /**
- * Executes a bulk write of Redis collections (a block), unless it is a duplicate or its deadline has passed.
+ * Executes a block of Redis collections, unless it is a duplicate or its deadline has passed.
  * @param state its `revision` is the partition's newest revision
  * @throws as `runProgram` does
  */
@@ -71,8 +71,8 @@ export function runBlock(
   if (state.freeSpace !== 'ample') return { output: 'disk-full' }
   const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
   const { hasAdded, hasRemoved } = keys.stepCost
-  // Store the result under the request's idempotency key (slot) even if this block (bulk write) is rejected. Otherwise
-  // a late duplicate of it could succeed while the client resends the same collection elements.
+  // Store the result under the request's idempotency slot even if this block is rejected. Otherwise a late duplicate of
+  // it could succeed while the client resends the same collection elements.
   const result: StoreResult =
     'reason' in done
       ? rejectionResult(done, revision)

@@ -55,7 +55,7 @@ export interface PendingWrite {
    * `Command.beganMs`.
    */
   readonly beganMs?: number | undefined
-  /** The version (epoch) of the cluster map that the client's node (`peer`) used to check the client's permissions. */
+  /** The epoch of the cluster map that the client's node (`peer`) used to check the client's permissions. */
   readonly epoch: number
   /** A number that identifies the client across nodes (`clientNumberOf`). Only for a write with an idempotency key. */
   readonly client?: number | undefined
@@ -175,7 +175,7 @@ export interface QueueServices {
   readonly programHost: Host
   /** The monotonic time of the current iteration of the node's main loop, in ms. */
   readonly nowMs: number
-  /** The epoch (version) of the cluster map in which access was last revoked, according to this node's map, or 0. */
+  /** The epoch of the cluster map in which access was last revoked, according to this node's map, or 0. */
   readonly revokedEpoch: number
   /**
    * Makes the bucket's master append a log entry with its current time. `done` gets undefined once the entry is

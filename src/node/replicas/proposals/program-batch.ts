@@ -29,13 +29,13 @@ import { ProgramStateReader } from './program-state-reader.js'
 import type { BlockedCommandTable, WaitScope } from './blocked-command-table.js'
 
 /**
- * The limits of one log entry's batch of programs (sequences of Redis commands). No further program is added once the
- * batch has `count` programs, or `bytes` bytes to log.
+ * The limits of one log entry's batch of programs. No further program is added once the batch has `count` programs, or
+ * `bytes` bytes to log.
  */
 export const BATCH_MAX = { count: 1024, bytes: 512 * 1024 } as const
 /**
  * An upper bound on the bytes that a program adds to its log entry besides its changes and output. The worst case is a
- * program that came from a different node (origin) than the previous program, so that the entry has to name that node.
+ * program that came from a different origin than the previous program, so that the entry has to name that node.
  */
 const PROGRAM_OVERHEAD_BYTES = 256
 
@@ -64,9 +64,9 @@ const isCleanup = ({ collectCount, received }: Program): boolean => collectCount
 const slotText = (bucket: Bucket, slot: Uint8Array): string => `${bucket} ${keyText(slot)}`
 
 /**
- * Programs (sequences of Redis commands) that the master runs one after the other, and whose changes become the next
- * Raft log entry. They run only when the whole log is applied. Raft's log matching then ensures that every replica
- * applies the changes to the same state that the programs saw.
+ * Programs that the master runs one after the other, and whose changes become the next Raft log entry. They run only
+ * when the whole log is applied. Raft's log matching then ensures that every replica applies the changes to the same
+ * state that the programs saw.
  */
 export class ProgramBatch {
   readonly work = new WorkMeter()
@@ -88,9 +88,9 @@ export class ProgramBatch {
   readonly #moment: ProgramClock
   readonly #keyspaces = new Map<number, Keyspace>()
   readonly #executed: ExecutedProgram[] = []
-  /** The sequence numbers of the Redis requests (programs) that have run in this batch, by the node that sent them. */
+  /** The sequence numbers of the programs that have run in this batch, by the node that sent them. */
   readonly #origins = new Map<PeerId, { readonly generation: Generation; readonly sequences: Set<number> }>()
-  /** The idempotency keys of the bulk writes (blocks) in this batch. The state machine has no records for them yet. */
+  /** The idempotency keys of the blocks in this batch. The state machine has no records for them yet. */
   readonly #slots = new Set<string>()
   readonly #retries: ProgramDeduplicator
   readonly #takeReserve: (work: PendingWrite) => boolean
@@ -134,7 +134,7 @@ export class ProgramBatch {
     return this.#executed.length >= BATCH_MAX.count || this.#bytes >= BATCH_MAX.bytes
   }
 
-  /** The requests whose programs (Redis commands) have run in this batch. */
+  /** The requests whose programs have run in this batch. */
   get requests(): PendingWrite[] {
     return this.#executed.map(({ work }) => work)
   }
@@ -162,7 +162,7 @@ export class ProgramBatch {
   }
 
   /**
-   * Runs one program (a sequence of Redis commands) on top of the earlier ones in this batch.
+   * Runs one program on top of the earlier ones in this batch.
    * @param mustShrink if true, only a program that removes something and adds nothing may run
    * @returns the program's changes; undefined if it is rejected for lack of free space or because of `mustShrink`;
    * `deferred` if it has to run in a later batch, after the blocked commands that this batch wakes; `long` if it has
@@ -209,8 +209,7 @@ export class ProgramBatch {
       return 'deferred'
     }
     // While the partition's state must shrink (`mustShrink`), the only programs that may run are removals, cleanups,
-    // and bulk writes (blocks) that turn out to write nothing. Such a bulk write could be a retry, which must get its
-    // original result.
+    // and blocks that turn out to write nothing. Such a block could be a retry, which must get its original result.
     const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
     if (outcome === 'disk-full' || (mustShrink && !isExempt) || (this.#mustRemove && !keys.hasRemoved)) {
       keys.undoProgram()
@@ -270,8 +269,8 @@ export class ProgramBatch {
   }
 
   /**
-   * Whether a program (sequence of Redis commands) may be deferred, so that blocked commands such as `BLPOP` run first.
-   * That is allowed only once, so that a constant flow of list pushes cannot starve the program.
+   * Whether a program may be deferred, so that blocked commands such as `BLPOP` run first. That is allowed only once,
+   * so that a constant flow of list pushes cannot starve the program.
    */
   #mayDefer(work: PendingWrite, { ticket }: Program): boolean {
     return this.#waiters.count > 0 && ticket === undefined && !this.#waiters.deferred.has(work)
@@ -294,8 +293,8 @@ export class ProgramBatch {
   }
 
   /**
-   * The log entry's commands in execution order. Consecutive commands from one origin (sending node) are grouped, so an
-   * origin may occur several times.
+   * The log entry's commands in execution order. Consecutive commands from one origin are grouped, so an origin may
+   * occur several times.
    * @param offered the wait scopes in which blocked commands are about to run
    */
   origins(offered: ReadonlySet<WaitScope>): OriginCommands[] {

@@ -4,10 +4,7 @@ import { ProgramCounters } from '../../../core/redis/index.js'
 import type { Host } from '../../../core/redis/index.js'
 import { isMissingInput } from './program-batch.js'
 
-/**
- * Creates the services that programs (Redis commands and scripts) need from this node, such as random numbers and
- * counters.
- */
+/** Creates the services that programs need from this node, such as random numbers and counters. */
 export function newProgramHost(
   seed: string,
   parts: Pick<Required<Host>, 'scripts' | 'journal' | 'countReceivers'>,

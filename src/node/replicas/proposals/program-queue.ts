@@ -27,8 +27,8 @@ import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from
 import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
 
 /**
- * The most bytes of replies to programs (Redis commands) that a partition keeps for one origin node, to respond to
- * retries. Beyond that, the master runs none of that node's programs.
+ * The most bytes of replies to programs that a partition keeps for one origin node, to respond to retries. Beyond that,
+ * the master runs none of that node's programs.
  */
 export const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
 /**
@@ -37,8 +37,8 @@ export const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
  */
 const GATHER_MS = 300
 /**
- * A program (a sequence of Redis commands) is postponed while blocked commands such as `BLMOVE` are served, but at most
- * this many times, because blocked commands can wake each other in an endless chain.
+ * A program is postponed while blocked commands such as `BLMOVE` are served, but at most this many times, because
+ * blocked commands can wake each other in an endless chain.
  */
 const CHAIN_LENGTH_MAX = 8
 /**
@@ -52,8 +52,8 @@ const isUnreadable = (error: unknown): error is Error => error instanceof DiskEr
 const programOf = ({ operation }: PendingWrite): Program => (operation as { readonly program: Program }).program
 
 /**
- * What programs (sequences of Redis commands) need to get into their partition's Raft log. They share it with the
- * partition's other writes. `WriteProposer` implements it.
+ * What programs need to get into their partition's Raft log. They share it with the partition's other writes.
+ * `WriteProposer` implements it.
  */
 export interface ProgramProposer {
   readonly admission: WriteAdmission
@@ -73,8 +73,8 @@ export interface ProgramLimits extends WriteLimits {
 }
 
 /**
- * The Redis commands that wait at one partition's master: programs (sequences of commands) that have not run yet, and
- * blocked commands such as `BLPOP` (`src/node/replicas/DESIGN.md`, "Programs").
+ * The Redis commands that wait at one partition's master: programs that have not run yet, and blocked commands such as
+ * `BLPOP` (`src/node/replicas/DESIGN.md`, "Programs").
  */
 export class ProgramQueue {
   readonly #queue: ProposingQueue
@@ -124,7 +124,7 @@ export class ProgramQueue {
     return this.#limits.longPrograms.has(this.#queue)
   }
 
-  /** Whether the replica has applied its whole log. Only then may a batch of programs (Redis commands) run. */
+  /** Whether the replica has applied its whole log. Only then may a batch of programs run. */
   get isDrained(): boolean {
     return isDrained(this.#queue)
   }
@@ -142,8 +142,8 @@ export class ProgramQueue {
   }
 
   /**
-   * About how many of the queued programs (batches of Redis commands) the master would execute if it ran them now. At
-   * least 1 if it has any work to do for this queue.
+   * About how many of the queued programs the master would execute if it ran them now. At least 1 if it has any work to
+   * do for this queue.
    */
   get dueCount(): number {
     if (this.count === 0) return 0
@@ -306,10 +306,7 @@ export class ProgramQueue {
         locks.beginWait(work)
   }
 
-  /**
-   * Fails the queued programs (sequences of Redis commands) whose deadline has passed. `callback` creates the failure
-   * response.
-   */
+  /** Fails the queued programs whose deadline has passed. `callback` creates the failure response. */
   expire(nowMs: number, callback: () => RequestResult): void {
     const keepOrFail = (work: PendingRead | PendingWrite): boolean => {
       if (work.deadlineMs <= nowMs) work.settle(callback())
@@ -467,7 +464,7 @@ export class ProgramQueue {
   }
 
   /**
-   * Runs one request of Redis commands (a program) as part of `batch`, unless it is rejected or has to wait.
+   * Runs one program as part of `batch`, unless it is rejected or has to wait.
    * @param result given if the worker thread has run the program already
    * @returns whether it may have woken a blocked command, such as `BLPOP`
    */

@@ -1,6 +1,6 @@
 /**
  * How much work Redis commands may do in one iteration of the main loop, in units of about 1 µs. Once it is spent, no
- * further request (program) starts in that iteration.
+ * further program starts in that iteration.
  */
 const TURN_WORK_MAX = 30_000
 /**
@@ -15,13 +15,11 @@ const LONG_WORK = 60_000
 const LARGE_RESULT = { bytes: 4 * 1024 * 1024, excusedMs: 3000 } as const
 
 /**
- * Limits the share of this node's event loop that the Redis commands (programs) of all its partitions may use, so that
- * other work, such as heartbeats, still runs.
+ * Limits the share of this node's event loop that the programs of all its partitions may use, so that other work, such
+ * as heartbeats, still runs.
  */
 export class ProgramThrottle {
-  /**
-   * No program (batch of Redis commands) is executed before this time, so that the event loop is free for other work.
-   */
+  /** No program is executed before this time, so that the event loop is free for other work. */
   pausedUntilMs = 0
   #spent = 0
   #largeUntilMs = 0

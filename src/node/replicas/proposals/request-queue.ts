@@ -29,7 +29,7 @@ const NO_STATE = 'this replica is being installed or has stopped'
 const READ_WAIT_MS_MAX = 1000
 /**
  * Linearizable reads go to the master if this replica's state was last known to be up to date more than this many ms
- * ago. The limit has to exceed two seconds, because a replica of a quiescent (idle) group may go that long without
+ * ago. The limit has to exceed two seconds, because a replica of a quiescent group may go that long without
  * confirmation that it is up to date. Also, once a read has timed out after `READ_WAIT_MS_MAX`, all linearizable reads
  * go to the master for this many ms.
  */
@@ -169,7 +169,7 @@ export class RequestQueue implements ReplicaListener {
     )
   }
 
-  /** Whether programs (lists of Redis commands) or blocked commands such as `BLPOP` are waiting in this queue. */
+  /** Whether programs or blocked commands such as `BLPOP` are waiting in this queue. */
   get hasPrograms(): boolean {
     return this.#writes.programs.count > 0
   }
@@ -230,14 +230,13 @@ export class RequestQueue implements ReplicaListener {
     return this.#writes.programs.nextDeadlineMs
   }
 
-  /** Whether throttled bulk writes (blocks) wait for `releaseBlocks`. */
+  /** Whether throttled blocks wait for `releaseBlocks`. */
   get hasBlocks(): boolean {
     return this.#writes.heldCount > 0
   }
 
   /**
-   * Passes as many throttled bulk writes (blocks) on to be proposed as the throttle now allows. See
-   * `WriteProposer.releaseBlocks`.
+   * Passes as many throttled blocks on to be proposed as the throttle now allows. See `WriteProposer.releaseBlocks`.
    * @returns whether any was passed on
    */
   releaseBlocks(nowMs: number): boolean {

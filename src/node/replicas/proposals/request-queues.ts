@@ -47,8 +47,8 @@ export class RequestQueues implements RequestQueueOwner {
   /** The queues with waiting requests. */
   readonly #busy = new Set<RequestQueue>()
   /**
-   * The queues whose programs (Redis commands) could not run when this turn's writes were submitted, because the
-   * partition's log was not fully applied.
+   * The queues whose programs could not run when this turn's writes were submitted, because the partition's log was not
+   * fully applied.
    */
   #draining: RequestQueue[] = []
   /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
@@ -146,8 +146,8 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Lets throttled bulk writes (blocks) proceed, as far as the throttle allows. A partition's queue that let some
-   * proceed moves to the back, so that partitions are served round-robin.
+   * Lets throttled blocks proceed, as far as the throttle allows. A partition's queue that let some proceed moves to
+   * the back, so that partitions are served round-robin.
    */
   #releaseBlocks(nowMs: number): void {
     let served: RequestQueue[] | undefined
@@ -159,9 +159,9 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Called at the start of each turn (iteration of the node's main loop), which may read only a limited number of
-   * bytes. Serves the reads that were postponed for that reason before any newer ones. A queue that exhausts the limit
-   * moves to the back, so that one partition cannot keep the others waiting.
+   * Called at the start of each turn, which may read only a limited number of bytes. Serves the reads that were
+   * postponed for that reason before any newer ones. A queue that exhausts the limit moves to the back, so that one
+   * partition cannot keep the others waiting.
    */
   beginTurn(nowMs: number): void {
     if (!this.#wasFull) return
@@ -175,7 +175,7 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Called at the end of each turn (iteration of the node's main loop). Renews the limit on bytes read per turn.
+   * Called at the end of each turn. Renews the limit on bytes read per turn.
    * @returns whether reads or Redis commands may be waiting for another turn
    */
   endTurn(): boolean {

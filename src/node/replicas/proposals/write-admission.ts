@@ -39,8 +39,8 @@ const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
 /** The share of a partition's idempotency budget that programs and batches may fill, whoever their clients are. */
 const IDEMPOTENCY_SHARE = 3 / 4
 /**
- * Each key of a bulk write (block) counts as at least this many bytes of its log entry. So the limit on an entry's size
- * also limits the work of applying it.
+ * Each key of a block counts as at least this many bytes of its log entry. So the limit on an entry's size also limits
+ * the work of applying it.
  */
 const BLOCK_KEY_BYTES_MIN = 64
 
@@ -341,10 +341,7 @@ export class WriteAdmission {
     return this.#reserve.admits(client, transaction, keptBytes, log, nowMs)
   }
 
-  /**
-   * Whether the transaction reuses an idempotency slot (a reusable idempotency key) that already has a record, and so
-   * needs no new one.
-   */
+  /** Whether the transaction reuses an idempotency slot that already has a record, and so needs no new one. */
   #reusesSlot(bucket: Bucket, transaction: Transaction): boolean {
     try {
       return (
@@ -416,9 +413,9 @@ export class WriteAdmission {
 
   /**
    * Checks that the records a write needs are readable before it is proposed: an entry that needs lost bytes would stop
-   * every replica. Plain writes and bulk writes (blocks) need only their keys' record headers, which even lost records
-   * have. So their keys are checked only while a repair may be in progress, or if this replica is the group's only
-   * voter. A block's idempotency record is always read.
+   * every replica. Plain writes and blocks need only their keys' record headers, which even lost records have. So their
+   * keys are checked only while a repair may be in progress, or if this replica is the group's only voter. A block's
+   * idempotency record is always read.
    */
   #checkReadable({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
     try {

@@ -21,8 +21,8 @@ const ENTRY_COMMANDS_MAX = 1024
  */
 const ENTRY_BYTES_MAX = 256 * 1024
 /**
- * Further bulk writes (blocks) wait while a partition has this many bytes of them in flight in its log. That is enough
- * to keep the slaves busy, and leaves most of the limit on uncommitted bytes to other writes.
+ * Further blocks wait while a partition has this many bytes of them in flight in its log. That is enough to keep the
+ * slaves busy, and leaves most of the limit on uncommitted bytes to other writes.
  */
 const OPEN_BLOCK_BYTES_MAX = 1024 * 1024
 /**
@@ -51,11 +51,11 @@ export class WriteProposer implements ProgramProposer {
   readonly #throttle: ProgramLimits['programThrottle']
   readonly #longPrograms: ProgramLimits['longPrograms']
   #writes: PendingWrite[] = []
-  /** Bulk writes (blocks) wait here until the background throttle releases them into `#writes`. */
+  /** Blocks wait here until the background throttle releases them into `#writes`. */
   #blocks: PendingWrite[] = []
   /**
-   * The groups of bulk writes (blocks) that the background throttle has released together, and that are still in
-   * progress. A group stays here until its last write completes.
+   * The groups of blocks that the background throttle has released together, and that are still in progress. A group
+   * stays here until its last write completes.
    */
   #steps: Array<{ readonly bytes: number; readonly isOver: () => boolean }> = []
   readonly proposed = new ProposalTracker()
@@ -75,7 +75,7 @@ export class WriteProposer implements ProgramProposer {
     return this.#writes.length + this.programs.dueCount
   }
 
-  /** The number of throttled bulk writes (blocks) that wait for `releaseBlocks`. */
+  /** The number of throttled blocks that wait for `releaseBlocks`. */
   get heldCount(): number {
     return this.#blocks.length
   }
@@ -95,8 +95,8 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Whether programs (Redis commands) are waiting for the whole log to be applied. New writes then wait too, because
-   * otherwise the log might never be fully applied.
+   * Whether programs are waiting for the whole log to be applied. New writes then wait too, because otherwise the log
+   * might never be fully applied.
    */
   get isDraining(): boolean {
     const { programs } = this
@@ -110,8 +110,8 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Bulk writes (blocks) wait in their own queue. This moves as many of them as the throttle allows to the queue of
-   * writes to propose. A slave moves all, so that they are rejected.
+   * Blocks wait in their own queue. This moves as many of them as the throttle allows to the queue of writes to
+   * propose. A slave moves all, so that they are rejected.
    * @returns whether any block was moved
    */
   releaseBlocks(backgroundThrottle: BackgroundThrottle, nowMs: number): boolean {
@@ -126,9 +126,9 @@ export class WriteProposer implements ProgramProposer {
     while (this.#blocks.length > 0 && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
       const { block } = this.#blocks[0]!.operation as PendingWrite['operation'] & { op: 'block' }
       const count = blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
-      // Stop adding blocks (bulk writes) once the next would exceed the number of keys that the throttle allows now. A
-      // block that is larger than the throttle's entire limit could never fit, so it is let through alone, when nothing
-      // else is in flight.
+      // Stop adding blocks once the next would exceed the number of keys that the throttle allows now. A block that is
+      // larger than the throttle's entire limit could never fit, so it is let through alone, when nothing else is in
+      // flight.
       if (keyCount + count > freeCount && (keyCount > 0 || freeCount < backgroundThrottle.keyCountMax)) break
       last = this.#blocks.shift()!
       bytes += block.keys.length
@@ -223,8 +223,7 @@ export class WriteProposer implements ProgramProposer {
         'commands',
         this.#encode([...origins.values()], entry.stamp, nowMs),
         // The `mayLag` argument: replication to slaves that are not needed for the commit may be delayed. Not if
-        // clients watch the partition, or if the entry has bulk writes (blocks), which a lagging slave would then apply
-        // all at once.
+        // clients watch the partition, or if the entry has blocks, which a lagging slave would then apply all at once.
         !this.#queue.machine.isWatched && !taken.some(({ operation }) => operation.op === 'block')
       )
       if (proposal.kind === 'rejected') {

@@ -107,10 +107,7 @@ export interface ResultListener {
  * implements it.
  */
 export interface Neighbours {
-  /**
-   * Called when a partition's hash buckets have changed, or when it was sealed (closed to requests before a merge) or
-   * unsealed.
-   */
+  /** Called when a partition's hash buckets have changed, or when it was sealed or unsealed. */
   onSliceChanged(machine: KvMachine): void
   /**
    * The log entry at `position` has split a new partition off from `left`. Creates this node's replica of that
@@ -130,9 +127,8 @@ export interface Neighbours {
   maySplitOff(right: PartitionId): boolean
   /**
    * For a merge: shuts down this node's replica of the right neighbour (the partition with the next higher buckets),
-   * and returns its state machine. That state is the one at the seal, the log entry that froze the neighbour for the
-   * merge. Returns undefined if this node does not have that state, or if `command` names a partition that is not the
-   * neighbour.
+   * and returns its state machine. That state is the one at the seal. Returns undefined if this node does not have that
+   * state, or if `command` names a partition that is not the neighbour.
    * @param last the last bucket of the absorbing partition
    */
   takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined
@@ -168,12 +164,9 @@ interface IncomingSnapshot {
 export class KvMachine implements Machine {
   readonly partition: PartitionId
   readonly #parts: KvMachineParts
-  /** The peers whose sessions (results of their last writes) have changed since the last `store`. */
+  /** The peers whose sessions have changed since the last `store`. */
   readonly #changedSessions = new Set<PeerId>()
-  /**
-   * The peers whose sessions (their write deduplication state) were removed since the last `store`. Their records may
-   * still be on the disk.
-   */
+  /** The peers whose sessions were removed since the last `store`. Their records may still be on the disk. */
   readonly #forgottenSessions = new Set<PeerId>()
   readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
     if (this.#parts.writeBuffer.lacks(bucket, key, text)) return undefined
@@ -269,10 +262,7 @@ export class KvMachine implements Machine {
     return this.#state.counts
   }
 
-  /**
-   * The peers for which this partition has a deduplication session (the record of which of a peer's commands were
-   * applied), in memory or on disk.
-   */
+  /** The peers for which this partition has a deduplication session, in memory or on disk. */
   get origins(): PeerId[] {
     return [...new Set([...[...this.#state.sessions()].map(({ peer }) => peer), ...this.#forgottenSessions])]
   }
@@ -291,10 +281,7 @@ export class KvMachine implements Machine {
     return this.#state.slice
   }
 
-  /**
-   * If the partition is sealed (closed to requests before a merge), the epoch (version) of the cluster map with which
-   * the merge began. Otherwise undefined.
-   */
+  /** If the partition is sealed, the epoch of the cluster map with which the merge began. Otherwise undefined. */
   get sealed(): Epoch | undefined {
     return this.#state.sealed
   }
@@ -450,8 +437,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Prepares a bulk write (block) for being applied. Caches only its idempotency record: caching imported keys would
-   * evict those that clients use.
+   * Prepares a block for being applied. Caches only its idempotency record: caching imported keys would evict those
+   * that clients use.
    */
   #prepareBlock(bucket: Bucket, block: Block): void {
     this.firstResult(bucket, block)
@@ -524,9 +511,9 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Executes a command that changes the partition's bucket range: a split, a merge, a seal (closing the partition
-   * before a merge) or an unseal. A command that does not match the partition's current buckets changes nothing,
-   * because two successive leaders might have proposed the same change.
+   * Executes a command that changes the partition's bucket range: a split, a merge, a seal or an unseal. A command that
+   * does not match the partition's current buckets changes nothing, because two successive leaders might have proposed
+   * the same change.
    * @returns false if the command cannot be executed on this node: a merge lacks the neighbour's state, or a split
    * would create a partition that cannot have a replica here
    */
@@ -661,8 +648,7 @@ export class KvMachine implements Machine {
   }
 
   isStoreUrgent(): boolean {
-    // Store bulk writes (blocks) at once. They gain nothing by waiting, and storing many together would hold up clients
-    // for longer.
+    // Store blocks at once. They gain nothing by waiting, and storing many together would hold up clients for longer.
     if (this.#unstoredBlocks.length > 0) return true
     // Store at once after a split or merge, or after a deduplication session was removed. An incremental write-back
     // (`freeze`) may be discarded, which would leave the session on disk although `origins` no longer lists it.
@@ -853,8 +839,8 @@ export class KvMachine implements Machine {
     this.shouldSkip = undefined
     this.#skippedBuckets.clear()
     this.#state = state
-    // Mark the client sessions (deduplication state) of the old and the new partition state as changed, so that `store`
-    // writes the new ones and deletes those that only the old state had.
+    // Mark the client sessions of the old and the new partition state as changed, so that `store` writes the new ones
+    // and deletes those that only the old state had.
     for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)
     this.#parts.writeBuffer.replaceBuckets({ first, last: toBucket(Math.max(last, this.slice.range.last)) })
     this.#onSliceChanged()

@@ -34,10 +34,7 @@ export interface Machine {
    * negligible.
    */
   readonly storedBytes: number
-  /**
-   * Changes whenever the partition's buckets change, or the partition is sealed (closed to requests before a merge) or
-   * unsealed.
-   */
+  /** Changes whenever the partition's buckets change, or the partition is sealed or unsealed. */
   readonly sliceVersion: number
   /**
    * `dirtyCount`: how many distinct records have changed in memory and have not been passed on to the disk yet (by

@@ -19,15 +19,12 @@ export interface MapListener {
   /**
    * Called when this node has applied a new cluster map.
    * @param command the change that led from the previous map to this one, or undefined if the map came in a snapshot. A
-   * map from a snapshot can be several epochs (versions) newer than the previous one
+   * map from a snapshot can be several epochs newer than the previous one
    */
   mapApplied(map: ClusterMap, command: MapCommand | undefined): void
 }
 
-/**
- * The state machine of the system partition, the Raft group that replicates the cluster map (the list of all members
- * and partitions).
- */
+/** The state machine of the system partition. */
 export class MapMachine implements Machine {
   readonly dirtyCount = 0
   readonly dirtyBytes = 0

@@ -106,9 +106,9 @@ function spreadSkip(buckets: readonly Bucket[], skipped: Set<Bucket>): boolean {
 }
 
 /**
- * Returns the logged changes of a program (a sequence of Redis commands), without the partial updates to records whose
- * content is lost. The other changes are kept, because later programs depend on them. The lost records stay lost, as if
- * they had been damaged after the program ran.
+ * Returns the logged changes of a program, without the partial updates to records whose content is lost. The other
+ * changes are kept, because later programs depend on them. The lost records stay lost, as if they had been damaged
+ * after the program ran.
  */
 function applicable(effects: Effects, machine: RecoveringMachine): Effects {
   const { database } = effects
