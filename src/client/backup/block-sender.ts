@@ -1,6 +1,4 @@
-/**
- * Sends bulk writes (blocks) to `POST /v1/blocks`, and retries until each has a result (`DESIGN.md`, "Writing blocks").
- */
+/** Sends blocks to `POST /v1/blocks`, and retries until each has a result (`DESIGN.md`, "Writing blocks"). */
 import { randomUUID } from 'node:crypto'
 import {
   DEADLINE_MS,
@@ -21,20 +19,17 @@ import type { BlockOutcome } from './rejected-blocks.js'
 
 const ROUNDS_PER_BLOCK_MAX = 8
 
-/** The encoded keys of a block (bulk write) that has not been sent yet. */
+/** The encoded keys of a block that has not been sent yet. */
 export interface UnsentBlock {
   readonly bucket: number
   readonly keys: Buffer
-  /**
-   * Whether this block (bulk write) only deletes what has been restored so far of an unfinished collection (see
-   * `discardBlock`).
-   */
+  /** Whether this block only deletes what has been restored so far of an unfinished collection (see `discardBlock`). */
   readonly isDiscard?: boolean
 }
 
 /**
- * Builds a block (bulk write) that discards a partly written collection, by giving it a final part that has already
- * expired. It is sent in the mode `keep`, so an existing value of the key is untouched.
+ * Builds a block that discards a partly written collection, by giving it a final part that has already expired. It is
+ * sent in the mode `keep`, so an existing value of the key is untouched.
  */
 export function discardBlock({ bucket, database, key }: Pick<SavedKey, 'bucket' | 'database' | 'key'>): UnsentBlock {
   const part = { type: 'list', number: 1, isLast: true } as const
@@ -47,8 +42,8 @@ type Result = BlockCounts | BlockRejection
 interface PendingBlock extends UnsentBlock, Omit<SentBlock, 'keys'> {
   deadlineMs: number
   /**
-   * Whether the cluster may already have applied this block (bulk write): an attempt to send it with the current
-   * `deadlineMs` had an unknown outcome.
+   * Whether the cluster may already have applied this block: an attempt to send it with the current `deadlineMs` had an
+   * unknown outcome.
    */
   isInDoubt: boolean
 }
@@ -63,18 +58,15 @@ function parseResults(body: Uint8Array, count: number): { timeMs: number; blocks
 const notOurs = (): BackupError => new BackupError('the response is not from a GoKeyDB node; check the address')
 
 /**
- * Sends bulk writes (blocks) and retries them. Each block carries an id from this sender's session and a sequence
- * number, by which the cluster deduplicates retries.
+ * Sends blocks and retries them. Each block carries an id from this sender's session and a sequence number, by which
+ * the cluster deduplicates retries.
  */
 export class BlockSender {
   readonly #cluster: Cluster
   readonly #mode: SentBlock['mode']
   readonly #signal: AbortSignal
   readonly #session = randomUUID()
-  /**
-   * For each bucket, the idempotency slots in use: those whose block (bulk write) has no result yet. A slot is a number
-   * under which the cluster remembers a write, to recognize retries.
-   */
+  /** For each bucket, the idempotency slots in use: those whose block has no result yet. */
   readonly #busySlots = new Map<number, Set<number>>()
   #sequence = 0
   /**
@@ -100,8 +92,8 @@ export class BlockSender {
   }
 
   /**
-   * Sends blocks (bulk writes). Resolves once each block has been applied, except for rejected keys, and no duplicate
-   * can take effect any more.
+   * Sends blocks. Resolves once each block has been applied, except for rejected keys, and no duplicate can take effect
+   * any more.
    * @param applied is called once for each block
    * @returns false if some blocks had to be sent again, or an attempt had an unknown outcome
    * @throws {GoKeyDbError | BackupError}
@@ -136,7 +128,7 @@ export class BlockSender {
   }
 
   /**
-   * Retries the bulk writes (blocks) until each has a result.
+   * Retries the blocks until each has a result.
    * @returns false if any was resent or had an unknown outcome
    */
   async #deliver(

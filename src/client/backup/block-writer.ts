@@ -1,4 +1,4 @@
-/** Writes many keys as blocks (bulk writes). See `DESIGN.md`, "Writing blocks". */
+/** Writes many keys as blocks. See `DESIGN.md`, "Writing blocks". */
 import { BUCKET_COUNT, messageOf, MIB } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import {
@@ -24,13 +24,13 @@ import type { BlockOutcome } from './rejected-blocks.js'
 
 /**
  * Sending begins when `min` bytes of keys are buffered, and `add` waits at `max`. A larger buffer gives fewer, larger
- * blocks (bulk writes); each block costs the cluster about as much as a transaction.
+ * blocks; each block costs the cluster about as much as a transaction.
  */
 const BUFFERED_BYTES = { min: 6 * MIB, max: 12 * MIB } as const
 /** Buffered keys are flushed if no request has begun for this many ms, as with a slow source. */
 const IDLE_MS_MAX = 2000
 /**
- * Blocks (bulk writes) are added to an HTTP request until it reaches one of these limits, which keeps its body below
+ * Blocks are added to an HTTP request until it reaches one of these limits, which keeps its body below
  * `BLOCKS_BODY_BYTES_MAX`.
  */
 const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
@@ -101,14 +101,11 @@ function throwRejected(name: KeyName, reason: string): never {
   throw new Error(`the key ${keyName(name)} cannot be written: ${reason}`)
 }
 
-/**
- * Buffers the keys of one bucket that are not in a block (bulk write) yet. They are encoded, in the order of their
- * arrival.
- */
+/** Buffers the keys of one bucket that are not in a block yet. They are encoded, in the order of their arrival. */
 interface BucketBuffer {
   bytes: Buffer
   sizeBytes: number
-  /** The number of blocks (bulk writes) for this bucket that have no result from the cluster yet. */
+  /** The number of blocks for this bucket that have no result from the cluster yet. */
   openCount: number
   /**
    * The multi-part collection that is being added. `discard` is the block that deletes its parts if it is never
@@ -151,8 +148,8 @@ export class BlockWriter {
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
   /**
    * The error that stopped the writer. It is never a `GoKeyDbError`, because the writer may be used inside `walk`
-   * (walk.ts). That function would mistake a temporary `GoKeyDbError` for the loss of an export (partition snapshot),
-   * and retry although the write has already timed out.
+   * (walk.ts). That function would mistake a temporary `GoKeyDbError` for the loss of an export, and retry although the
+   * write has already timed out.
    */
   #failure: BackupError | undefined
   #wake = (): void => {}
@@ -206,8 +203,8 @@ export class BlockWriter {
   }
 
   /**
-   * Adds one part of a large collection, after waiting until its bucket has no block (bulk write) in flight. The wait
-   * ensures that the parts are applied in order, and all use the same idempotency key (slot).
+   * Adds one part of a large collection, after waiting until its bucket has no block in flight. The wait ensures that
+   * the parts are applied in order, and all use the same idempotency slot.
    */
   async #addPart(saved: SavedKey): Promise<void> {
     const gathered = this.#buckets[saved.bucket]!
@@ -383,10 +380,7 @@ export class BlockWriter {
     return sorted.subarray(0, sizeBytes)
   }
 
-  /**
-   * Splits sorted keys into blocks (bulk writes). A block holds either only strings, or only collections of one
-   * database.
-   */
+  /** Splits sorted keys into blocks. A block holds either only strings, or only collections of one database. */
   #cut(sorted: Buffer): void {
     const keys = hasCollections(sorted)
       ? encodeSavedKeys(

@@ -17,14 +17,11 @@ export const isMark = ({ database, key }: SavedKey): boolean =>
   database === RESTORE_MARK.database && MARK_KEY.equals(key)
 
 /**
- * The timeout for reading one page of an export (partition snapshot), in ms. If a page takes longer, opening a new
- * export at another replica is quicker.
+ * The timeout for reading one page of an export, in ms. If a page takes longer, opening a new export at another replica
+ * is quicker.
  */
 const PAGE_TIMEOUT_MS = 15_000
-/**
- * The timeout in ms for releasing an export (a partition snapshot that a node holds open). It is short, because an
- * unreleased export expires anyway.
- */
+/** The timeout in ms for releasing an export. It is short, because an unreleased export expires anyway. */
 const RELEASE_TIMEOUT_MS = 3000
 /**
  * A partition's time, which its master writes into the log, may be ahead of the queried node's clock. A lead of less
@@ -51,10 +48,7 @@ export interface HeldExport extends SectionBegin {
   readonly member?: number
   /** Whether it may have parts of transactions across partitions, whose other parts lie in other exports. */
   readonly coordinatedWrites?: boolean
-  /**
-   * How far the partition's clock (the time in its Raft log) is ahead of `timeMs`. 0 unless the members' wall clocks
-   * were set back.
-   */
+  /** How far the partition's logged time is ahead of `timeMs`. 0 unless the members' wall clocks were set back. */
   readonly aheadMs: number
   /**
    * Routes all requests for this export to the same node (see `Request.lane`). If that node has a replica of the
@@ -71,8 +65,8 @@ export interface KeySelection {
 }
 
 /**
- * Which keys to read from an export (a partition's data, frozen for a backup): the selected keys in the buckets `first`
- * to `last`. With `cursor`, reading continues after the page that returned it.
+ * Which keys to read from an export: the selected keys in the buckets `first` to `last`. With `cursor`, reading
+ * continues after the page that returned it.
  */
 export interface ExportRange extends KeySelection {
   readonly first: number
@@ -128,9 +122,9 @@ function parseExport(json: unknown, first: number, clusterId: string | undefined
 }
 
 /**
- * Converts the keys' expiry times from the partition's clock (the time in its Raft log) to wall-clock time. A
- * partition's clock that is ahead of the wall clock runs at half speed until the wall clock catches up, so a key that
- * expires before then has twice its nominal time left.
+ * Converts the keys' expiry times from the partition's logged time to wall-clock time. A logged time that is ahead of
+ * the wall clock runs at half speed until the wall clock catches up, so a key that expires before then has twice its
+ * nominal time left.
  */
 function toWallClockExpiries(page: Buffer, { timeMs, aheadMs }: HeldExport): Buffer {
   if (aheadMs === 0) return page
@@ -153,7 +147,7 @@ export async function release(cluster: Cluster, { id }: HeldExport): Promise<voi
 }
 
 /**
- * Reads one page of an export (partition snapshot).
+ * Reads one page of an export.
  * @returns the encoded keys, and the cursor of the next page, or `end`
  */
 export async function readPage(

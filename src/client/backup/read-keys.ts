@@ -41,9 +41,8 @@ export async function readKeys(
       selection,
       ...(only !== undefined && { first: only, last: only }),
       visit: async (_export, { live }) => {
-        // Skips the keys that were already delivered, because a lost export (snapshot) is read again from its start. An
-        // unfinished collection is delivered again from its first part, because parts from two snapshots must not be
-        // mixed.
+        // Skips the keys that were already delivered, because a lost export is read again from its start. An unfinished
+        // collection is delivered again from its first part, because parts from two snapshots must not be mixed.
         const before = taken && {
           ...taken,
           part: { ...ANY_PART, number: taken.part?.isLast === false ? -1 : Infinity }

@@ -1,11 +1,11 @@
-/** Retries the valid keys of a block (bulk write) that the cluster has rejected (`DESIGN.md`, "Rejected blocks"). */
+/** Retries the valid keys of a block that the cluster has rejected (`DESIGN.md`, "Rejected blocks"). */
 import { decodeElements, encodeElement } from '../../../protocols/kv/index.js'
 import type { BlockCounts, BlockRejection, Element, Part, SavedKey } from '../../../protocols/kv/index.js'
 import { isSameKey } from './lost-keys.js'
 
 /**
- * Sends further bulk writes (blocks) under the same deduplication id (slot) as a block that the cluster has rejected.
- * Retries need that id, because all parts of a large collection must be written under the same one.
+ * Sends further blocks under the same idempotency slot as a block that the cluster has rejected. Retries need that
+ * slot, because all parts of a large collection must be written under the same one.
  */
 export interface BlockSlot {
   write(keys: readonly SavedKey[]): Promise<BlockCounts | BlockRejection>
@@ -15,11 +15,11 @@ export interface BlockSlot {
 
 export interface RejectedKey {
   readonly saved: SavedKey
-  /** Why the cluster rejected the block (bulk write) with this key. See `BlockRejection`. */
+  /** Why the cluster rejected the block with this key. See `BlockRejection`. */
   readonly reason: string
 }
 
-/** What happened to the keys of a block (bulk write): their counts by outcome, and the rejected keys. */
+/** What happened to the keys of a block: their counts by outcome, and the rejected keys. */
 export interface BlockOutcome extends BlockCounts {
   readonly rejected: readonly RejectedKey[]
 }
@@ -27,8 +27,8 @@ export interface BlockOutcome extends BlockCounts {
 export const EMPTY_OUTCOME: BlockOutcome = { written: 0, kept: 0, expired: 0, deleted: 0, rejected: [] }
 
 /**
- * Retries a rejected block (bulk write), splitting it in half while it is too large. Skips keys that are invalid, or
- * too large and cannot be split.
+ * Retries a rejected block, splitting it in half while it is too large. Skips keys that are invalid, or too large and
+ * cannot be split.
  */
 export async function retryRejected(
   keys: readonly SavedKey[],
@@ -64,8 +64,8 @@ const halve = <Item>(items: readonly Item[]): [Item[], Item[]] => [
 ]
 
 /**
- * Splits a block (bulk write) into two that together have the same effect: by keys, or by elements if it has a single
- * collection. Undefined if only one element is left.
+ * Splits a block into two that together have the same effect: by keys, or by elements if it has a single collection.
+ * Undefined if only one element is left.
  */
 function halveBlock(keys: readonly SavedKey[]): SavedKey[][] | undefined {
   if (keys.length > 1) return halve(keys)

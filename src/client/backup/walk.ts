@@ -1,6 +1,6 @@
 /**
- * Reads the exports of a cluster's partitions (their data, frozen for a backup) concurrently, and yields their pages in
- * order (`DESIGN.md`, "Concurrent reads").
+ * Reads the exports of a cluster's partitions concurrently, and yields their pages in order (`DESIGN.md`, "Concurrent
+ * reads").
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BUCKET_COUNT } from '../../base/index.js'
@@ -24,8 +24,8 @@ const AHEAD = { exports: 2, ranges: 2, pages: 3 } as const
  */
 const RANGE_KEY_COUNT = 6000
 /**
- * How often open exports (partition snapshots) are renewed, in ms. A node releases an export that is not read within
- * its first 15 s, or for 60 s later on.
+ * How often open exports are renewed, in ms. A node releases an export that is not read within its first 15 s, or for
+ * 60 s later on.
  */
 const RENEW_EVERY_MS = 5000
 /**
@@ -52,18 +52,18 @@ export interface Walk {
   /** Opens a stream of the backup's keys. Called again if reading a partition has to restart. */
   saved?(): Pages
   /**
-   * Called as soon as a partition snapshot (export) is opened, which may be long before `visit` is called for it. If it
-   * throws, reading the cluster stops at that snapshot.
+   * Called as soon as an export is opened, which may be long before `visit` is called for it. If it throws, reading the
+   * cluster stops at that snapshot.
    */
   held?(): Promise<void>
   /**
-   * Processes one export (partition snapshot). `live` streams the cluster's keys in the export's buckets, and `saved`
-   * the backup's keys in the same buckets. Must read both streams to their ends.
+   * Processes one export. `live` streams the cluster's keys in the export's buckets, and `saved` the backup's keys in
+   * the same buckets. Must read both streams to their ends.
    */
   visit(exported: HeldExport, pages: { readonly live: Pages; readonly saved: Pages }): Promise<void>
   /**
-   * Called after `visit`, when the export (partition snapshot) is released. If the outcome is `lost`, the export's
-   * buckets are visited again with new exports, whose bucket ranges may differ.
+   * Called after `visit`, when the export is released. If the outcome is `lost`, the export's buckets are visited again
+   * with new exports, whose bucket ranges may differ.
    */
   leave?(outcome: 'read' | 'lost'): Promise<void>
 }
@@ -93,8 +93,8 @@ async function* flatten(ranges: AsyncIterable<Pages>): Pages {
 }
 
 /**
- * Opens partition exports (snapshots) ahead of the reader, starting at a given bucket. Renews them so that they do not
- * expire while the reader is busy with files or writes.
+ * Opens exports ahead of the reader, starting at a given bucket. Renews them so that they do not expire while the
+ * reader is busy with files or writes.
  */
 class ExportPrefetcher {
   readonly #cluster: Cluster
@@ -107,8 +107,8 @@ class ExportPrefetcher {
     this.#cluster = cluster
     this.#plan = plan
     this.#renewal = setInterval(() => {
-      // Keeps the open exports (snapshots) from expiring, with an empty read. Errors are ignored: if an export is lost,
-      // its reader notices that when it requests the next page.
+      // Keeps the open exports from expiring, with an empty read. Errors are ignored: if an export is lost, its reader
+      // notices that when it requests the next page.
       for (const exported of this.#held) readPage(cluster, exported, NO_KEYS, this.#closed.signal).catch(() => {})
     }, renewEveryMs)
   }
@@ -149,8 +149,8 @@ class ExportPrefetcher {
   }
 
   /**
-   * Reads an export (a replica's data, frozen for a backup) as several bucket ranges, and yields the pages of each.
-   * Only separate ranges can be read concurrently, because within a range each page holds the cursor of the next.
+   * Reads an export as several bucket ranges, and yields the pages of each. Only separate ranges can be read
+   * concurrently, because within a range each page holds the cursor of the next.
    */
   async *#readRanges(exported: HeldExport, last: number): AsyncGenerator<Pages> {
     const bucketCount = exported.last - exported.first + 1
@@ -171,8 +171,8 @@ class ExportPrefetcher {
 }
 
 /**
- * Reads the cluster's keys for a backup, from one partition snapshot (export) after another, in bucket order. Requests
- * name buckets, never partitions, so splits and merges cannot skip a key or read one twice.
+ * Reads the cluster's keys for a backup, from one export after another, in bucket order. Requests name buckets, never
+ * partitions, so splits and merges cannot skip a key or read one twice.
  */
 export async function walk(
   cluster: Cluster,
@@ -209,8 +209,8 @@ export async function walk(
 }
 
 /**
- * Returns the error if it means that the export (partition snapshot) is lost, so that retrying with a new export may
- * help. Throws any other error.
+ * Returns the error if it means that the export is lost, so that retrying with a new export may help. Throws any other
+ * error.
  */
 function asLoss(error: unknown): GoKeyDbError {
   if ((error instanceof GoKeyDbError && error.code === 'export_gone') || isTemporary(error)) return error

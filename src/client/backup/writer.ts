@@ -30,9 +30,9 @@ async function copyToSink(file: FileHandle, sizeBytes: number, sink: Sink): Prom
 }
 
 /**
- * Writes a backup into a file. Data written since the last `commit` can be rolled back if a partition's export
- * (snapshot) is lost. With a `sink`, the file only buffers uncommitted data, which `commit` forwards to the sink. So a
- * slow sink never keeps an export open.
+ * Writes a backup into a file. Data written since the last `commit` can be rolled back if a partition's export is lost.
+ * With a `sink`, the file only buffers uncommitted data, which `commit` forwards to the sink. So a slow sink never
+ * keeps an export open.
  */
 export class BackupWriter {
   readonly #file: FileHandle
@@ -75,7 +75,7 @@ export class BackupWriter {
       await this.#block(BLOCK_TYPE[type], encodeSavedKeys(block))
   }
 
-  /** Writes a page of encoded keys, as read from a partition's export (snapshot), as one block of the file. */
+  /** Writes a page of encoded keys, as read from a partition's export, as one block of the file. */
   async page(keys: Buffer): Promise<void> {
     if (keys.length > 0) await this.#block(BLOCK_TYPE.keys, keys)
   }

@@ -49,12 +49,12 @@ interface Call {
   /** The transaction, encoded as JSON, without its slot, sequence number and deadline. */
   readonly json: string
   readonly length: number
-  /** The pool of reusable idempotency keys (slots) for the bucket that this call writes to. Undefined for a read. */
+  /** The pool of idempotency slots for the bucket that this call writes to. Undefined for a read. */
   readonly slots: SlotPool | undefined
   readonly attempts: RetryTracker
   /**
-   * The number of the call's lane (queue), chosen by its timeout and consistency. Calls of one lane can share a
-   * request. Lanes with lower numbers (shorter timeouts) are sent first, and odd numbers are for local reads.
+   * The number of the call's lane, chosen by its timeout and consistency. Calls of one lane can share a request. Lanes
+   * with lower numbers (shorter timeouts) are sent first, and odd numbers are for local reads.
    */
   readonly lane: number
   /**
@@ -192,7 +192,7 @@ export class RequestBatcher {
     })
   }
 
-  /** Removes as many calls from a lane (queue) as fit into the next request, retries first. */
+  /** Removes as many calls from a lane as fit into the next request, retries first. */
   #take(lane: Lane): Call[] {
     const now = nowMs()
     const deadlineMs = Math.max(0, Math.round(wallMs() + this.#nodes.clockOffsetMs)) + DEADLINE_MS

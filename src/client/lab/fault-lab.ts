@@ -77,8 +77,8 @@ interface ActiveFault {
 const rejected = (reason: string): KvErrorDetail => ({ code: 'change_rejected', reason })
 
 /**
- * The fault injection service (fault lab) in the supervisor process of `gokeydb local`. It executes the lab requests
- * that nodes forward to it, and records the injected faults (`DESIGN.md`).
+ * The fault lab in the supervisor process of `gokeydb local`. It executes the lab requests that nodes forward to it,
+ * and records the injected faults (`DESIGN.md`).
  */
 export class FaultLab {
   readonly #world: LabWorld

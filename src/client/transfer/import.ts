@@ -37,7 +37,7 @@ export async function importKeys(
   }
   const onRejected = ({ database, key }: KeyName, error: string): void => {
     readCount--
-    // Copy the key, because it is a view into the much larger buffer of a block (bulk write).
+    // Copy the key, because it is a view into the much larger buffer of a block.
     report({ database, key: Buffer.from(key), reason: 'rejected', error })
   }
   const writer = cluster && new BlockWriter(cluster, { replace, onRejected })
