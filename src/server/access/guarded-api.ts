@@ -24,11 +24,11 @@ import type { Principal } from './principal.js'
 import type { TimeSliceScheduler } from './time-slice.js'
 
 /**
- * The estimated CPU time, in ms, of each unit of an API call: an operation, a command, a watch target, a bulk write
- * (block) or one of its bytes. The node does this work later, when it cannot be attributed to a client. So the estimate
- * is charged in advance against the time that clients may use in one event loop iteration. Otherwise one iteration
- * could queue seconds of work. Single-key reads and writes are too cheap to be charged, and key listings have their own
- * limit in the node.
+ * The estimated CPU time, in ms, of each unit of an API call: an operation, a command, a watch target, a block or one
+ * of its bytes. The node does this work later, when it cannot be attributed to a client. So the estimate is charged in
+ * advance against the time that clients may use in one event loop iteration. Otherwise one iteration could queue
+ * seconds of work. Single-key reads and writes are too cheap to be charged, and key listings have their own limit in
+ * the node.
  */
 const COST_MS = { operation: 0.01, command: 0.05, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
 
@@ -50,8 +50,8 @@ export function authorizeTransaction(
 }
 
 /**
- * Returns the error for the first key of these steps (Redis commands or `MULTI` transactions) that the principal may
- * not access. Scripts are rejected, because their keys are not known in advance.
+ * Returns the error for the first key of these steps that the principal may not access. Scripts are rejected, because
+ * their keys are not known in advance.
  */
 function authorizeSteps(
   principal: Principal,
@@ -81,8 +81,7 @@ function scopeStep(principal: Principal, database: number, step: ProgramStep): P
 }
 
 /**
- * Returns the error for the first key in a block (bulk write) that the principal may not write, or undefined if it may
- * write all.
+ * Returns the error for the first key in a block that the principal may not write, or undefined if it may write all.
  */
 function authorizeBlock(principal: Principal, { keys }: Block): KvErrorDetail | undefined {
   let error: KvErrorDetail | undefined

@@ -133,7 +133,7 @@ class ClusterObserver {
   #informants: readonly string[] = []
   #isFailover = false
   #surveyed: Facts['surveyed'] = []
-  /** The members that were alive at the start of the last completed poll of all members (a survey). */
+  /** The members that were alive at the start of the last completed survey. */
   #surveyedAlive: ReadonlySet<string> = new Set()
   #planWaitsFor = ''
   #state: ClusterState | undefined
@@ -205,8 +205,8 @@ class ClusterObserver {
   }
 
   /**
-   * Whether the last poll of the members (survey) included all that are alive now. A member that has just come back may
-   * have found corruption at startup, so the health evaluation needs its response.
+   * Whether the last survey included all members that are alive now. A member that has just come back may have found
+   * corruption at startup, so the health evaluation needs its response.
    */
   #isSurveyComplete(state: ClusterState | undefined): boolean {
     return aliveIn(state).every((name) => this.#surveyedAlive.has(name))

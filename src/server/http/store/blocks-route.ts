@@ -18,13 +18,13 @@ import { SESSION_PATTERN, slotKey } from './transactions-request.js'
 
 const BINARY = 'application/octet-stream'
 /**
- * How many bytes of bulk writes (blocks) are submitted to the node before other clients get a turn. Limited because the
- * node checks every key in them.
+ * How many bytes of blocks are submitted to the node before other clients get a turn. Limited because the node checks
+ * every key in them.
  */
 const STEP_BYTES = 64 * 1024
 /**
- * In the accounting of request sizes, a block (bulk write of keys) counts as at least this many bytes, to cover the
- * fixed cost of each block.
+ * In the accounting of request sizes, a block counts as at least this many bytes, to cover the fixed cost of each
+ * block.
  */
 const BLOCK_BYTES_MIN = 1024
 
@@ -97,8 +97,8 @@ export const blocksRoutes: Route[] = [
 ]
 
 /**
- * Writes the blocks (bulk writes) of one HTTP request, and responds. Each block counts as a separate request against
- * the client's limits.
+ * Writes the blocks of one HTTP request, and responds. Each block counts as a separate request against the client's
+ * limits.
  */
 function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBlock[], timeoutMs: number): void {
   const { client, shared } = exchange

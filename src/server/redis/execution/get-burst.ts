@@ -14,8 +14,8 @@ export const BURST_COUNT_MAX = 256
  */
 export const BURST_BYTES_MAX = 128 * 1024
 /**
- * The time limit of a burst (batch of pipelined `GET`s), in ms, since it blocks the connection's later commands. Keys
- * without a response by then fall back to the normal path.
+ * The time limit of a burst, in ms, since it blocks the connection's later commands. Keys without a response by then
+ * fall back to the normal path.
  */
 const BURST_MS_MAX = 100
 
@@ -27,7 +27,7 @@ export interface BurstHost<Get> {
    * Splits `parent`, a placeholder for `count` `GET`s, into one command per `GET`. `parent` itself becomes the first.
    */
   divide(parent: Get, count: number): readonly Get[]
-  /** Executes one `GET` on the normal path, the per-bucket queues (lanes). Called in command order. */
+  /** Executes one `GET` on the normal path, the lanes. Called in command order. */
   fallBack(get: Get, key: Buffer, database: number): void
   ended(): void
 }
@@ -77,9 +77,8 @@ export class GetBurst<Get extends Job> {
 
   /**
    * Replies to each `GET` separately. A `GET` for which the node returned no result falls back to the normal path, the
-   * per-bucket queues (lanes). That keeps the order within a bucket, because once the node omits a key, it omits all
-   * later keys of that partition. Likewise, once a value exceeds the reply budget, its `GET` and all later ones fall
-   * back.
+   * lanes. That keeps the order within a bucket, because once the node omits a key, it omits all later keys of that
+   * partition. Likewise, once a value exceeds the reply budget, its `GET` and all later ones fall back.
    */
   #replyToEach(values: readonly NearbyValue[]): void {
     let fits = true

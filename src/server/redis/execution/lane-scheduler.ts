@@ -19,18 +19,15 @@ const NO_KEY = new Uint8Array()
 /** How many scripts a connection remembers to have accessed undeclared keys of other tags. */
 const UNDECLARED_SCRIPT_COUNT_MAX = 64
 
-/**
- * The id of the command queue (lane) for a whole database. Ids below `BUCKET_COUNT` belong to the per-bucket lanes of
- * database 0.
- */
+/** The id of the lane for a whole database. Ids below `BUCKET_COUNT` belong to the per-bucket lanes of database 0. */
 const databaseLaneId = (database: number): number => BUCKET_COUNT + database
 
 /**
- * Routes one connection's commands into ordered queues (lanes). If the cluster has one partition, the connection has
- * one lane at a time, so all its commands keep their order. Otherwise it has one for each bucket of database 0, and one
- * for each other database. These do not wait for each other, except that a job that may wake another client waits for
- * all earlier writes. Commands across partitions share the lane of the whole database 0, which waits for all earlier
- * commands, and holds up all later ones.
+ * Routes one connection's commands into lanes. If the cluster has one partition, the connection has one lane at a time,
+ * so all its commands keep their order. Otherwise it has one for each bucket of database 0, and one for each other
+ * database. These do not wait for each other, except that a job that may wake another client waits for all earlier
+ * writes. Commands across partitions share the lane of the whole database 0, which waits for all earlier commands, and
+ * holds up all later ones.
  */
 export class LaneScheduler implements LaneHost {
   readonly jobHost: JobHost
@@ -40,8 +37,8 @@ export class LaneScheduler implements LaneHost {
   readonly #window = new ReadWindow()
   readonly #writes: WriteWindow
   /**
-   * The command queues (lanes) whose last batch woke blocked commands, such as `BLPOP`. `#hasJustOffered` is whether
-   * the connection's latest batch did so.
+   * The lanes whose last batch woke blocked commands, such as `BLPOP`. `#hasJustOffered` is whether the connection's
+   * latest batch did so.
    */
   readonly #offered = new Set<CommandLane['id']>()
   #hasJustOffered = false
@@ -64,8 +61,8 @@ export class LaneScheduler implements LaneHost {
   }
 
   /**
-   * Adds a command or transaction (a job) to the queue of its bucket (a lane). A new queue
-   * does not run before `start`, so that commands that arrive together form one batch.
+   * Adds a job to the lane of its bucket. A new lane does not run before `start`, so that commands that arrive together
+   * form one batch.
    */
   add(database: number, job: CompositeJob): void {
     if (database === 0 && findCrossTagKey(keysOf(job)) !== undefined) job.hasUntaggedKeys = true
@@ -114,7 +111,7 @@ export class LaneScheduler implements LaneHost {
   }
 
   /**
-   * Moves jobs from the backlog to their command queues (lanes), in order, until one still has to wait.
+   * Moves jobs from the backlog to their lanes, in order, until one still has to wait.
    * @param failure the error of the commands that the backlog waited for, if any
    */
   #routeBacklog(failure: ErrorReply | undefined): void {
@@ -153,8 +150,7 @@ export class LaneScheduler implements LaneHost {
   }
 
   /**
-   * Records that a command on this key has woken blocked commands, such as `BLPOP`. For commands that bypass the
-   * per-bucket queues (lanes).
+   * Records that a command on this key has woken blocked commands, such as `BLPOP`. For commands that bypass the lanes.
    */
   recordWakeUp(database: number, key: Uint8Array | undefined): void {
     this.#offer(this.#laneId(database, key))
@@ -180,7 +176,7 @@ export class LaneScheduler implements LaneHost {
 
   /**
    * The fast path for pipelined plain `SET`s in database 0: starts them together as one `SetBurst`, bypassing the
-   * connection's command queues (lanes). May be called only while `isIdle`.
+   * connection's lanes. May be called only while `isIdle`.
    * @returns false if the commands have to be queued as usual instead
    */
   beginSets(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly CompositeJob[]): boolean {

@@ -17,8 +17,8 @@ import { countEarlierPages, runWithPrefetch } from './scan-prefetch.js'
 /** Once a batch of Redis commands has this many bytes, no further command or transaction is added to it. */
 const BATCH_BYTES_MAX = 256 * 1024
 /**
- * A batch mixes reads with writes only if at least this many jobs (commands or transactions) are ready to be sent.
- * Otherwise reads get their own batches, so that their replies stay out of the Raft log.
+ * A batch mixes reads with writes only if at least this many jobs are ready to be sent. Otherwise reads get their own
+ * batches, so that their replies stay out of the Raft log.
  */
 const MIXED_COUNT_MIN = 8
 /** After a batch of reads whose replies total at most this many bytes, the next batch may hold more commands. */
@@ -45,7 +45,7 @@ const TOO_MANY_SCRIPT_COMMANDS = errorReply(
 /** A command whose reply a script needs before it can continue. For a `SCAN`, `scanCountMin` is the minimum `COUNT`. */
 export type CommandStop = ProgramStop & { readonly kind: 'command'; readonly scanCountMin: number }
 
-/** What a job (a queued command or transaction) needs from its client connection. */
+/** What a job needs from its client connection. */
 export interface JobHost {
   /**
    * Runs a cross-bucket command, such as `SCAN`, that the job's script has stopped at. `done` gets the reply in RESP2,
@@ -64,13 +64,13 @@ export interface LaneHost {
    */
   countReady(lane: CommandLane, jobs: readonly CompositeJob[]): number
   /**
-   * Whether `lane` (a queue of one connection's commands) must wait before it runs these commands (`jobs`) as its next
-   * batch. If so, the implementer calls `lane.resume` later.
+   * Whether `lane` must wait before it runs these commands (`jobs`) as its next batch. If so, the implementer calls
+   * `lane.resume` later.
    */
   holdsBack(lane: CommandLane, jobs: readonly CompositeJob[]): boolean
   /**
-   * Whether the next batch of this per-bucket command queue (lane) must run after the blocking commands, such as
-   * `BLPOP`, that this connection's earlier writes have unblocked (`ProgramRequest.isOrdered`).
+   * Whether the next batch of this lane must run after the blocking commands, such as `BLPOP`, that this connection's
+   * earlier writes have unblocked (`ProgramRequest.isOrdered`).
    */
   takesOrder(lane: CommandLane): boolean
   /**
@@ -79,13 +79,10 @@ export interface LaneHost {
    * @param order the sequence number of the command
    */
   keeps(lane: CommandLane, order: number, replyBytes: number): boolean
-  /**
-   * Called when one attempt to execute a batch of commands from `lane` (a connection's command queue for one bucket)
-   * has ended.
-   */
+  /** Called when one attempt to execute a batch of commands from `lane` has ended. */
   onAttemptEnded(lane: CommandLane, attempt: Attempt): void
   /**
-   * Called when a lane (a command queue) has no jobs left. The lane is not used again.
+   * Called when a lane has no jobs left. The lane is not used again.
    * @param failure the error with which its last batch has failed, if any
    */
   onLaneEmpty(lane: CommandLane, failure?: ErrorReply): void
@@ -115,15 +112,12 @@ export class CommandLane {
   readonly #host: LaneHost
   #jobs: CompositeJob[]
   /**
-   * The most commands or transactions (jobs) that the next batch may have. The limit shrinks after a batch fails or
-   * stops early. It doubles after a successful batch that was full or read few bytes.
+   * The most jobs that the next batch may have. The limit shrinks after a batch fails or stops early. It doubles after
+   * a successful batch that was full or read few bytes.
    */
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
 
-  /**
-   * Creates a lane (a queue of one connection's commands that have to run in order) with its first command. Nothing
-   * runs until `resume` is called.
-   */
+  /** Creates a lane with its first command. Nothing runs until `resume` is called. */
   constructor(host: LaneHost, database: number, id: number, first: CompositeJob) {
     this.#host = host
     this.database = database

@@ -35,7 +35,7 @@ const shareTag = (a: Buffer, b: Buffer): boolean => Buffer.compare(tagOf(a) ?? a
 
 /**
  * The fast path for pipelined plain `SET`s on an otherwise idle connection: each goes straight to `NodeApi.write`,
- * bypassing the per-bucket queues (lanes). As usual, a later command waits only for the `SET`s in its own bucket.
+ * bypassing the lanes. As usual, a later command waits only for the `SET`s in its own bucket.
  */
 export class SetBurst {
   readonly #buckets: number[]
@@ -68,8 +68,8 @@ export class SetBurst {
   }
 
   /**
-   * Whether a new lane (the command queue for one bucket) must wait, because one of these pipelined `SET`s is still in
-   * flight in that bucket. If so, the lane is resumed when that `SET` has ended.
+   * Whether a new lane must wait, because one of these pipelined `SET`s is still in flight in its bucket. If so, the
+   * lane is resumed when that `SET` has ended.
    */
   holdsBack(lane: CommandLane): boolean {
     if (!this.#buckets.includes(lane.id)) return false

@@ -12,8 +12,8 @@ const FRESH_MS = 1000
  */
 const USABLE_MS = 5000
 /**
- * The longest that a Sentinel query waits for a poll of the members (survey), in ms from the poll's start. Clients tend
- * to query just after a member has failed. A poll then takes a second, which may exceed their timeout.
+ * The longest that a Sentinel query waits for a survey, in ms from its start. Clients tend to query just after a member
+ * has failed. A survey then takes a second, which may exceed their timeout.
  */
 const SURVEY_WAIT_MS = 200
 
