@@ -31,19 +31,16 @@ export async function measureSpace(path: string): Promise<FileSystemSpace> {
 
 /**
  * Some disk space (the reserve) is kept free for compactions and restarts. Once free space falls below this many times
- * the reserve, a filler file (the ballast) is written, so that other programs cannot take that space.
+ * the reserve, the ballast is written, so that other programs cannot take that space.
  */
 const BALLAST_BELOW = 4
-/**
- * The ballast (a filler file that reserves space) is deleted once free space exceeds this many times the size of the
- * reserve.
- */
+/** The ballast is deleted once free space exceeds this many times the size of the reserve. */
 const NO_BALLAST_ABOVE = 6
 
 /**
  * The share of the reserved disk space that writes may use. Once this share is used up, the node should only make
- * writes that cannot wait. Half of the rest is held by the ballast (a filler file), and the other half is kept free for
- * the next compaction.
+ * writes that cannot wait. Half of the rest is held by the ballast, and the other half is kept free for the next
+ * compaction.
  */
 const USABLE_SHARE = 0.2
 
@@ -57,8 +54,8 @@ export interface Reserve {
    */
   readonly reserveBytes: number
   /**
-   * The space that LevelDB needs to open the database after a crash. If the ballast file (a filler file that reserves
-   * disk space) has to be shrunk, this much of it is kept until the database is next opened.
+   * The space that LevelDB needs to open the database after a crash. If the ballast file has to be shrunk, this much of
+   * it is kept until the database is next opened.
    */
   readonly startBytes: number
   /**
@@ -80,11 +77,9 @@ export class FreeSpaceMeter {
   readonly #reserve: Reserve
   readonly #timer: NodeJS.Timeout
   #space: FileSystemSpace
-  /**
-   * The size of the reserve (space kept free for compactions and restarts) at the last measurement of the free space.
-   */
+  /** The size of the reserve at the last measurement of the free space. */
   #reserveBytes: number
-  /** The size of the ballast (a filler file that reserves space) at the last measurement of the free space. */
+  /** The size of the ballast at the last measurement of the free space. */
   #ballastBytes = 0
   #reported: FreeSpace = 'ample'
   #spentBytes = 0
@@ -119,7 +114,7 @@ export class FreeSpaceMeter {
   }
 
   /**
-   * The free bytes beyond the reserve (space kept free for compactions and restarts). Never negative.
+   * The free bytes beyond the reserve. Never negative.
    * @param pendingBytes bytes that are waiting to be written, and are subtracted
    */
   bytes(pendingBytes: number): number {
@@ -186,8 +181,8 @@ export class FreeSpaceMeter {
   }
 
   /**
-   * Whether `sizeBytes` bytes are free on the disk. If not, this method shrinks the ballast (a filler file that
-   * reserves space) to the size that is needed to open the database, and then measures again.
+   * Whether `sizeBytes` bytes are free on the disk. If not, this method shrinks the ballast to the size that is needed
+   * to open the database, and then measures again.
    */
   async has(sizeBytes: number): Promise<boolean> {
     let isFree = false
@@ -203,17 +198,15 @@ export class FreeSpaceMeter {
     return isFree
   }
 
-  /**
-   * The free space, measured now, plus the size of the ballast (a filler file that reserves space and can be deleted).
-   */
+  /** The free space, measured now, plus the size of the ballast. */
   async bytesWithoutBallast(): Promise<number> {
     await this.#inSequence(() => this.#measure())
     return this.#space.availableBytes + this.#ballastBytes
   }
 
   /**
-   * Shrinks the ballast (a filler file that reserves space) to make room for `neededBytes`, then calls `open` to open
-   * the database. Afterwards, it grows the ballast again as far as space allows.
+   * Shrinks the ballast to make room for `neededBytes`, then calls `open` to open the database. Afterwards, it grows
+   * the ballast again as far as space allows.
    */
   async withShortBallast(neededBytes: number, open: () => Promise<void>): Promise<void> {
     await this.#inSequence(async () => {
@@ -227,7 +220,7 @@ export class FreeSpaceMeter {
     }
   }
 
-  /** Stops measuring. Resolves once the ballast (a filler file that reserves space) is no longer being changed. */
+  /** Stops measuring. Resolves once the ballast is no longer being changed. */
   async stop(): Promise<void> {
     clearInterval(this.#timer)
     await this.#refreshing
@@ -240,8 +233,8 @@ export class FreeSpaceMeter {
   }
 
   /**
-   * Runs `step`, which measures the free space or resizes the ballast (a filler file that reserves space), after all
-   * earlier steps have ended. Errors are ignored, because the next step tries again.
+   * Runs `step`, which measures the free space or resizes the ballast, after all earlier steps have ended. Errors are
+   * ignored, because the next step tries again.
    */
   #inSequence(step: () => Promise<void>): Promise<void> {
     const end = (): void => {
@@ -252,9 +245,7 @@ export class FreeSpaceMeter {
     return running
   }
 
-  /**
-   * Measures the free space, then grows, shortens or deletes the ballast (a filler file that reserves space) to match.
-   */
+  /** Measures the free space, then grows, shortens or deletes the ballast to match. */
   async #adjustBallast(): Promise<void> {
     await this.#measure()
     const { ballast, reserveBytes, startBytes, compactionSpace } = this.#reserve

@@ -77,10 +77,7 @@ export class WriteQueue {
    */
   readonly #clears: RunningClear[] = []
   #busy = false
-  /**
-   * While this timer runs, range deletions (clears) that have already begun are paused, unless something waits for one
-   * of them.
-   */
+  /** While this timer runs, clears that have already begun are paused, unless something waits for one of them. */
   #pauseTimer: NodeJS.Timeout | undefined
   /**
    * Whether the queue's last action was to delete a chunk of a range that is being cleared. If so, a waiting write goes
@@ -143,9 +140,9 @@ export class WriteQueue {
     const head = this.#waiting[0]
     const blocking =
       head === undefined ? undefined : this.#clears.find(({ job }) => touches(head.operations, job.range))
-    // A range deletion (clear) that has not begun goes before those that have. The reason: installing a Raft snapshot
-    // starts with a clear, usually of an empty range, and the installation should not have to wait until a large range
-    // has been deleted.
+    // A clear that has not begun goes before those that have. The reason: installing a Raft snapshot starts with a
+    // clear, usually of an empty range, and the installation should not have to wait until a large range has been
+    // deleted.
     const clear =
       blocking ??
       (this.#rejection === undefined

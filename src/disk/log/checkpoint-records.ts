@@ -71,9 +71,7 @@ function referrersKey(segment: number, checkpoint: Position = { segment: 0, offs
   return key
 }
 
-/**
- * Extracts the segment number from the database key of a referrer list (a list of the keys that point into a segment).
- */
+/** Extracts the segment number from the database key of a referrer list. */
 export const segmentOfList = (key: Uint8Array): number => Buffer.from(key).readUInt32BE(1)
 
 /**
@@ -113,7 +111,7 @@ const LENGTH_FIELD = 2
 
 /**
  * Builds the database write that stores a log segment's final length. Its key is in the same range as the segment's
- * referrer lists (the lists of keys that point into the segment), so it is deleted together with them.
+ * referrer lists, so it is deleted together with them.
  */
 export function putLength({ segment, offset }: Position): DiskOperation {
   const key = referrersKey(segment)

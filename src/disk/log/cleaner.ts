@@ -229,8 +229,7 @@ export class SegmentCleaner {
       this.#keptCount++
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
       // If segment numbers are missing before this one and few writes arrive, examine it even if it is not fully
-      // checkpointed, which the newest segment may never be. This also cleans up the missing segments' referrer lists
-      // (the database's lists of keys that pointed into them).
+      // checkpointed, which the newest segment may never be. This also cleans up the missing segments' referrer lists.
       const followsGap = this.#quietTicks >= QUIET_TICKS && segment > this.#previous + 1
       if (segments.isSettled(segment, segments.checkpoint) || followsGap) {
         this.#survey(segment)
@@ -281,8 +280,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * Decodes a segment's referrer lists (the keys that point into it) into `decoded`, the last list first. Yields to the
-   * event loop between steps, and calls `next` at the end.
+   * Decodes a segment's referrer lists into `decoded`, the last list first. Yields to the event loop between steps, and
+   * calls `next` at the end.
    * @throws {DiskError}
    */
   #decodeInSteps(
@@ -474,7 +473,7 @@ export class SegmentCleaner {
 
   /**
    * Releases an emptied segment. Writes nothing, so it also works on a full disk. The next checkpoint deletes the
-   * segment's referrer lists (the lists of keys that pointed into it).
+   * segment's referrer lists.
    * @throws {DiskError}
    */
   #release({ segment, lists, hasMoved, damage }: CleaningJob): true {

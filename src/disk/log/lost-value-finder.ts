@@ -19,7 +19,7 @@ const LOOKUPS = 512
 
 /**
  * One or more segments whose files are missing or truncated, and whose values may therefore be lost. The key range is
- * the part of the database that holds their referrer lists (the lists of keys that point into them).
+ * the part of the database that holds their referrer lists.
  */
 interface Suspect extends KeyRange {
   /** The size of the truncated segment file. Undefined if the files are missing altogether. */
@@ -28,8 +28,8 @@ interface Suspect extends KeyRange {
 
 /**
  * Finds the keys whose values are in segment files that are missing or too short. A gap in the file numbers does not
- * prove that values are lost. Nor does a referrer list (the stored list of keys that point into a segment) whose
- * segment file is gone: a crash can leave behind the list of a segment that was just emptied and deleted.
+ * prove that values are lost. Nor does a referrer list whose segment file is gone: a crash can leave behind the list of
+ * a segment that was just emptied and deleted.
  */
 export class LostValueFinder {
   readonly #writer: LogWriter
@@ -37,7 +37,7 @@ export class LostValueFinder {
   readonly #files: SegmentFiles
   readonly #log: Logger
   readonly #suspects: Suspect[] = []
-  /** The referrer list (keys that point into one segment) being checked, with the keys still to look up. */
+  /** The referrer list being checked, with the keys still to look up. */
   #list: { readonly segment: number; readonly sizeBytes: number | undefined; readonly keys: Uint8Array[] } | undefined
   readonly #logged = new Set<number>()
 
@@ -61,8 +61,7 @@ export class LostValueFinder {
 
   /**
    * Calls `done` with the next keys whose values are lost, at most `LOOKUPS`, or with an empty list once the search is
-   * over. An error ends the search; the segment cleaner and the scrub (the periodic check of all data) then find the
-   * rest.
+   * over. An error ends the search; the segment cleaner and the scrub then find the rest.
    */
   next(done: (found: readonly Damage[]) => void): void {
     const suspects = this.#list === undefined ? this.#suspects.splice(-RANGES_MAX) : []
@@ -102,8 +101,7 @@ export class LostValueFinder {
   }
 
   /**
-   * Looks up the next keys of the referrer list being checked (keys that point into a missing or truncated segment),
-   * and returns those whose values are lost.
+   * Looks up the next keys of the referrer list being checked, and returns those whose values are lost.
    * @throws {DiskError}
    */
   #lookUp(): Damage[] {

@@ -19,8 +19,8 @@ export interface SegmentLogOptions {
    */
   readonly extentBytesMin: number
   /**
-   * A checkpoint (writing logged changes to the database) begins when the waiting changes take this many bytes of
-   * memory. Larger checkpoints block the event loop for longer.
+   * A checkpoint begins when the waiting changes take this many bytes of memory. Larger checkpoints block the event
+   * loop for longer.
    */
   readonly checkpointBytes: number
   /**

@@ -51,7 +51,7 @@ export class RecordBuilder {
   readonly #segments: SegmentManager
   readonly #written: WrittenBufferIndex
   readonly #options: SegmentLogOptions
-  /** The offset in the segment at which the next extent (the bytes of a large value) is written. */
+  /** The offset in the segment at which the next extent is written. */
   #offset: number
 
   /** Begins the record that will be written at `segments.end`. */

@@ -32,7 +32,7 @@ export interface LogRecord {
   readonly parts: readonly Uint8Array[]
 }
 
-/** The extents (byte ranges in segment files) that hold the value of an operation in a log record. */
+/** The extents that hold the value of an operation in a log record. */
 export const extentsOf = (operation: DiskOperation): readonly Extent[] =>
   operation.kind === 'put' && isReference(operation.value) ? trustedExtentsOf(operation.value) : NO_EXTENTS
 const NO_EXTENTS: readonly Extent[] = []

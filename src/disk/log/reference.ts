@@ -55,8 +55,8 @@ export function decodeChunks({ key, value }: DiskEntry): Chunk[] {
 }
 
 /**
- * Decodes the extents (locations in segments) of a reference without verifying the reference's checksum. Only for a
- * reference that was just encoded, or is in a verified log record.
+ * Decodes the extents of a reference without verifying the reference's checksum. Only for a reference that was just
+ * encoded, or is in a verified log record.
  */
 export const trustedExtentsOf = (reference: Uint8Array): Extent[] =>
   readChunks(new Reader(reference.subarray(MARK_AT))).filter(isExtent)
