@@ -1,13 +1,13 @@
 import type { Stream } from '@libp2p/interface'
 import { toError } from './errors.js'
 
-/** The smallest congestion window (bulk bytes in flight to a peer). At 4 Mbit/s, it delays other frames by 65 ms. */
+/** The smallest congestion window. At 4 Mbit/s, it delays other frames by 65 ms. */
 export const BULK_BYTES_MIN = 32 * 1024
-/** The initial congestion window (bulk bytes in flight to a peer), used before the link's speed is measured. */
+/** The initial congestion window, used before the link's speed is measured. */
 export const BULK_BYTES_FIRST = 64 * 1024
 /**
- * The largest congestion window (bulk bytes in flight to a peer). It is reached only on fast links. If such a link
- * suddenly becomes slow, this many bytes may have to drain before any heartbeat arrives.
+ * The largest congestion window. It is reached only on fast links. If such a link suddenly becomes slow, this many
+ * bytes may have to drain before any heartbeat arrives.
  */
 export const BULK_BYTES_MAX = 2 * 1024 * 1024
 /**
@@ -16,18 +16,16 @@ export const BULK_BYTES_MAX = 2 * 1024 * 1024
  */
 const QUEUE_MS = 150
 /**
- * The congestion window shrinks only if all echoes (the peer's acknowledgements) have been late for this many ms. A
- * slow link delays every round trip, but a busy node delays only some.
+ * The congestion window shrinks only if all echoes have been late for this many ms. A slow link delays every round
+ * trip, but a busy node delays only some.
  */
 const LATE_MS = 1000
 /**
- * The minimum bulk bytes between two markers (bytes that the peer echoes to confirm receipt), unless half the window is
- * less. A large window gets one marker per quarter. Each echo costs as much as a small frame.
+ * The minimum bulk bytes between two markers, unless half the window is less. A large window gets one marker per
+ * quarter. Each echo costs as much as a small frame.
  */
 const MARKED_BYTES = 32 * 1024
-/**
- * Maximum number of markers (bytes that the peer echoes to confirm receipt) in flight. A full window needs at most 64.
- */
+/** Maximum number of markers in flight. A full window needs at most 64. */
 const MARKERS_MAX = 256
 
 interface Marker {
@@ -57,10 +55,7 @@ export class BulkCongestionWindow {
   #unmarkedBytes = 0
   readonly #markers: Marker[] = []
   #shortestMs = Infinity
-  /**
-   * Since when all echoes (the peer's acknowledgements of bulk data) have been late. Undefined if the last echo was in
-   * time.
-   */
+  /** Since when all echoes have been late. Undefined if the last echo was in time. */
   #lateSinceMs: number | undefined
 
   /** The bytes that may be sent now. */
@@ -69,8 +64,8 @@ export class BulkCongestionWindow {
   }
 
   /**
-   * Whether enough bulk data was sent to need another marker (a byte that the peer echoes to confirm receipt). When the
-   * window is full, a marker is always in flight or due, so the sender cannot get stuck.
+   * Whether enough bulk data was sent to need another marker. When the window is full, a marker is always in flight or
+   * due, so the sender cannot get stuck.
    */
   get isMarkerDue(): boolean {
     const allowed = this.#bytesAllowed
@@ -88,8 +83,8 @@ export class BulkCongestionWindow {
   }
 
   /**
-   * Handles the peer's echo of the oldest marker (a byte sent after bulk data). The echo confirms all bytes sent before
-   * that marker. Returns false if no marker is pending.
+   * Handles the peer's echo of the oldest marker. The echo confirms all bytes sent before that marker. Returns false if
+   * no marker is pending.
    */
   recordEcho(nowMs: number): boolean {
     const marker = this.#markers.shift()

@@ -31,7 +31,7 @@ export interface TransportOptions {
    * By default they never wait.
    */
   readonly isDiskBehind?: () => boolean
-  /** Set if the fault lab (a tool that injects faults into a test cluster) may cut this node off from its peers. */
+  /** Set if the fault lab may cut this node off from its peers. */
   readonly isolator?: NetworkIsolator | undefined
   /** Overrides of `transportLimits`. */
   readonly limits?: Partial<TransportLimits>
