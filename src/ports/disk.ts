@@ -246,8 +246,8 @@ export interface Disk {
    * Reads records from several key ranges, each up to its own limits, all as they are at the moment of the call. Calls
    * `done` with one result for each read, never before this call returns. Nothing stays open afterwards. See also
    * `RANGE_READS_BYTES_MAX`.
-   * @param readView a read view (snapshot) of this disk, to read from instead of the current contents. If it is closed,
-   * the reads fail with `closed`
+   * @param readView a read view of this disk, to read from instead of the current contents. If it is closed, the reads
+   * fail with `closed`
    */
   readRanges(
     reads: readonly RangeRead[],

@@ -89,10 +89,7 @@ export interface StatusReport extends Counters {
   readonly clusterVersion: ClusterVersionReport
   readonly partitioning: PartitioningReport
   readonly time: TimeReport
-  /**
-   * Name of the coordinator, which is the master of the system partition (the Raft group that replicates the cluster
-   * map). Only nodes with a replica of that partition know it.
-   */
+  /** Name of the coordinator. Only nodes with a replica of the system partition know it. */
   readonly coordinator: string | undefined
   /** How many times this node's process has started. */
   readonly generation: number
@@ -467,7 +464,7 @@ export interface MapReport {
      */
     readonly recovery: { readonly member: string; readonly term: number; readonly empty: boolean } | undefined
   }>
-  /** The current or the last plan (a change of the number of partitions), or undefined if there has never been one. */
+  /** The current or the last plan, or undefined if there has never been one. */
   readonly plan:
     | {
         /** The version of the cluster map in which the plan began. */

@@ -10,9 +10,6 @@ export interface Scheduler {
    * at its end.
    */
   whenSent(call: () => void): void
-  /**
-   * Schedules a turn (an iteration of the node's main loop) at `deadlineMs`, or as soon as possible after it. Replaces
-   * the deadline of the previous call.
-   */
+  /** Schedules a turn at `deadlineMs`, or as soon as possible after it. Replaces the deadline of the previous call. */
   wakeAt(deadlineMs: number): void
 }

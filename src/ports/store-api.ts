@@ -1,8 +1,7 @@
 /**
- * The client API of the store: transactions, programs (batches of Redis commands), scans, clears, counts and watches.
- * The HTTP server and the simulator's clients use only this API, and add no semantics of their own. Every method
- * validates its arguments, so bad input gets a `failed` result. Callbacks are called exactly once, possibly before the
- * call returns.
+ * The client API of the store: transactions, programs, scans, clears, counts and watches. The HTTP server and the
+ * simulator's clients use only this API, and add no semantics of their own. Every method validates its arguments, so
+ * bad input gets a `failed` result. Callbacks are called exactly once, possibly before the call returns.
  */
 import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
 import type {
@@ -149,8 +148,8 @@ export interface ProgramRequest extends Pick<
 }
 
 /**
- * The response to a program (a sequence of Redis commands). `revision` is the new revision of the keys that the program
- * has changed. If it changed none, it is the partition's newest revision.
+ * The response to a program. `revision` is the new revision of the keys that the program has changed. If it changed
+ * none, it is the partition's newest revision.
  */
 export type ProgramResponse =
   | (ProgramOutput & { readonly kind: 'ran'; readonly revision: Revision; readonly hasOffers: boolean })
@@ -290,7 +289,7 @@ export type ExportRequest =
     >)
   | { readonly step: 'release'; readonly id: string }
 
-/** An open export: a partition's data, frozen for a backup. */
+/** An open export. */
 export interface HeldResponse extends Omit<HoldResult, 'exportNumber'> {
   readonly kind: 'held'
   readonly id: string
@@ -365,7 +364,7 @@ export interface KeyChange {
 export type WatchEvent =
   /**
    * The changes of one transaction. `position`, from which a watch can resume, is undefined if it is too long to send
-   * with every event; it then comes only with `mark` (progress) events.
+   * with every event; it then comes only with `mark` events.
    */
   | { readonly kind: 'changes'; readonly changes: readonly KeyChange[]; readonly position: string | undefined }
   /**
@@ -406,8 +405,8 @@ export interface StoreApi {
   /** Executes a transaction. One that only reads is served as a single read, without a log entry. */
   transact(transaction: Transaction, options: StoreOptions, callback: (response: TransactionResponse) => void): void
   /**
-   * Runs a program (a sequence of Redis commands), or only its first steps if it stops early: atomically, linearizably
-   * and at most once. A program that only reads is not logged.
+   * Runs a program, or only its first steps if it stops early: atomically, linearizably and at most once. A program
+   * that only reads is not logged.
    */
   run(request: ProgramRequest, options: StoreOptions, callback: (response: ProgramResponse) => void): void
   /**
@@ -423,8 +422,8 @@ export interface StoreApi {
     callback: (response: ProgramResponse) => void
   ): () => void
   /**
-   * Writes a block (many keys of one bucket) atomically, with one revision. A retry through any node gets the result of
-   * the first attempt, or `late` if the block's deadline has passed.
+   * Writes a block atomically, with one revision. A retry through any node gets the result of the first attempt, or
+   * `late` if the block's deadline has passed.
    */
   writeBlock(block: Block, options: StoreOptions, callback: (response: BlockResponse) => void): void
   /** Reads one page of a scan. A key that exists throughout the scan is in exactly one of its pages. */

@@ -396,8 +396,8 @@ export function buildNodeTuning(
 export const defaultTuning = buildNodeTuning(mapTuning((row) => row.default))
 
 /**
- * The upper limit on how long a partition keeps the idle session (write deduplication state) of a member without
- * replicas, in ms. It equals the longest timeout of a request.
+ * The upper limit on how long a partition keeps the idle session of a member without replicas, in ms. It equals the
+ * longest timeout of a request.
  */
 const SESSION_KEPT_MS_MAX = 60_000
 
