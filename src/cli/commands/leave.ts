@@ -16,8 +16,7 @@ const POLL_INTERVAL_MS = 500
  */
 const STAYS_COUNT_MAX = 20
 /**
- * After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator
- * (the node that moves replicas).
+ * After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator.
  */
 const IDLE_COUNT_MAX = 20
 /**

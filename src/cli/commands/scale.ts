@@ -22,10 +22,7 @@ import { countText, jsonText } from '../output/text.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
 
-/**
- * How often the plan (the cluster's steps to a new number of partitions) is polled if the output is a terminal, in ms.
- * The progress bar is redrawn after each poll.
- */
+/** How often the plan is polled if the output is a terminal, in ms. The progress bar is redrawn after each poll. */
 const REDRAW_EVERY_MS = 250
 /** How often the plan is polled if the output is not a terminal, in ms. Each change then gets a line of its own. */
 const PRINT_EVERY_MS = 1000

@@ -14,8 +14,8 @@ export interface LocalHost {
   /** The memory that the container allows for all nodes together, or Infinity. */
   readonly containerBytes: number
   /**
-   * The clock of the fault lab (fault injection). It must keep running while the machine is suspended, or the lab would
-   * report keys that expired meanwhile as lost.
+   * The clock of the fault lab. It must keep running while the machine is suspended, or the lab would report keys that
+   * expired meanwhile as lost.
    */
   readonly nowMs: () => number
   readonly keyProofs: KeyProofs
@@ -36,8 +36,8 @@ interface LocalCluster {
 }
 
 /**
- * Creates the fault lab (fault injection) for a local cluster. The lab authenticates to each node with that node's key,
- * so that it also works with `network.require_token`.
+ * Creates the fault lab for a local cluster. The lab authenticates to each node with that node's key, so that it also
+ * works with `network.require_token`.
  */
 export function localLab(
   { nodes, layout, supervisor }: LocalCluster,

@@ -56,8 +56,8 @@ interface Run {
   http: string | undefined
   lastError: string | undefined
   /**
-   * Set when the fault lab (fault injection) kills the node, until its next process starts. `restarting`: start it
-   * again as soon as the killed process has exited.
+   * Set when the fault lab kills the node, until its next process starts. `restarting`: start it again as soon as the
+   * killed process has exited.
    */
   lab: 'killed' | 'restarting' | undefined
   /**

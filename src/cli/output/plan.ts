@@ -43,8 +43,8 @@ export function formatProgress(plan: Plan): string {
 }
 
 /**
- * Says what a stalled plan (a change to the cluster's partitions) is waiting for, and when it will be cancelled if it
- * stays stalled. Returns an empty string if the plan is not stalled.
+ * Says what a stalled plan is waiting for, and when it will be cancelled if it stays stalled. Returns an empty string
+ * if the plan is not stalled.
  */
 export function formatWait({ waitingFor, stages }: Plan): string {
   if (waitingFor === '') return ''
