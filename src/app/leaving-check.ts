@@ -7,8 +7,8 @@ export interface LeavingNode {
 }
 
 /**
- * How long to wait for the coordinator (the node that decides whether members may leave), in ms. If it does not respond
- * in time, the check reports that this node cannot leave. Electing a new coordinator takes somewhat less time.
+ * How long to wait for the coordinator, in ms. If it does not respond in time, the check reports that this node cannot
+ * leave. Electing a new coordinator takes somewhat less time.
  */
 const SILENCE_MS_MAX = 3000
 

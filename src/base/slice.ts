@@ -17,9 +17,9 @@ export interface Slice {
    */
   readonly sizeBytes: number
   /**
-   * Undefined unless the partition is sealed for a merge. In that case, this is the epoch (version) of the cluster map
-   * with which the merge began. A sealed partition accepts no reads or writes until it has been merged into its left
-   * neighbour, or until the merge is revoked.
+   * Undefined unless the partition is sealed for a merge. In that case, this is the epoch of the cluster map with which
+   * the merge began. A sealed partition accepts no reads or writes until it has been merged into its left neighbour, or
+   * until the merge is revoked.
    */
   readonly sealed: Epoch | undefined
   /**
@@ -29,8 +29,8 @@ export interface Slice {
    */
   readonly mapEpoch: Epoch | undefined
   /**
-   * The partition's clock (the time in its log), and its counters for databases, buckets and collection trees. Absent
-   * while the partition has seen only plain sets and deletes.
+   * The partition's logged time, and its counters for databases, buckets and collection trees. Absent while the
+   * partition has seen only plain sets and deletes.
    */
   readonly catalog?: Catalog
 }

@@ -1,7 +1,4 @@
-/**
- * Converts an invite (which lets a new node join a cluster) to and from text, and derives the invited node's default
- * settings.
- */
+/** Converts an invite to and from text, and derives the invited node's default settings. */
 import { createHash } from 'node:crypto'
 import { DecodeError, isLoopbackMultiaddr } from '../base/index.js'
 import { decodeInvite, encodeInvite } from '../../protocols/cluster/index.js'

@@ -12,9 +12,7 @@ export type ValueSchema<Value> = v.GenericSchema<unknown, Value>
 
 /** Maximum number of replicas of one partition, including the master's. Each write waits for a majority of them. */
 export const REPLICAS_MAX = PARTITION_REPLICA_COUNT_MAX
-/**
- * Maximum number of nodes in a configuration file. The cluster map (the replicated list of members) cannot hold more.
- */
+/** Maximum number of nodes in a configuration file. The cluster map cannot hold more. */
 export const NODES_MAX = MAP_MEMBER_COUNT_MAX
 /** Maximum number of items in one list, such as a node's listen, announce or join addresses. */
 export const LIST_ITEMS_MAX = MULTIADDR_COUNT_MAX

@@ -9,10 +9,7 @@ const GUIDE = '(docs/how-to/data-corruption.md)'
 
 type Kind = keyof NonNullable<SurveyedFacts['faults']>
 
-/**
- * Findings about replicas that are not intact, and about members whose scrub (the periodic check of all their data) is
- * overdue.
- */
+/** Findings about replicas that are not intact, and about members whose scrub is overdue. */
 export function* damageFindings({ surveyed }: Facts, { members, partitions }: ClusterState): Iterable<Finding> {
   const running = new Set(members.flatMap((member) => (member.running ? member.name : [])))
   const reported = surveyed.filter(({ name }) => running.has(name))

@@ -16,10 +16,7 @@ export interface SurveyedFacts extends Pick<
   'name' | 'response' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'
 > {
   readonly faults?: SurveyedMember['faults']
-  /**
-   * The status of the member's scrubs (periodic checks of all its data). The age of the last scrub has a resolution of
-   * one minute.
-   */
+  /** The status of the member's scrubs. The age of the last scrub has a resolution of one minute. */
   readonly scrub?: SurveyedMember['scrub']
   /** The member's recent `LIMIT` errors, up to `REPEATED_LIMIT_ERRORS`. */
   readonly limitErrors?: number | undefined
@@ -67,7 +64,7 @@ export interface Facts {
   readonly surveyed: readonly SurveyedFacts[]
   /** The ids of the partitions that have had no master, or a quorum in doubt, for longer than an election takes. */
   readonly overdue: ReadonlySet<number>
-  /** Why the running plan (a change of the number of partitions) is stalled. Empty if it is making progress. */
+  /** Why the running plan is stalled. Empty if it is making progress. */
   readonly planWaitsFor: string
   /** The status of this node's TLS certificate, if it has one. */
   readonly certificate: { readonly warning: string | undefined; readonly reloadError: string | undefined } | undefined

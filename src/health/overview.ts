@@ -44,8 +44,8 @@ export interface OverviewMember extends Pick<
   readonly replicas: number
   readonly masters: number
   /**
-   * The status of the member's scrubs (periodic checks of all its data) and repairs, if it has responded. The age of
-   * the last scrub has a resolution of one minute.
+   * The status of the member's scrubs and repairs, if it has responded. The age of the last scrub has a resolution of
+   * one minute.
    */
   readonly scrub?: NonNullable<SurveyedMember['scrub']>
   /** While the member is receiving replicas: how many it has, and how many it will probably have. */

@@ -9,8 +9,8 @@ import { parseShebang } from './shebang.js'
 import type { Source } from './shebang.js'
 
 /**
- * The size in bytes of the LRU cache of script sources. The scripts of one program (a sequence of Redis commands that
- * is executed together) take less than half of it, so they cannot evict each other.
+ * The size in bytes of the LRU cache of script sources. The scripts of one program take less than half of it, so they
+ * cannot evict each other.
  */
 const TEXT_BYTES_MAX = 16 * 2 ** 20
 const TEXT_OVERHEAD_BYTES = 128
