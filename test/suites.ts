@@ -1,8 +1,8 @@
 /** Everything that can be run by name: `npm run suite -- NAME` (`suite.ts`). A new suite is a row here. */
 export interface SuiteRow {
   /**
-   * When the suite runs. `ci`: it is in the list of `.ci/run`. `rest`: with `npm run suite -- rest`. `tool`: only when
-   * it is named.
+   * When the suite runs. `ci`: it is in the list of `.ci/run`. `rest`: in the nightly or weekly workflow, and with
+   * `npm run suite -- rest`. `tool`: only when it is named.
    */
   readonly tier: 'ci' | 'rest' | 'tool'
   readonly about: string

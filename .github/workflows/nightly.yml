@@ -1,4 +1,4 @@
-name: Nightly seeds
+name: Nightly
 
 on:
   schedule:
@@ -9,14 +9,14 @@ permissions:
   contents: read
 
 jobs:
-  seeds:
-    runs-on: ubuntu-latest
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
-        with:
-          node-version: '24'
-      - run: npm ci
-      # The seeds derive from the commit and the date. The log has the command that reproduces each failure.
-      - run: npm run suite -- many-seeds
+  suite:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: long
+          - name: many-seeds
+          - name: mutants
+    uses: ./.github/workflows/suite.yml
+    with:
+      name: ${{ matrix.name }}

@@ -2,10 +2,17 @@ import { spawnSync } from 'node:child_process'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
+import { parse } from 'yaml'
 import { expect, suite } from '../harness.js'
 import { skipWithout } from '../platform.js'
 import { temporaryDirectory } from '../process/processes.js'
-import { SUITES } from '../suites.js'
+import { SUITES, type SuiteRow } from '../suites.js'
+import type { Tier } from '../tiers.js'
+
+interface ScheduledWorkflow {
+  readonly on: { readonly schedule?: unknown }
+  readonly jobs: { suite: { strategy: { matrix: { include: Array<{ name: string }> } } } }
+}
 
 const COMMANDS = {
   counts: 'echo 3 passed, 0 failed',
@@ -77,12 +84,30 @@ suite('the runner of suites', ({ test }) => {
   })
 })
 
-suite('.ci/run', ({ test }) => {
-  test('has exactly the suites of its tier, so that each suite runs there or with the rest', () => {
+const suitesOf = (tier: SuiteRow['tier']): string[] => Object.keys(SUITES).filter((name) => SUITES[name]?.tier === tier)
+
+suite('every test runs automatically', ({ test }) => {
+  test('.ci/run has exactly the suites of its tier, and runs for each push', () => {
     const steps = /^steps=\(([^)]*)\)/m.exec(readFileSync('.ci/run', 'utf8'))?.[1]?.trim().split(/\s+/)
-    expect.equal(
-      steps,
-      Object.keys(SUITES).filter((name) => SUITES[name]?.tier === 'ci')
-    )
+    expect.equal(steps, suitesOf('ci'))
+    expect.match(readFileSync('.github/workflows/test.yml', 'utf8'), /^ +- run: \.ci\/run$/m)
+  })
+
+  test('each other suite is in one scheduled workflow', () => {
+    const scheduled = ['nightly', 'weekly'].flatMap((name) => {
+      const { on, jobs } = parse(readFileSync(`.github/workflows/${name}.yml`, 'utf8')) as ScheduledWorkflow
+      return on.schedule === undefined ? [] : jobs.suite.strategy.matrix.include.map((job) => job.name)
+    })
+    expect.equal(scheduled.sort(), suitesOf('rest').sort())
+  })
+
+  test('each tier of test files is such a suite', () => {
+    const commands = [...suitesOf('ci'), ...suitesOf('rest')].map((name) => SUITES[name]!.command)
+    const byTier: Record<Tier, RegExp> = { quick: /^npm test/, slow: /run\.js --slow$/, long: /run\.js --long$/ }
+    for (const [tier, pattern] of Object.entries(byTier))
+      expect.ok(
+        commands.some((command) => pattern.test(command)),
+        tier
+      )
   })
 })

@@ -1,0 +1,37 @@
+name: Suite
+
+on:
+  workflow_call:
+    inputs:
+      name:
+        description: A suite of test/suites.ts
+        required: true
+        type: string
+      packages:
+        description: The Debian packages that it needs
+        type: string
+
+permissions:
+  contents: read
+
+jobs:
+  suite:
+    name: ${{ inputs.name }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    # Some suites create network namespaces, and mount file systems.
+    container:
+      image: node:20-bookworm
+      options: --init --privileged
+    env:
+      SUITE: ${{ inputs.name }}
+      PACKAGES: iproute2 nftables redis-tools ${{ inputs.packages }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the suite upgrade builds an earlier commit
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update && echo "$PACKAGES" | xargs apt-get install -y --no-install-recommends
+      - uses: mamba-org/setup-micromamba@v2
+      - run: npm ci
+      - run: npm run suite -- "$SUITE"
