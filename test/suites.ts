@@ -75,7 +75,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'rest',
     120,
     'node dist/test/run.js --long',
-    'test files that take minutes: all scenarios, kept seeds, lost machines'
+    'test files that take minutes: all scenarios, lost machines'
   ),
   'package-older': row(
     'rest',

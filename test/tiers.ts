@@ -8,6 +8,11 @@ export type Tier = 'quick' | 'slow' | 'long'
 
 /** The files of `npm run suite -- slow`, which CI runs, as path prefixes below `test`. */
 const SLOW: readonly string[] = [
+  'sim/kept-seeds.',
+  'node/transactions/clusters.',
+  'node/transactions/invariants.',
+  'node/transactions/liveness.',
+  'node/coordinator/recovery.',
   'server/access/fuzz.',
   'server/access/process/',
   'server/redis/process/long-commands.',
@@ -145,9 +150,6 @@ const LONG: readonly string[] = [
   'core/cluster-map/bootstrap-exploration.',
   'core/cluster-map/bootstrap-expected-exploration.',
   'core/transactions/limits.',
-  'node/transactions/clusters.',
-  'node/transactions/invariants.',
-  'node/transactions/liveness.',
   'node/transactions/long-programs.',
   'embedded/host.',
   'embedded/members.',
@@ -163,7 +165,6 @@ const LONG: readonly string[] = [
   'node/pubsub/overlay.',
   'node/pubsub/process/',
   'node/coordinator/rebalancer.',
-  'node/coordinator/recovery.',
   'node/coordinator/member-replacement.',
   'node/coordinator/failure-tolerance.',
   'health/damage.',
@@ -221,7 +222,6 @@ const LONG: readonly string[] = [
   'client/backup/commands.',
   'server/access/process/peers.',
   'sim/store.',
-  'sim/kept-seeds.',
   'sim/mutant-switching.',
   'sim/lying-membership.',
   'sim/membership-interval.',
