@@ -16,7 +16,7 @@ import { runCheck } from '../checks.js'
 import { jobs, messages, scripts, startWorkloads, watches } from '../soak/workloads.js'
 
 /** The last change of formats. After a release, make this its tag. */
-const FROM_DEFAULT = '1e28223f6'
+const FROM_DEFAULT = 'ef4b023c3'
 const USAGE = `npm run suite -- upgrade [--from ${FROM_DEFAULT}] [--seconds 10]
   upgrades three nodes under load, one at a time, and rolls the first back once
   --from     a commit, or the executable of another build
