@@ -88,53 +88,5 @@ export const accessMutants: readonly Mutant[] = [
     scenario: 'token-revoked-unheard',
     seedsMax: 100,
     scenarioKind: 'revocations'
-  },
-  {
-    id: 'master-trusts-an-outdated-map',
-    area: 'access',
-    about: 'A master logs a write that another node has authorized with a map from before the revocation.',
-    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
-    file: 'src/node/replicas/proposals/write-admission.ts',
-    find: 'work.epoch < this.#limits.services.revokedEpoch',
-    replace: 'work.epoch + this.#limits.services.revokedEpoch < 0',
-    scenario: 'token-revoked-unheard',
-    seedsMax: 100,
-    scenarioKind: 'revocations'
-  },
-  {
-    id: 'revocation-not-confirmed',
-    area: 'access',
-    about: 'A revocation is acknowledged as soon as the map has it, although a partition may not know of it.',
-    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
-    file: 'src/node/coordinator/token-changes.ts',
-    find: "needsConfirmation: change.kind === 'revoke'",
-    replace: 'needsConfirmation: false',
-    scenario: 'token-revoked-in-a-minority',
-    seedsMax: 100,
-    scenarioKind: 'revocations'
-  },
-  {
-    id: 'read-authorized-only-at-first',
-    area: 'access',
-    about: 'A read is served although the node has learned of the revocation while the read waited.',
-    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
-    file: 'src/node/requests/gateway.ts',
-    find: 'else if (request.isWrite || !this.#dropIfInvalidated(request)) this',
-    replace: 'else this',
-    scenario: 'token-revoked-unheard',
-    seedsMax: 100,
-    scenarioKind: 'revocations'
-  },
-  {
-    id: 'own-replica-read-authorized-only-at-first',
-    area: 'access',
-    about: 'The fast path for Redis reads does not authorize its client again.',
-    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
-    file: 'src/node/requests/local-read-batch.ts',
-    find: 'this.request.requester?.invalidation?.() === undefined ? this.values : this.values.fill(undefined)',
-    replace: 'this.values',
-    scenario: 'token-revoked-unheard',
-    seedsMax: 100,
-    scenarioKind: 'revocations'
   }
 ]

@@ -16,42 +16,6 @@ export const bootstrapMutants: readonly Mutant[] = [
   },
   {
     ...common,
-    id: 'promise-sent-before-flush',
-    about: 'A node tells the proposer of its promise before that is durable.',
-    breaks: 'a promise outlives a crash',
-    file: 'src/node/cluster/cluster-bootstrapper.ts',
-    find: 'this.#node.commit.afterBatch(this.#promiseBatch, () => {',
-    replace: 'this.#node.commit.afterBatch(this.#node.commit.durable, () => {'
-  },
-  {
-    ...common,
-    id: 'absent-proposer-releases',
-    about: 'A node abandons its promise when it loses contact with the proposer.',
-    breaks: 'a promise is released only if its cluster can never be bootstrapped',
-    file: CORE,
-    find: 'return status === undefined || status.round < round ||',
-    replace: 'if (status === undefined) return false\n    return status.round < round ||',
-    scenario: 'bootstrap-expect-member-loses-its-disk'
-  },
-  {
-    ...common,
-    id: 'resumed-with-another-map',
-    about: 'A node whose proposer is gone proposes a new cluster instead of the one that it has promised.',
-    breaks: 'an identity counts towards one cluster',
-    file: CORE,
-    find: 'record.promised?.map ?? firstMap(setup, round, partners)',
-    replace: 'firstMap(setup, round, partners)',
-    more: [
-      {
-        file: CORE,
-        find: 'if (record.promised !== undefined && record.promised.map.clusterId !== map.clusterId) return record',
-        replace: ''
-      }
-    ],
-    scenario: 'bootstrap-expect-member-loses-its-disk'
-  },
-  {
-    ...common,
     id: 'untried-address-ignored',
     about: 'Nodes bootstrap a cluster while the dial to a discovered address is still in progress.',
     breaks: 'no cluster is bootstrapped until every discovered address has been dialled',

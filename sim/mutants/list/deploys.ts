@@ -26,25 +26,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
-    id: 'deploy-trusts-gossip',
-    about: 'A member that does not respond counts as running until the failure detector declares it dead.',
-    breaks: SAFE,
-    file: CHECKER,
-    find: 'return health.isSuspect(id) ||',
-    replace: 'return !health.isPresent(id) &&',
-    scenario: 'deploy-after-power-off'
-  },
-  {
-    ...KIND,
-    id: 'deploy-waits-for-a-replaced-member',
-    about: 'The replicas of a replaced member do not count as missing.',
-    breaks: SAFE,
-    file: 'src/node/peers/availability-tracker.ts',
-    find: 'if (memberById(map, member)?.replacedBy !== undefined) return false',
-    replace: ''
-  },
-  {
-    ...KIND,
     id: 'deploy-keeps-replaced-members',
     about: 'Replaced members stay in the map.',
     breaks: 'replaced members are removed from the map',

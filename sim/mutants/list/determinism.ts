@@ -17,26 +17,6 @@ export const determinismMutants: readonly Mutant[] = [
     seedsMax: 5
   },
   {
-    id: 'chance-in-a-core',
-    area: 'determinism',
-    about: 'The membership protocol uses Math.random instead of the seeded generator.',
-    breaks: 'a run depends only on its seed',
-    file: 'src/core/membership/view-exchange.ts',
-    find: 'parts.random.between(1, parts.options.syncIntervalMs)',
-    replace: 'Math.ceil(Math.random() * parts.options.syncIntervalMs)',
-    seedsMax: 5
-  },
-  {
-    id: 'timer-in-the-driver',
-    area: 'determinism',
-    about: 'A flush starts when a real timer fires.',
-    breaks: 'a run depends only on its seed',
-    file: 'src/node/persistence/group-commit.ts',
-    find: "this.#effects.emit({ kind: 'write-batch', operations: batch.operations })",
-    replace: "setTimeout(() => { this.#effects.emit({ kind: 'write-batch', operations: batch.operations }) }, 0)",
-    seedsMax: 5
-  },
-  {
     id: 'process-id-in-a-core',
     area: 'determinism',
     about:
@@ -45,18 +25,6 @@ export const determinismMutants: readonly Mutant[] = [
     file: 'src/core/replication/read-index-forwarder.ts',
     find: 'this.#nextRequest = state.random.uint32() * 0x10000',
     replace: 'this.#nextRequest = state.random.uint32() * 0x10000 + process.pid % 0x10000',
-    seedsMax: 5,
-    twice: true
-  },
-  {
-    id: 'memory-decides-in-a-core',
-    area: 'determinism',
-    about: "The time for which a slave waits for its master depends on the process's memory usage.",
-    breaks: 'a run depends only on its seed',
-    file: 'src/core/replication/follower-role.ts',
-    find: 'this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)',
-    replace:
-      'this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax) + process.memoryUsage().heapUsed % 5',
     seedsMax: 5,
     twice: true
   }

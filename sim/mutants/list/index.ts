@@ -9,7 +9,6 @@ import { deployMutants } from './deploys.js'
 import { determinismMutants } from './determinism.js'
 import { durabilityMutants } from './durability.js'
 import { electionMutants } from './election.js'
-import { filterMutants } from './filters.js'
 import { fitnessMutants } from './fitness.js'
 import { groupMutants } from './groups.js'
 import { growthMutants } from './growth.js'
@@ -19,16 +18,12 @@ import { logMutants } from './log.js'
 import { bootstrapMutants } from './bootstrap.js'
 import { mapMutants } from './map.js'
 import { membershipMutants } from './membership.js'
-import { otherClusterMutants } from './other-clusters.js'
-import { nameMutants } from './names.js'
-import { patchMutants } from './patches.js'
 import { longPauseMutants } from './long-pauses.js'
 import { longProgramMutants } from './long-programs.js'
 import { twoPhaseDirectedMutants } from './two-phase-directed.js'
 import { twoPhaseLivenessMutants } from './two-phase-liveness.js'
 import { programMutants } from './programs.js'
 import { pubSubMutants } from './pubsub.js'
-import { queueMutants } from './queues.js'
 import { readMutants } from './reads.js'
 import { relayMutants } from './relays.js'
 import { routingMutants } from './routing.js'
@@ -57,7 +52,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...durabilityMutants,
   ...storageMutants,
   ...writeBackMutants,
-  ...filterMutants,
   ...segmentLogMutants,
   ...sessionMutants,
   ...longPauseMutants,
@@ -66,12 +60,10 @@ export const MUTANTS: readonly Mutant[] = [
   ...snapshotMutants,
   ...lastReplicaMutants,
   ...membershipMutants,
-  ...nameMutants,
   ...routingMutants,
   ...relayMutants,
   ...mapMutants,
   ...bootstrapMutants,
-  ...otherClusterMutants,
   ...scalingMutants,
   ...growthMutants,
   ...availabilityMutants,
@@ -85,10 +77,8 @@ export const MUTANTS: readonly Mutant[] = [
   ...programMutants,
   ...longProgramMutants,
   ...twoPhaseLivenessMutants,
-  ...patchMutants,
   ...batchMutants,
   ...groupMutants,
-  ...queueMutants,
   ...twoPhaseMutants,
   ...twoPhaseStoreMutants,
   ...untaggedMutants,

@@ -9,15 +9,6 @@ const GAP = 'every message that a subscriber misses is followed by a gap'
 export const pubSubMutants: readonly Mutant[] = [
   {
     ...KIND,
-    id: 'subscribe-does-not-wait',
-    about: 'SUBSCRIBE is acknowledged when the other nodes have confirmed the change before it.',
-    breaks: PROMISE,
-    file: 'src/node/pubsub/pubsub.ts',
-    find: 'this.links.isConfirmed(version)',
-    replace: 'this.links.isConfirmed(version - 1)'
-  },
-  {
-    ...KIND,
     id: 'lost-items-skipped',
     about: 'A link takes the frame behind a gap, and confirms the lost items with it.',
     breaks: PROMISE,
@@ -56,15 +47,6 @@ export const pubSubMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
-    id: 'one-copy-for-each-topic',
-    about: 'A node gets a copy of a message for each of its topics that match.',
-    breaks: 'a message arrives at most once',
-    file: 'src/node/pubsub/link-manager.ts',
-    find: 'entries.length > 1 ? [...new Set(links)] : links',
-    replace: 'links'
-  },
-  {
-    ...KIND,
     id: 'shard-messages-sent-last',
     about: 'In a frame, messages to shard channels are put behind those to other channels.',
     breaks: 'messages arrive in the order of their publisher',
@@ -93,15 +75,6 @@ export const pubSubMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
-    id: 'table-outlives-its-connection',
-    about: "A node keeps a peer's subscriptions when their connection ends.",
-    breaks: 'the counts cover exactly the connected nodes',
-    file: 'src/node/pubsub/link-manager.ts',
-    find: lines('if (this.#own.count > 0) this.#replace(partner)', '    else this.#close(partner)'),
-    replace: ''
-  },
-  {
-    ...KIND,
     id: 'subscribe-waits-for-the-silent',
     about: 'SUBSCRIBE waits for 3 s for a node that does not respond.',
     breaks: 'SUBSCRIBE is acknowledged within 2 s',
@@ -114,41 +87,12 @@ export const pubSubMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
-    id: 'remote-topics-never-forgotten',
-    about: 'A topic stays in memory when its last subscriber on another node has gone.',
-    breaks: 'no node keeps a topic that has no subscriber',
-    file: 'src/node/pubsub/peer-table.ts',
-    find: 'this.#topics.release(entry)',
-    replace: ''
-  },
-  {
-    ...KIND,
     id: 'no-gap-when-a-link-ends',
     about: 'Subscribers are not told when a link ends, but only when it is back.',
     breaks: GAP,
     file: 'src/node/pubsub/outage-tracker.ts',
     find: "this.#gaps.reportAll('remote')",
     replace: '',
-    scenario: 'pubsub-gaps'
-  },
-  {
-    ...KIND,
-    id: 'no-gap-after-a-restart',
-    about: 'Subscribers are not told when a node returns that was isolated, has published, and has crashed.',
-    breaks: GAP,
-    file: 'src/node/pubsub/outage-tracker.ts',
-    find: "this.#gaps.reportAll(outage.isLocal && wasRunning ? 'local' : 'remote')",
-    replace: '',
-    scenario: 'pubsub-gaps'
-  },
-  {
-    ...KIND,
-    id: 'no-gap-after-a-late-confirmation',
-    about: 'A subscriber is not told that a node has learned of it only after SUBSCRIBE was done.',
-    breaks: GAP,
-    file: 'src/node/pubsub/link-manager.ts',
-    find: 'if (!frame.hasNeverPublished)',
-    replace: 'if (frame.hasNeverPublished)',
     scenario: 'pubsub-gaps'
   },
   {

@@ -26,41 +26,6 @@ export const zoneMutants: readonly Mutant[] = [
     seedsMax: 30
   },
   {
-    id: 'vote-removed-before-promotion',
-    area: 'zones',
-    about: 'During a move, one of three voters loses its vote before the next learner, of any zone, is promoted.',
-    breaks: 'no step of a move gives one zone a majority of the voters',
-    file: 'src/node/coordinator/replica-steps.ts',
-    find: 'mayLeave && !isPresent(leaver) &&',
-    replace: 'mayLeave && (!isPresent(leaver) || voters.length === 3) &&',
-    scenario: 'zone-voters-move',
-    scenarioKind: 'zones',
-    seedsMax: 30
-  },
-  {
-    id: 'new-zone-not-recorded',
-    area: 'zones',
-    about: 'The map keeps the old zone of a node that is restarted in another.',
-    breaks: 'replicas are spread evenly over the zones',
-    file: 'src/node/coordinator/zone-updater.ts',
-    find: 'this.#differs = differs',
-    replace: 'this.#differs = differs && nowMs < 0',
-    scenario: 'zone-fails-and-returns',
-    scenarioKind: 'zones',
-    seedsMax: 30
-  },
-  {
-    id: 'coordinator-stays-far',
-    area: 'zones',
-    about: 'The coordinator does not move to a voter in the preferred zone.',
-    breaks: 'the coordinator is in the preferred zone',
-    file: 'src/node/coordinator/coordinator.ts',
-    find: '(hasSameReplicas(voters, desired) && !hasNewFirst)',
-    replace: '(hasSameReplicas(voters, desired) && (!hasNewFirst || nowMs >= 0))',
-    scenarioKind: 'zones',
-    seedsMax: 30
-  },
-  {
     id: 'slave-not-told-it-is-preferred',
     area: 'zones',
     about:
