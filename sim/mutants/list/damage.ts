@@ -31,8 +31,8 @@ export const damageMutants: readonly Mutant[] = [
     id: 'only-voter-ignores-its-learner',
     about: 'The only voter requests no snapshot from its learner when it cannot apply its log.',
     breaks: 'a partition with an intact replica has a master',
-    file: 'src/node/replicas/replica/replica.ts',
-    find: '    this.#touch().requestLearnerSnapshot(this.#nowMs)\n',
+    file: 'src/node/replicas/replica/replica-lifecycle.ts',
+    find: '    this.#touch().requestLearnerSnapshot(this.#replica.nowMs)\n',
     replace: '',
     // Fewer than one random seed in a thousand shows this; 700285 in `sim/seeds` does.
     testFile: 'test/node/repair/only-voter.test.ts',

@@ -109,8 +109,8 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'last-replica-of-a-half-has-a-damaged-log',
     'A replica with a damaged log is deleted with the keys of a split that it has missed.',
     'replicas/replica/replica',
-    "return this.#isBlank && !this.isDamaged ? 'none'",
-    "return this.#isBlank || this.isDamaged ? 'none'"
+    "return phase.kind === 'blank' ||",
+    "return phase.kind === 'blank' || phase.kind === 'damaged' ||"
   ),
   mutant(
     'damaged-half-deleted-at-once',

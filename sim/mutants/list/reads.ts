@@ -167,10 +167,10 @@ export const readMutants: readonly Mutant[] = [
     area: 'reads',
     about: 'Reads are served before the entries that were committed in the same turn are applied.',
     breaks: 'linearizable reads',
-    file: 'src/node/replicas/replica/replica.ts',
+    file: 'src/node/replicas/replica/effect-executor.ts',
     find: lines(
       'if (effects.committed.length > 0)',
-      '      this.#parts.throttle.measure(this, effects.committed, () => {',
+      '      this.#parts.throttle.measure(this.#replica, effects.committed, () => {',
       '        this.#apply(effects.committed)',
       '      })',
       '    for (const id of effects.readsReady) {'

@@ -49,9 +49,9 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: 'A replica that cannot execute a merge discards its state. If all replicas do so, no state is left.',
     breaks: 'an old replica stays until the new one is complete',
-    file: 'src/node/replicas/replica/replica.ts',
-    find: 'this.#heldIndex = toLogIndex(index - 1)',
-    replace: 'this.#heldIndex = index < 0 ? toLogIndex(index - 1) : undefined',
+    file: 'src/node/replicas/replica/replica-lifecycle.ts',
+    find: "this.#enter({ kind: 'held', index: toLogIndex(index - 1) })",
+    replace: "this.#phase = { kind: 'remains' }",
     scenario: 'slave-back-after-merge',
     seedsMax: 100
   },
@@ -178,8 +178,8 @@ export const snapshotMutants: readonly Mutant[] = [
       },
       {
         file: 'src/node/replicas/replica/replica.ts',
-        find: 'return this.#failure === undefined && !this.#group.isInstalling',
-        replace: 'return this.#failure === undefined'
+        find: 'return this.failure === undefined && !this.#group.isInstalling',
+        replace: 'return this.failure === undefined'
       }
     ],
     scenario: 'new-member-crashes',

@@ -31,9 +31,9 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The log is compacted up to the applied index, although the state up to there is not stored yet.',
     breaks: 'an acknowledged write survives',
-    file: 'src/node/replicas/replica/replica.ts',
-    find: 'this.#durableApplied = index',
-    replace: 'this.#durableApplied = this.#group.appliedIndex',
+    file: 'src/node/replicas/replica/state-writer.ts',
+    find: 'this.durableApplied = index',
+    replace: 'this.durableApplied = this.#group.appliedIndex',
     scenario: 'write-back-power-failures',
     seedsMax: 50
   },
@@ -265,9 +265,9 @@ export const storageMutants: readonly Mutant[] = [
     about:
       'A replica that is moved away leaves unstored values in memory, where a later replica of the same partition reads them.',
     breaks: 'applied values reach the disk, or are dropped',
-    file: 'src/node/replicas/replica/replica.ts',
-    find: 'this.#forgetUnstored()\n    this.machine.discard()\n    this.#group.stop()',
-    replace: 'this.#forgetUnstored()\n    this.#group.stop()',
+    file: 'src/node/replicas/replica/replica-lifecycle.ts',
+    find: 'this.#replica.writer.forgetUnstored()\n    this.#replica.machine.discard()\n    this.#group.stop()',
+    replace: 'this.#replica.writer.forgetUnstored()\n    this.#group.stop()',
     scenarioKind: 'moving',
     seedsMax: 200
   },
@@ -289,9 +289,9 @@ export const storageMutants: readonly Mutant[] = [
     about:
       'A replica that cannot read its state stops until its process is restarted, although its master could send the state again.',
     breaks: 'a replica is repaired if others have its state',
-    file: 'src/node/replicas/replica/replica.ts',
-    find: 'this.#resyncBackoff.begin(this.#nowMs)',
-    replace: 'if (this.#nowMs >= 0) return this.stop(reason)',
+    file: 'src/node/replicas/replica/replica-lifecycle.ts',
+    find: 'this.#resyncBackoff.begin(this.#replica.nowMs)',
+    replace: 'if (this.#replica.nowMs >= 0) return this.stop(reason)',
     scenario: 'merged-after-a-read-error',
     seedsMax: 1
   }

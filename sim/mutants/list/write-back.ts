@@ -7,7 +7,7 @@ const ATOMIC = {
   scenario: 'write-back-power-failures',
   seedsMax: 100
 } as const
-const INTERRUPTED = { ...ATOMIC, scenario: 'write-back-interrupted', file: 'src/node/replicas/replica/replica.ts' }
+const INTERRUPTED = { ...ATOMIC, scenario: 'write-back-interrupted', file: 'src/node/replicas/replica/state-writer.ts' }
 const BUDGET = { ...ATOMIC, breaks: 'memory stays bounded', file: 'src/node/replicas/replica/write-back-scheduler.ts' }
 
 /**
@@ -39,7 +39,7 @@ export const writeBackMutants: readonly Mutant[] = [
     id: 'log-compacted-at-the-freeze',
     about: 'A state counts as stored when it is frozen, so the log is compacted too early.',
     breaks: 'an acknowledged write survives',
-    file: 'src/node/replicas/replica/replica.ts',
+    file: 'src/node/replicas/replica/state-writer.ts',
     find: 'this.#parts.writeBacks.enqueue(this)',
     replace: lines('this.#noteStored(upTo.index, machine.storedBytes)', 'this.#parts.writeBacks.enqueue(this)')
   },
@@ -54,8 +54,8 @@ export const writeBackMutants: readonly Mutant[] = [
     ...INTERRUPTED,
     id: 'write-back-outlives-its-state',
     about: 'The write-back of a state that was discarded is committed later, over the snapshot that has replaced it.',
-    find: lines('this.#unstored.forget()', '    this.#frozen = undefined'),
-    replace: 'this.#unstored.forget()',
+    find: lines('this.unstored.forget()', '    this.#frozen = undefined'),
+    replace: 'this.unstored.forget()',
     scenario: 'write-back-and-snapshot'
   },
   {

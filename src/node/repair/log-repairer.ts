@@ -98,7 +98,8 @@ export class LogRepairer {
   #entriesFrom(replica: Replica, index: LogIndex): ReceivedLog | undefined {
     const found = replica.damagedBoot?.logRecords ?? []
     const at = found.findLastIndex(({ first }) => first <= index)
-    const { first = found[at]?.first, last = (found[at + 1]?.first ?? Infinity) - 1 } = replica.logRecordOf(index) ?? {}
+    const { first = found[at]?.first, last = (found[at + 1]?.first ?? Infinity) - 1 } =
+      replica.records.recordOf(index) ?? {}
     if (first === undefined) return undefined
     try {
       const key = logKey(replica.partition, first)

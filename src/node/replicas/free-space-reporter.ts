@@ -19,7 +19,7 @@ export class FreeSpaceReporter {
 
   /** Tells a replica that has just started if the disk is low on space. */
   started(replica: Replica, nowMs: number): void {
-    if (this.#freeSpace !== 'ample') replica.setFreeSpace(this.#freeSpace, nowMs)
+    if (this.#freeSpace !== 'ample') replica.input()?.setFreeSpace(this.#freeSpace, nowMs)
   }
 
   /**
@@ -29,7 +29,7 @@ export class FreeSpaceReporter {
   report(replicas: readonly Replica[], nowMs: number): void {
     const { freeSpace } = this.#commit
     if (freeSpace === 'ample' && this.#freeSpace === 'ample') return
-    for (const replica of replicas) replica.setFreeSpace(freeSpace, nowMs)
+    for (const replica of replicas) replica.input()?.setFreeSpace(freeSpace, nowMs)
     if (freeSpace === this.#freeSpace) return
     const { freeBytes } = this.#commit
     if (freeSpace === 'ample') this.#log.info("this node's disk has free space again", { freeBytes })

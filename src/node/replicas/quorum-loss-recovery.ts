@@ -292,7 +292,7 @@ export class QuorumLossRecovery {
     machine.endAt(last)
     const isComplete = machine.slice.range.first >= first
     const state = isComplete ? machine.state : machine.splitFrom(first)
-    source.storeAll()
+    source.writer.storeAll()
     if (isComplete) replicas.retireWithoutBuckets(source)
     else if (this.#outdated.has(source)) this.#donors.push(source)
     return state

@@ -27,7 +27,8 @@ import { BucketOwnerTable } from './bucket-owner-table.js'
 import type { MapListener } from './state-machine/map-machine.js'
 import type { QueueServices } from './proposals/pending-request.js'
 import { QuorumLossRecovery } from './quorum-loss-recovery.js'
-import type { ReplicaOwner, ReplicaParts, StoredKeys } from './replica/replica.js'
+import type { StoredKeys } from './replica/replica.js'
+import type { ReplicaOwner, ReplicaParts } from './replica/replica-parts.js'
 import { RetiredReplicaCleaner } from './retired-replica-cleaner.js'
 import { KvMachine } from './state-machine/kv-machine.js'
 import type { KvMachineParts, ResultListener } from './state-machine/kv-machine.js'
@@ -434,7 +435,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   #retire(replica: Replica, retiredIndex: LogIndex, buckets: BucketRange | undefined): void {
     const { partition } = replica
     this.#node.log.info('a replica is retired and deleted', { partition, index: retiredIndex })
-    const hardState = replica.retire()
+    const hardState = replica.lifecycle.retire()
     this.remove(replica)
     forgetState(this.#node.commit, partition)
     this.retired.retire(partition, retiredIndex, hardState, buckets)
@@ -570,8 +571,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       },
       nowMs
     )
-    if (boot.failure !== undefined) replica.stopDamaged(boot.failure, boot.damaged)
-    else if (this.#fitness !== 'fit') replica.setFitness(this.#fitness, nowMs)
+    if (boot.failure !== undefined) replica.lifecycle.stopDamaged(boot.failure, boot.damaged)
+    else if (this.#fitness !== 'fit') replica.input()?.setFitness(this.#fitness, nowMs)
     this.#freeSpaceReporter.started(replica, nowMs)
     this.#replicas.push(replica)
     this.#byPartition.set(partition, replica)
@@ -643,12 +644,12 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
 
   memberDisconnected(member: MemberId, nowMs: number): void {
     this.#schedule.memberDisconnected(member, nowMs)
-    for (const replica of this.#replicas) replica.memberDisconnected(member, nowMs)
+    for (const replica of this.#replicas) replica.input()?.onMemberDisconnected(member, nowMs)
   }
 
   /** A member that was not reachable has connected. */
   memberConnected(member: MemberId, nowMs: number): void {
-    for (const replica of this.#replicas) replica.memberConnected(member, nowMs)
+    for (const replica of this.#replicas) replica.input()?.onMemberConnected(member, nowMs)
   }
 
   /** Transfers the leadership of every partition that this node leads to a slave that has caught up. */
@@ -664,7 +665,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     if (fitness === this.#fitness && fitness !== 'unfit') return
     this.#fitness = fitness
     this.queues.fitness = fitness
-    for (const replica of this.#replicas) replica.setFitness(fitness, nowMs)
+    for (const replica of this.#replicas) replica.input()?.setFitness(fitness, nowMs)
   }
 
   /**
@@ -672,17 +673,18 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * again.
    */
   store(): void {
-    for (const replica of this.#replicas) replica.store()
+    for (const replica of this.#replicas) replica.writer.store()
   }
 
   get logBytes(): number {
-    return this.#replicas.reduce((sum, { logBytes }) => sum + logBytes, 0)
+    return this.#replicas.reduce((sum, { records }) => sum + records.bytes, 0)
   }
 
   /** The key ranges that the disk should hold, with their sizes. All other ranges are empty or being deleted. */
   get diskUses(): readonly DiskUse[] {
     const uses: DiskUse[] = recordRanges().map((range) => ({ ...range, neededBytes: Infinity }))
-    for (const { partition, logBytes } of this.#replicas) uses.push({ ...logRange(partition), neededBytes: logBytes })
+    for (const { partition, records } of this.#replicas)
+      uses.push({ ...logRange(partition), neededBytes: records.bytes })
     for (const { machine } of this.queues.all())
       uses.push(...this.#node.sides.usesOf(machine.slice, machine.storedBytes))
     return [...uses, ...this.#node.sides.drafts]
@@ -716,7 +718,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
 
   /** Stops every replica, because the disk has failed, and data that is only in memory must not be relied on. */
   stop(reason: string): void {
-    for (const replica of this.#replicas) replica.stop(reason)
+    for (const replica of this.#replicas) replica.lifecycle.stop(reason)
   }
 }
 

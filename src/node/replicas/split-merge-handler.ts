@@ -175,12 +175,12 @@ export class SplitMergeHandler implements Neighbours {
     if (
       replica === undefined ||
       machine === undefined ||
-      !replica.catchUpWith(command) ||
+      !replica.executor.catchUpWith(command) ||
       machine.sealed !== command.seal
     )
       return undefined
     log.info('a partition absorbs its right neighbour', { right: command.right, keyCount: machine.keyCount })
-    replica.endAbsorbed()
+    replica.lifecycle.endAbsorbed()
     replicas.remove(replica)
     this.#absorbed.set(replica.partition, replica)
     return machine
@@ -195,7 +195,7 @@ export class SplitMergeHandler implements Neighbours {
     forgetState(commit, partition)
     for (const peer of machine.origins) commit.delete(sessionKey(partition, peer))
     // Term and vote stay until the stored map shows the merge, because an older map can re-create the replica.
-    retired.record(partition, replica.group.lastIndex, replica.deleteLog(), undefined)
+    retired.record(partition, replica.group.lastIndex, replica.lifecycle.deleteLog(), undefined)
     replicas.startAgain()
   }
 
@@ -289,7 +289,7 @@ export class SplitMergeHandler implements Neighbours {
     const isKept = absorbing.id !== partition && !wasRemoved
     if (!this.#splitOffAfter(range.first, range).every(this.#isVacant)) return 'wait'
     if (isKept && (!this.#isVacant(absorbing) || buckets.others({ ...range, first }, partition).size > 0)) return 'wait'
-    if (keys === 'state') replica.store()
+    if (keys === 'state') replica.writer.store()
     this.keepSplitOff(partition, range.first, keys)
     if (!isKept) return 'rest'
     const { state } = machine

@@ -46,16 +46,16 @@ function repairMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason:
       watches.dropChunk(meta.sequence, reason)
       return true
     case 'log':
-      replicas.get(meta.partition)?.dropLogRecord(meta.firstIndex)
-      return replicas.get(meta.partition)?.storeAgain() === true
+      replicas.get(meta.partition)?.writer.dropLogRecord(meta.firstIndex)
+      return replicas.get(meta.partition)?.writer.storeAgain() === true
     case 'system-map':
-      return replicas.get(SYSTEM_PARTITION)?.storeAgain() === true
+      return replicas.get(SYSTEM_PARTITION)?.writer.storeAgain() === true
     case 'hard-state':
     case 'log-start':
     case 'replica-state':
     case 'session':
       if (meta.kind === 'session') replicas.queue(meta.partition)?.machine.storeSessionsAgain()
-      return replicas.get(meta.partition)?.storeAgain() === true
+      return replicas.get(meta.partition)?.writer.storeAgain() === true
     case 'batch': // every batch rewrites this record
     case 'scrub': // rewritten after each finding
     case 'draft': // deleted with the draft, and not needed at startup

@@ -391,7 +391,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     for (const { bucket } of scan.readings) this.#ledger.retryMs[bucket] = -Infinity
     if (!scan.isCurrent || nowMs >= untilMs) return
     this.#counts.resyncs++
-    replica.replaceState('a majority of the replicas has another state')
+    replica.lifecycle.failState('a majority of the replicas has another state')
   }
 
   onPassEnded(): void {

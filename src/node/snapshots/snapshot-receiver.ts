@@ -264,8 +264,8 @@ export class SnapshotReceiver {
     // have undetected damage, and the old data may hold the last good copy of a value.
     const mustStay = header.isVerified !== true && (hasOldState || this.#replicasIn(slice?.range).length > 0)
     const { storedKeys } = replica
-    if (!keepsState && storedKeys === 'state') replica.store() // see `#replaceOld`
-    if (!replica.offerSnapshot(member, header, keepsState || mustStay, nowMs))
+    if (!keepsState && storedKeys === 'state') replica.writer.store() // see `#replaceOld`
+    if (!replica.lifecycle.offerSnapshot(member, header, keepsState || mustStay, nowMs))
       throw new DecodeError(`partition ${header.partition} needs no snapshot as of ${header.lastIndex}`)
     if (mustStay && !keepsState) throw new DecodeError(SNAPSHOT_NOT_VERIFIED)
     install.header = header
@@ -292,7 +292,7 @@ export class SnapshotReceiver {
       this.#node.replicas.freeBuckets(replica, slice.range)
       this.#node.replicas.keepSplitOff(replica, slice.range.last, storedKeys)
     }
-    replica.forgetState()
+    replica.lifecycle.forgetState()
     replica.machine.beginInstall(header, false)
     commit.put(
       installingKey(header.partition),
@@ -524,7 +524,7 @@ export class SnapshotReceiver {
         `a snapshot contradicts the committed entry ${header.lastIndex} of partition ${replica.partition}`
       )
     replica.machine.finishInstall()
-    replica.snapshotInstalled(header, nowMs)
+    replica.lifecycle.snapshotInstalled(header, nowMs)
     replica.isReceiving = false
     this.#tooFewBytes.delete(replica)
     this.#furthestBytes.delete(replica)
@@ -559,8 +559,8 @@ export class SnapshotReceiver {
     const { storedKeys } = replica
     // Write the replica's pending changes to the disk first. `keepSplitOff` below keeps the old keys that now belong to
     // other partitions, so their latest values must be stored.
-    if (storedKeys === 'state') replica.store()
-    if (!replica.abandonState(header, nowMs))
+    if (storedKeys === 'state') replica.writer.store()
+    if (!replica.lifecycle.abandonState(header, nowMs))
       throw new DecodeError(
         `partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`
       )
@@ -593,7 +593,7 @@ export class SnapshotReceiver {
       from: install.peer,
       reason
     })
-    install.replica.snapshotFailed()
+    install.replica.lifecycle.snapshotFailed()
   }
 }
 

@@ -236,7 +236,7 @@ export class SnapshotSender {
       replica.snapshotSent(to, false, turn.nowMs)
       return
     }
-    const progress = replica.beginSnapshot(to)
+    const progress = replica.retention.beginSnapshot(to, replica.machine.storedBytes)
     // An undefined `progress` means that a snapshot is already being sent to this member. The Raft group repeats its
     // request after a timeout, and a large snapshot takes longer than that.
     if (progress === undefined) return
@@ -265,7 +265,7 @@ export class SnapshotSender {
       peer,
       transfer,
       frames: countFrames(frames, progress),
-      isUrgent: () => replica.isSnapshotUrgent
+      isUrgent: () => replica.retention.isUrgent
     })
   }
 
@@ -287,7 +287,7 @@ export class SnapshotSender {
     if (receivers?.size === 0) this.#receivers.delete(partition)
     replica.snapshotSent(to, error === undefined, nowMs)
     if (error?.endsWith(SNAPSHOT_NOT_VERIFIED) === true) {
-      const retry = (): void => replica.memberConnected(to, this.#node.turn.nowMs)
+      const retry = (): void => replica.input()?.onMemberConnected(to, this.#node.turn.nowMs)
       if (this.#verified.ensure(replica, retry)) retry()
     }
     this.#sendNext(to, nowMs)
@@ -319,7 +319,7 @@ export class SnapshotSender {
       .filter((replica) => replica !== undefined)
       .filter(({ isMaster, group }) => isMaster && isMember(group.configuration, to))
     waiting.sort((a, b) => a.machine.storedBytes - b.machine.storedBytes)
-    for (const replica of waiting.splice(0, snapshotLimits.perPeerMax)) replica.memberConnected(to, nowMs)
+    for (const replica of waiting.splice(0, snapshotLimits.perPeerMax)) replica.input()?.onMemberConnected(to, nowMs)
     if (waiting.length === 0) this.#waiting.delete(to)
     else this.#waiting.set(to, new Set(waiting.map(({ partition }) => partition)))
   }

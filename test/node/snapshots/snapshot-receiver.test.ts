@@ -64,11 +64,13 @@ class SnapshotReceiverFixture {
       hasState: true,
       serves: true,
       group: { agreesWith: () => true },
-      offerSnapshot: () => true,
-      forgetState() {},
-      snapshotInstalled() {},
-      snapshotFailed: () => {
-        this.failed++
+      lifecycle: {
+        offerSnapshot: () => true,
+        forgetState() {},
+        snapshotInstalled() {},
+        snapshotFailed: () => {
+          this.failed++
+        }
       },
       machine: {
         revision: 1,

@@ -1,6 +1,6 @@
 import type { MemberId, PartitionId, Prng } from '../../../base/index.js'
 import { NodeLiveness } from '../../../core/replication/index.js'
-import type { WakeUp } from '../../../core/replication/index.js'
+import type { ReplicationGroup } from '../../../core/replication/index.js'
 import type { NodeHeartbeat } from '../../../../protocols/replication/index.js'
 import type { NodeTuning } from '../../../ports/index.js'
 import type { NodeEvents } from '../../context/node-events.js'
@@ -10,17 +10,9 @@ import { DeadlineHeap } from './deadline-heap.js'
 export interface ScheduledReplica {
   readonly nextDeadlineMs: number
   tick(nowMs: number): void
-  /**
-   * Called when another node's heartbeat wakes this replica's quiescent Raft group (one that is idle and sends no
-   * heartbeats of its own).
-   */
-  wake(wakeUp: WakeUp, nowMs: number): void
-  /**
-   * Executes the Raft group's pending output: stores its log records and sends its messages. @returns whether committed
-   * entries have to be applied
-   */
-  executeEffects(): boolean
-  apply(): void
+  input(): Pick<ReplicationGroup, 'onWoken'> | undefined
+  /** See `EffectExecutor`. */
+  readonly executor: { executeEffects(): boolean; apply(): void }
 }
 
 /**
@@ -80,13 +72,13 @@ export class ReplicaSchedule {
   #applyLiveness(nowMs: number): void {
     const { heartbeats, wakeUps } = this.liveness.takeEffects()
     for (const { to, heartbeat } of heartbeats) this.#events.sendToMember(to, heartbeat)
-    for (const wakeUp of wakeUps) this.#replicas.get(wakeUp.partition)?.wake(wakeUp, nowMs)
+    for (const wakeUp of wakeUps) this.#replicas.get(wakeUp.partition)?.input()?.onWoken(wakeUp, nowMs)
   }
 
   /** Stores the records and sends the messages of all groups that had something to do. */
   executeEffects(): void {
     for (const replica of this.#touched) {
-      if (replica.executeEffects()) continue
+      if (replica.executor.executeEffects()) continue
       this.#touched.delete(replica)
       this.#due.plan(replica)
     }
@@ -99,7 +91,7 @@ export class ReplicaSchedule {
   apply(): void {
     for (const replica of this.#touched) {
       this.#touched.delete(replica)
-      replica.apply()
+      replica.executor.apply()
       this.#due.plan(replica)
     }
   }

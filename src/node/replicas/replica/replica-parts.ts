@@ -1,0 +1,72 @@
+import type { Logger, PartitionId, Prng } from '../../../base/index.js'
+import type {
+  GroupBoot,
+  GroupView,
+  NodeLiveness,
+  ReplicationGroup,
+  SendWindowTable
+} from '../../../core/replication/index.js'
+import type { RecordRepairs } from '../../context/record-repairs.js'
+import type { RaftLogStore } from '../../persistence/raft-log-store.js'
+import type { Machine } from '../state-machine/machine.js'
+import type { LogRetention } from './log-retention.js'
+import type { ReplicaWarningLogger } from './replica-warning-logger.js'
+import type { NodeContext } from '../../context/node-context.js'
+import type { NodeEvents } from '../../context/node-events.js'
+import type { GroupCommit } from '../../persistence/group-commit.js'
+import type { ApplyThrottle } from './apply-throttle.js'
+import type { LogBudget } from './log-budget.js'
+import type { ScheduledReplica } from './replica-schedule.js'
+import type { WriteBackScheduler } from './write-back-scheduler.js'
+
+/** The set of all replicas of the node. `ReplicaSet` implements this interface. */
+export interface ReplicaOwner {
+  /**
+   * The replica was given an input: its effects have to be executed in this turn of the main loop, and its deadline may
+   * have changed.
+   */
+  schedule(replica: ScheduledReplica): void
+  /**
+   * Calls `ReplicaSet.start` again in the next iteration of the main loop. That retries any recovery from quorum loss
+   * that had to wait for a replica on this node.
+   */
+  startAgain(): void
+  /** How often this node's replicas have won and lost mastership. */
+  readonly masterships: { won: number; lost: number }
+}
+
+/** What a replica found on the disk. `hasRemains`: whether its buckets may hold leftover records. */
+export type ReplicaBoot = GroupBoot & { readonly hasRemains?: boolean | undefined }
+
+/** The parts of the node that its replicas share. */
+export interface ReplicaParts {
+  readonly replicas: ReplicaOwner
+  readonly node: Pick<NodeContext, 'memory' | 'repairs' | 'turn'>
+  readonly events: NodeEvents
+  readonly liveness: NodeLiveness
+  readonly windows: SendWindowTable
+  readonly budget: LogBudget
+  readonly throttle: ApplyThrottle
+  readonly writeBacks: WriteBackScheduler
+  readonly commit: GroupCommit
+  readonly log: Logger
+  readonly random: Prng
+}
+
+/** The members of `Replica` that its executor, writer and lifecycle use. They are documented there. */
+export interface ReplicaCore extends ScheduledReplica {
+  readonly partition: PartitionId
+  readonly machine: Machine
+  readonly group: GroupView
+  readonly records: RaftLogStore
+  readonly retention: LogRetention
+  readonly warnings: ReplicaWarningLogger
+  readonly repairs: RecordRepairs
+  readonly executor: ScheduledReplica['executor'] & { touch(): ReplicationGroup; forgetUnapplied(): void }
+  readonly failure: string | undefined
+  readonly serves: boolean
+  readonly isMaster: boolean
+  readonly isReceiving: boolean
+  nowMs: number
+  input(): ReplicationGroup | undefined
+}
