@@ -71,12 +71,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   },
   package: row('ci', 10, acceptance('package/main'), 'the packed archive on Node.js 24, and the API reference'),
   node24: row('ci', 6, `npx -y -p node@24 node dist/test/run.js ${NODE24_TESTS}`, 'some test files on Node.js 24'),
-  long: row(
-    'rest',
-    120,
-    'node dist/test/run.js --long',
-    'test files that take minutes: all scenarios, lost machines'
-  ),
+  long: row('rest', 120, 'node dist/test/run.js --long', 'test files that take minutes: all scenarios, lost machines'),
   'package-older': row(
     'rest',
     15,

@@ -77,7 +77,7 @@ export const storeMutants: readonly Mutant[] = [
     ...RESTORE,
     id: 'restore-repeats-a-part',
     about: 'A master does not look at the slot of a block of collections, so a duplicate adds its elements again.',
-    file: 'src/node/replicas/proposals/collection-blocks.ts',
+    file: 'src/node/replicas/proposals/programs/collection-blocks.ts',
     find: 'machine.idempotencyRecord(program.bucket, block)',
     replace: 'undefined'
   }

@@ -49,7 +49,7 @@ export const twoPhaseDirectedMutants: readonly Mutant[] = [
     ...ONCE,
     id: 'unknown-program-coordinated',
     about: 'After a split, a program with an unknown outcome goes to the coordinator.',
-    file: 'src/node/operations/program-dispatcher.ts',
+    file: 'src/node/operations/programs/program-dispatcher.ts',
     find: "if (response.kind === 'failed' || response.stop?.kind !== 'key') return",
     replace: lines(
       "if (response.kind === 'failed' && !node.untagged.isSinglePartition) return this.#coordinate(request, options, callback, ticket)",
@@ -92,7 +92,7 @@ export const twoPhaseDirectedMutants: readonly Mutant[] = [
     ...WORKER,
     id: 'long-programs-starve-batch',
     about: 'A batch gets the worker only if no long program waits for it.',
-    file: 'src/node/replicas/proposals/long-program-runner.ts',
+    file: 'src/node/replicas/proposals/programs/long-program-runner.ts',
     find: 'this.#isAcquired = true',
     replace: lines('if (this.#programs.size > 0) return undefined', 'this.#isAcquired = true')
   },

@@ -72,7 +72,7 @@ export const twoPhaseReadMutants: readonly Mutant[] = [
     id: 'commit-wakes-no-waiter',
     about: 'A transaction across partitions does not wake the commands that wait for its keys.',
     breaks: 'a blocked command is woken when its key gets an element',
-    file: 'src/node/replicas/proposals/program-queue.ts',
+    file: 'src/node/replicas/proposals/programs/program-queue.ts',
     find: 'this.#waiters.changed(0, key)',
     replace: 'this.#waiters.changed(1, key)'
   },
@@ -82,7 +82,7 @@ export const twoPhaseReadMutants: readonly Mutant[] = [
     id: 'claim-confirmed-without-client',
     about: 'An origin confirms the claims of cancelled commands.',
     breaks: 'a client that left before a push never gets its element',
-    file: 'src/node/operations/blocking-command-runner.ts',
+    file: 'src/node/operations/programs/blocking-command-runner.ts',
     find: 'this.#claiming.has(ticket)',
     replace: 'ticket > 0'
   }

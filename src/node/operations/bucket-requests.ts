@@ -12,7 +12,7 @@ import type { UntaggedGate } from '../context/untagged-gate.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { DeferredResponseQueue } from '../requests/deferred-response-queue.js'
 import type { Gateway } from '../requests/gateway.js'
-import type { ClaimConfirmer } from './claim-confirmer.js'
+import type { ClaimConfirmer } from './programs/claim-confirmer.js'
 import type { ListingScheduler } from './scans/listing-scheduler.js'
 import type { ScanCursorTable } from './scans/scan-cursor-table.js'
 

@@ -9,7 +9,7 @@ import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-requ
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import type { ExportRegistry } from './exports/export-registry.js'
 import type { ListingCache } from './scans/listing-cache.js'
-import { endWait, readKeyStates, readProgram } from './program-reads.js'
+import { endWait, readKeyStates, readProgram } from './programs/program-reads.js'
 import { ReplicaScanServer } from './scans/replica-scan-server.js'
 
 /**

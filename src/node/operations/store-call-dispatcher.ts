@@ -8,13 +8,13 @@ import type {
   StoreOptions,
   TransactionResponse
 } from '../../ports/index.js'
-import { BlockingCommandRunner } from './blocking-command-runner.js'
+import { BlockingCommandRunner } from './programs/blocking-command-runner.js'
 import { failure, type StoreContext } from './bucket-requests.js'
 import { ClearOperation } from './clear.js'
 import { count } from './count.js'
-import { LostMessageReporter } from './lost-message-reporter.js'
-import type { CommandBatcher } from './command-batcher.js'
-import { ProgramDispatcher, stepBucket, type OptimisticReader } from './program-dispatcher.js'
+import { LostMessageReporter } from './programs/lost-message-reporter.js'
+import type { CommandBatcher } from './programs/command-batcher.js'
+import { ProgramDispatcher, stepBucket, type OptimisticReader } from './programs/program-dispatcher.js'
 import { ReceiptClock } from './receipt-clock.js'
 import { ScanExecutor } from './scan-executor.js'
 import { transact, tryFastPath } from './transact.js'

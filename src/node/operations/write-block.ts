@@ -16,7 +16,7 @@ import { readableKey } from '../../ports/index.js'
 import type { BlockResponse, StoreOptions } from '../../ports/index.js'
 import { failure, checkMapKnown } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
-import { ownProgram } from './program-dispatcher.js'
+import { ownProgram } from './programs/program-dispatcher.js'
 import { failureOf } from './transact.js'
 
 /**

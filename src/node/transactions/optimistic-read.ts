@@ -13,7 +13,7 @@ import {
   type StepDone,
   type StoreContext
 } from '../operations/bucket-requests.js'
-import type { OptimisticReader } from '../operations/program-dispatcher.js'
+import type { OptimisticReader } from '../operations/programs/program-dispatcher.js'
 
 const ATTEMPT_COUNT_MAX = 2
 const QUERIES_IN_FLIGHT_MAX = 64

@@ -3,7 +3,7 @@ import type { LockedRecord, RecordFailure, RecordName, RecordQuery } from '../..
 import { bytesOf, type SourceRecord, type TreeRecord } from '../../core/redis/index.js'
 import { ABSENT_RECORD } from '../../core/transactions/index.js'
 import { awaitRepair, type RequestResult } from '../replicas/proposals/pending-request.js'
-import { ProgramStateReader } from '../replicas/proposals/program-state-reader.js'
+import { ProgramStateReader } from '../replicas/proposals/programs/program-state-reader.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 
 /** Values up to this size, such as all roots and tree nodes, are returned even if they may not be needed. */

@@ -40,7 +40,7 @@ import {
 } from '../../../src/core/transactions/index.js'
 import type { ProgramJob, ProgramWorker } from '../../../src/core/redis/index.js'
 import { LuaEngine } from '../../../src/lua/index.js'
-import { ProgramStateReader } from '../../../src/node/replicas/proposals/program-state-reader.js'
+import { ProgramStateReader } from '../../../src/node/replicas/proposals/programs/program-state-reader.js'
 import type { RequestQueue } from '../../../src/node/replicas/proposals/request-queue.js'
 import { readRecords } from '../../../src/node/transactions/read-records.js'
 import { expect } from '../../harness.js'

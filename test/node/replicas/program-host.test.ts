@@ -3,7 +3,7 @@ import { silentLogger, toBucket } from '../../../src/base/index.js'
 import { runProgram, UnknownTimeError } from '../../../src/core/redis/index.js'
 import type { ScriptEngine } from '../../../src/core/redis/index.js'
 import { KeyJournal } from '../../../src/node/replicas/state-machine/key-journal.js'
-import { newProgramHost } from '../../../src/node/replicas/proposals/program-host.js'
+import { newProgramHost } from '../../../src/node/replicas/proposals/programs/program-host.js'
 import { MemoryRecordStore } from '../../core/redis/memory-record-store.js'
 import { expect, suite } from '../../harness.js'
 

@@ -1,5 +1,5 @@
-import { DecodeError, keyText, toRevision } from '../../../base/index.js'
-import type { Bucket, Generation, PeerId } from '../../../base/index.js'
+import { DecodeError, keyText, toRevision } from '../../../../base/index.js'
+import type { Bucket, Generation, PeerId } from '../../../../base/index.js'
 import {
   Keyspace,
   runBatch,
@@ -8,22 +8,22 @@ import {
   WorkLimitError,
   WorkMeter,
   writeClock
-} from '../../../core/redis/index.js'
-import type { Changes, Conditions, Host, JobResult, ProgramClock, ProgramTime } from '../../../core/redis/index.js'
+} from '../../../../core/redis/index.js'
+import type { Changes, Conditions, Host, JobResult, ProgramClock, ProgramTime } from '../../../../core/redis/index.js'
 import {
   changesBytes,
   createCommand,
   encodeProgramOutput,
   idempotencyEffectsBytes
-} from '../../../../protocols/kv/index.js'
-import type { Command, Effects, OriginCommands, Program, ProgramOutput } from '../../../../protocols/kv/index.js'
-import { DiskError } from '../../../ports/index.js'
-import type { FreeSpace } from '../../../ports/index.js'
+} from '../../../../../protocols/kv/index.js'
+import type { Command, Effects, OriginCommands, Program, ProgramOutput } from '../../../../../protocols/kv/index.js'
+import { DiskError } from '../../../../ports/index.js'
+import type { FreeSpace } from '../../../../ports/index.js'
 import { runBlock } from './collection-blocks.js'
-import type { KvMachine } from '../state-machine/kv-machine.js'
+import type { KvMachine } from '../../state-machine/kv-machine.js'
 import type { LongProgramRunner } from './long-program-runner.js'
-import type { Stamp } from './partition-clock.js'
-import type { PendingWrite, QueueServices } from './pending-request.js'
+import type { Stamp } from '../partition-clock.js'
+import type { PendingWrite, QueueServices } from '../pending-request.js'
 import { ProgramDeduplicator } from './program-deduplicator.js'
 import { ProgramStateReader } from './program-state-reader.js'
 import type { BlockedCommandTable, WaitScope } from './blocked-command-table.js'

@@ -1,9 +1,9 @@
-import { assert } from '../../base/index.js'
-import type { Bucket, PartitionId } from '../../base/index.js'
-import { partitionAt } from '../../core/cluster-map/index.js'
-import { COORDINATOR_BUCKET } from '../../core/kv/index.js'
-import type { CommandResponse } from '../requests/client-request.js'
-import type { StoreContext } from './bucket-requests.js'
+import { assert } from '../../../base/index.js'
+import type { Bucket, PartitionId } from '../../../base/index.js'
+import { partitionAt } from '../../../core/cluster-map/index.js'
+import { COORDINATOR_BUCKET } from '../../../core/kv/index.js'
+import type { CommandResponse } from '../../requests/client-request.js'
+import type { StoreContext } from '../bucket-requests.js'
 import { OWN_TIMEOUT_MS, ownProgram } from './program-dispatcher.js'
 
 const RETRY_MS = 500
@@ -13,7 +13,7 @@ const EMPTY_STEP = { commands: [], isTransaction: true, checks: [], tag: undefin
  * If a program ends with an unknown outcome, its `PUBLISH` messages are never delivered. This class then tells
  * subscribers that they may have missed messages (a gap). The program may still commit after they have reloaded their
  * data. So they are told again once a fence has committed: an empty program that keeps the earlier one from committing
- * later (`../pubsub/DESIGN.md`, "Gaps").
+ * later (`../../pubsub/DESIGN.md`, "Gaps").
  */
 export class LostMessageReporter {
   nextDeadlineMs = Infinity

@@ -1,10 +1,10 @@
-import { outcomeByCode, toRevision } from '../../base/index.js'
-import type { Bucket } from '../../base/index.js'
-import { BATCH_CALL_COUNT_MAX, programBytes, SKIPPED_CALL } from '../../../protocols/kv/index.js'
-import type { Program, ProgramStep } from '../../../protocols/kv/index.js'
-import type { ProgramResponse, StoreOptions } from '../../ports/index.js'
-import type { ClientRequest, CommandResponse } from '../requests/client-request.js'
-import type { StoreContext } from './bucket-requests.js'
+import { outcomeByCode, toRevision } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
+import { BATCH_CALL_COUNT_MAX, programBytes, SKIPPED_CALL } from '../../../../protocols/kv/index.js'
+import type { Program, ProgramStep } from '../../../../protocols/kv/index.js'
+import type { ProgramResponse, StoreOptions } from '../../../ports/index.js'
+import type { ClientRequest, CommandResponse } from '../../requests/client-request.js'
+import type { StoreContext } from '../bucket-requests.js'
 
 /**
  * Client requests (calls) are combined into batches only if at least this many are concurrent. With fewer, each is sent
@@ -79,7 +79,7 @@ export const isBatchable = (program: Program): boolean =>
 
 /**
  * Combines small writes of concurrent clients into one batch of commands, which is executed as a single request
- * (`DESIGN.md`, "Batching").
+ * (`../DESIGN.md`, "Batching").
  */
 export class CommandBatcher {
   /** The time by which `flush` has to be called to send the batched commands, or Infinity. */

@@ -1,23 +1,23 @@
-import type { Bucket, KvErrorDetail, PartitionId } from '../../base/index.js'
-import { partitionAt } from '../../core/cluster-map/index.js'
-import { bucketOf } from '../../core/placement/index.js'
-import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX, onlyPolls } from '../../core/redis/index.js'
+import type { Bucket, KvErrorDetail, PartitionId } from '../../../base/index.js'
+import { partitionAt } from '../../../core/cluster-map/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
+import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX, onlyPolls } from '../../../core/redis/index.js'
 import {
   decodeProgramOutput,
   PROGRAM_SIZE_BYTES_MAX,
   programBytes,
   STEP_SIZE_BYTES_MAX,
   stepBytes
-} from '../../../protocols/kv/index.js'
-import type { Program, ProgramStep, StoreResult } from '../../../protocols/kv/index.js'
-import { validateDatabase } from '../../ports/index.js'
-import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../ports/index.js'
-import type { CommandResponse } from '../requests/client-request.js'
-import { checkMapKnown, failure, openUntaggedGate, remainingOptions, shortenTimeout } from './bucket-requests.js'
-import type { StoreContext } from './bucket-requests.js'
+} from '../../../../protocols/kv/index.js'
+import type { Program, ProgramStep, StoreResult } from '../../../../protocols/kv/index.js'
+import { validateDatabase } from '../../../ports/index.js'
+import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../../ports/index.js'
+import type { CommandResponse } from '../../requests/client-request.js'
+import { checkMapKnown, failure, openUntaggedGate, remainingOptions, shortenTimeout } from '../bucket-requests.js'
+import type { StoreContext } from '../bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
-import { failureOf } from './transact.js'
-import { COORDINATOR_BUCKET, decodeRetryReply } from '../../core/kv/index.js'
+import { failureOf } from '../transact.js'
+import { COORDINATOR_BUCKET, decodeRetryReply } from '../../../core/kv/index.js'
 
 /**
  * A partition keeps the replies to this node's Redis commands, in case the commands are retried. Once it keeps this

@@ -1,16 +1,21 @@
-import { DecodeError, toLongLivedBytes } from '../../../base/index.js'
-import { bucketOf } from '../../../core/placement/index.js'
-import { UnknownTimeError } from '../../../core/redis/index.js'
-import type { JobResult } from '../../../core/redis/index.js'
-import { encodeCommandEntry, writeValueBytes, typeOfTag, VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
-import type { Program, WaitQuery } from '../../../../protocols/kv/index.js'
-import { DiskError } from '../../../ports/index.js'
-import type { FreeSpace } from '../../../ports/index.js'
+import { DecodeError, toLongLivedBytes } from '../../../../base/index.js'
+import { bucketOf } from '../../../../core/placement/index.js'
+import { UnknownTimeError } from '../../../../core/redis/index.js'
+import type { JobResult } from '../../../../core/redis/index.js'
+import {
+  encodeCommandEntry,
+  writeValueBytes,
+  typeOfTag,
+  VALUE_SIZE_BYTES_MAX
+} from '../../../../../protocols/kv/index.js'
+import type { Program, WaitQuery } from '../../../../../protocols/kv/index.js'
+import { DiskError } from '../../../../ports/index.js'
+import type { FreeSpace } from '../../../../ports/index.js'
 import { isDrained } from './long-program-runner.js'
 import type { LongProgram, LongProgramRunner } from './long-program-runner.js'
-import type { ProposalTracker } from './proposal-tracker.js'
-import { CANCELLED, failed, MOVED, notMaster } from './pending-request.js'
-import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
+import type { ProposalTracker } from '../proposal-tracker.js'
+import { CANCELLED, failed, MOVED, notMaster } from '../pending-request.js'
+import type { PendingRead, PendingWrite, QueueServices, RequestResult } from '../pending-request.js'
 import type { ProgramThrottle } from './program-throttle.js'
 import {
   BlockedCommandTable,
@@ -23,8 +28,8 @@ import {
 } from './blocked-command-table.js'
 import type { WaitScope } from './blocked-command-table.js'
 import { isMissingInput, ProgramBatch } from './program-batch.js'
-import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from './write-admission.js'
-import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
+import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from '../write-admission.js'
+import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from '../write-admission.js'
 
 /**
  * The most bytes of replies to programs that a partition keeps for one origin node, to respond to retries. Beyond that,

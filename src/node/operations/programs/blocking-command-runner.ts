@@ -1,13 +1,13 @@
-import type { Bucket, KvErrorDetail, Revision } from '../../base/index.js'
-import { bucketOf } from '../../core/placement/index.js'
-import { bytesOf, encodeReply, NO_ARRAY } from '../../core/redis/index.js'
-import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
-import type { ByteString, ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
-import { validateKey } from '../../ports/index.js'
-import type { BlockingRequest, Failed, ProgramResponse, StoreOptions } from '../../ports/index.js'
-import type { ClientRequest } from '../requests/client-request.js'
-import { failure, openUntaggedGate } from './bucket-requests.js'
-import type { StoreContext } from './bucket-requests.js'
+import type { Bucket, KvErrorDetail, Revision } from '../../../base/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
+import { bytesOf, encodeReply, NO_ARRAY } from '../../../core/redis/index.js'
+import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString, ProgramStep, WaitQuery } from '../../../../protocols/kv/index.js'
+import { validateKey } from '../../../ports/index.js'
+import type { BlockingRequest, Failed, ProgramResponse, StoreOptions } from '../../../ports/index.js'
+import type { ClientRequest } from '../../requests/client-request.js'
+import { failure, openUntaggedGate } from '../bucket-requests.js'
+import type { StoreContext } from '../bucket-requests.js'
 import { stepBucket } from './program-dispatcher.js'
 import type { ProgramDispatcher } from './program-dispatcher.js'
 
@@ -75,7 +75,7 @@ const NO_WAITS: readonly Wait[] = []
  * Executes blocking Redis commands such as `BLPOP` (`StoreApi.runBlocking`). A command waits at the partition's master
  * as a read-only request, without a write sequence number. When the master reports that an element is available, this
  * node sends the command as an ordinary write. So an element is only taken for a client that is still connected
- * (`../replicas/DESIGN.md`, "Blocking commands").
+ * (`../../replicas/DESIGN.md`, "Blocking commands").
  */
 export class BlockingCommandRunner {
   readonly #node: StoreContext

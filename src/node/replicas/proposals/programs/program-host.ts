@@ -1,7 +1,7 @@
-import { Prng } from '../../../base/index.js'
-import type { Logger } from '../../../base/index.js'
-import { ProgramCounters } from '../../../core/redis/index.js'
-import type { Host } from '../../../core/redis/index.js'
+import { Prng } from '../../../../base/index.js'
+import type { Logger } from '../../../../base/index.js'
+import { ProgramCounters } from '../../../../core/redis/index.js'
+import type { Host } from '../../../../core/redis/index.js'
 import { isMissingInput } from './program-batch.js'
 
 /** Creates the services that programs need from this node, such as random numbers and counters. */

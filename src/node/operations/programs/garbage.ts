@@ -1,5 +1,5 @@
-import type { RequestQueue } from '../replicas/proposals/request-queue.js'
-import type { StoreContext } from './bucket-requests.js'
+import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
+import type { StoreContext } from '../bucket-requests.js'
 import { ownProgram } from './program-dispatcher.js'
 
 /**

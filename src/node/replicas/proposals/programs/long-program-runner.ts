@@ -1,11 +1,11 @@
-import { createJobServer, STEP_WORK_MAX } from '../../../core/redis/index.js'
-import type { JobResult, JobServer, ProgramJob, ProgramWorker } from '../../../core/redis/index.js'
-import type { PartitionId } from '../../../base/index.js'
-import type { ByteString, Program } from '../../../../protocols/kv/index.js'
-import { CANCELLED, failed } from './pending-request.js'
-import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
+import { createJobServer, STEP_WORK_MAX } from '../../../../core/redis/index.js'
+import type { JobResult, JobServer, ProgramJob, ProgramWorker } from '../../../../core/redis/index.js'
+import type { PartitionId } from '../../../../base/index.js'
+import type { ByteString, Program } from '../../../../../protocols/kv/index.js'
+import { CANCELLED, failed } from '../pending-request.js'
+import type { PendingRead, PendingWrite, QueueServices, RequestResult } from '../pending-request.js'
 import { ProgramStateReader } from './program-state-reader.js'
-import type { ProposingQueue } from './write-admission.js'
+import type { ProposingQueue } from '../write-admission.js'
 
 /** A program that needs too much work for the event loop. */
 export interface LongProgram {
@@ -45,7 +45,7 @@ export const isDrained = ({ replica: { group, serves } }: ProposingQueue): boole
 const NO_PARTITIONS: readonly PartitionId[] = []
 
 /**
- * Runs the long programs of this node's masters in the worker, one at a time (`../LONG-PROGRAMS.md`). A partition has
+ * Runs the long programs of this node's masters in the worker, one at a time (`../../LONG-PROGRAMS.md`). A partition has
  * at most one, and its writes wait from `add` until that has ended.
  */
 export class LongProgramRunner {
