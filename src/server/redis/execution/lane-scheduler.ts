@@ -161,7 +161,7 @@ export class LaneScheduler implements LaneHost {
     this.#hasJustOffered = true
   }
 
-  takesOrder(lane: CommandLane): boolean {
+  takeOrdering(lane: CommandLane): boolean {
     this.#hasJustOffered = false
     return this.#offered.size > 0 && this.#offered.delete(lane.id)
   }
@@ -239,11 +239,11 @@ export class LaneScheduler implements LaneHost {
     const lanes = this.#unstarted
     if (lanes.length === 0) return
     this.#unstarted = []
-    for (const lane of lanes) if (this.#burst?.holdsBack(lane) !== true) lane.resume()
+    for (const lane of lanes) if (this.#burst?.mustWait(lane) !== true) lane.resume()
   }
 
-  holdsBack(lane: CommandLane, jobs: readonly CompositeJob[]): boolean {
-    if (!this.#budget.isReserved(lane) && !this.keeps(lane, jobs[0]!.order, 0)) return true
+  mustWait(lane: CommandLane, jobs: readonly CompositeJob[]): boolean {
+    if (!this.#budget.isReserved(lane) && !this.admitsReply(lane, jobs[0]!.order, 0)) return true
     const writes = jobs.some(isWrite)
     if (writes && !this.#writes.admits(lane)) return true
     if (jobs.some(({ actions }) => actions.some(fetches)) && !this.#window.tryEnter(lane)) return true
@@ -251,7 +251,7 @@ export class LaneScheduler implements LaneHost {
     return false
   }
 
-  keeps(lane: CommandLane, order: number, replyBytes: number): boolean {
+  admitsReply(lane: CommandLane, order: number, replyBytes: number): boolean {
     if (this.#budget.admits(order, replyBytes)) return true
     this.#budget.wait(order, replyBytes, lane)
     return false

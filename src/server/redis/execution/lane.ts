@@ -67,18 +67,18 @@ export interface LaneHost {
    * Whether `lane` must wait before it runs these commands (`jobs`) as its next batch. If so, the implementer calls
    * `lane.resume` later.
    */
-  holdsBack(lane: CommandLane, jobs: readonly CompositeJob[]): boolean
+  mustWait(lane: CommandLane, jobs: readonly CompositeJob[]): boolean
   /**
    * Whether the next batch of this lane must run after the blocking commands, such as `BLPOP`, that this connection's
    * earlier writes have unblocked (`ProgramRequest.isOrdered`).
    */
-  takesOrder(lane: CommandLane): boolean
+  takeOrdering(lane: CommandLane): boolean
   /**
    * Whether the reply budget has room for a reply from a read-only batch. If not, the reply is discarded, the host
    * calls `lane.resume` later, and the remaining keys are read again.
    * @param order the sequence number of the command
    */
-  keeps(lane: CommandLane, order: number, replyBytes: number): boolean
+  admitsReply(lane: CommandLane, order: number, replyBytes: number): boolean
   /** Called when one attempt to execute a batch of commands from `lane` has ended. */
   onAttemptEnded(lane: CommandLane, attempt: Attempt): void
   /**
@@ -149,10 +149,10 @@ export class CommandLane {
     const jobs = this.#jobs.slice(0, this.#batchCount())
     const readyCount = this.#host.countReady(this, jobs)
     if (readyCount < jobs.length) jobs.length = readyCount
-    if (readyCount === 0 || this.#host.holdsBack(this, jobs)) return
+    if (readyCount === 0 || this.#host.mustWait(this, jobs)) return
     // A batch with `WATCH`ed keys must also wait for blocking commands, such as `BLPOP`, that a write has just
     // unblocked. That includes those of other connections, because they may change a watched key.
-    const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
+    const isOrdered = this.#host.takeOrdering(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
     runBatch(this.database, jobs, { isOrdered, staysInPartition: this.id < BUCKET_COUNT }, (attempt) => {
       this.#onBatchEnded(jobs, attempt)
     })
@@ -215,7 +215,7 @@ export class CommandLane {
     for (let at = 0; at < replies.length; at++) {
       const [job, reply] = [jobs[at]!, replies[at] as Reply]
       if (canBePutOff && isError(reply) && this.#tryFanOut(at)) return
-      if (canBePutOff && !this.#host.keeps(this, job.order, replyBytes(reply))) {
+      if (canBePutOff && !this.#host.admitsReply(this, job.order, replyBytes(reply))) {
         this.#jobs.splice(0, at)
         this.#countMax = Math.max(1, at)
         return

@@ -71,7 +71,7 @@ export class SetBurst {
    * Whether a new lane must wait, because one of these pipelined `SET`s is still in flight in its bucket. If so, the
    * lane is resumed when that `SET` has ended.
    */
-  holdsBack(lane: CommandLane): boolean {
+  mustWait(lane: CommandLane): boolean {
     if (!this.#buckets.includes(lane.id)) return false
     this.#waiting ??= new Map()
     this.#waiting.set(lane.id, lane)
