@@ -1,6 +1,5 @@
 import type { GateOutcome } from '../../../src/node/context/untagged-gate.js'
-import { World } from '../../../sim/world/world.js'
-import type { VirtualNode } from '../../../sim/world/world.js'
+import type { VirtualNode, World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { mapOn, requestScaling, startGrownCluster } from '../scaling-world.js'
 

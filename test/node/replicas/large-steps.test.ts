@@ -1,4 +1,4 @@
-import { World } from '../../../sim/world/world.js'
+import type { World } from '../../../sim/world/world.js'
 import { MIB } from '../../../src/base/index.js'
 import { databaseBucket } from '../../../src/core/placement/index.js'
 import { encodeReply } from '../../../src/core/redis/index.js'
