@@ -126,7 +126,7 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /** Why the time makes this node not ready, for operators. Undefined if it does not. */
-  describeUnknown(nowMs: number): string | undefined {
+  describeFault(nowMs: number): string | undefined {
     // Of two members, each goes by its own clock. The masters, which check the deadlines, are at the map's voter.
     const skewMs = this.#source === 'own' ? Math.abs(this.clockAheadMs(this.#voter ?? this.#options.peer) ?? 0) : 0
     if (skewMs > DEADLINE_MS)

@@ -85,7 +85,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
             )
           )
         ]
-  const unknownTime = map === undefined ? undefined : view.time.describeUnknown(view.nowMs)
+  const timeFault = map === undefined ? undefined : view.time.describeFault(view.nowMs)
   const informative = [
     ...(cluster.isJoining && cluster.selfMember !== undefined
       ? [
@@ -118,7 +118,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
             : 'every partition held here has a master'
           : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${cluster.notices.unreachedText(missed)}`}`
     },
-    ...(unknownTime === undefined ? [] : [{ name: 'time', ok: false, detail: unknownTime }]),
+    ...(timeFault === undefined ? [] : [{ name: 'time', ok: false, detail: timeFault }]),
     {
       name: 'replicas',
       ok: true,
