@@ -137,12 +137,12 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
     const { pubsub } = fixture.node
     const publish = pubsub.publish.bind(pubsub)
     const events: string[] = []
+    let count = 0
     pubsub.publish = (publication, options, done) => {
-      const count = events.push(String(publication.payload))
-      if (count === 1) {
-        setImmediate(() => events.push('yield'))
-        for (const endMs = performance.now() + 11; performance.now() < endMs;); // longer than any time slice
-      }
+      events.push(String(publication.payload))
+      if (++count === 1) setImmediate(() => events.push('yield'))
+      // Two messages outlast their time slice, because the next slice may have been scheduled before the marker.
+      if (count <= 2) for (const endMs = performance.now() + 11; performance.now() < endMs;);
       if (count === 3) done({ kind: 'failed', detail: { code: 'overloaded', reason: 'test', retryAfterSeconds: 1 } })
       else publish(publication, options, done)
     }
