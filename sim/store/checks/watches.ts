@@ -51,7 +51,7 @@ const laneName = (database: number, bucket: number): string => `${database} ${bu
  * database is cleared.
  */
 function bucketsOf({ database, kind, key }: WatchTarget): number[] {
-  const isSpread = kind === 'prefix' && database === 0 && !/\{[^}]+\}/.test(textOf(key))
+  const isSpread = kind === 'prefix' && database === 0 && !/^[^{]*\{[^}]+\}/.test(textOf(key))
   return isSpread ? Array.from({ length: BUCKET_COUNT / 64 }, (_, i) => 64 * i) : [bucketFor(database, textOf(key))]
 }
 

@@ -6,7 +6,7 @@ import { bytesOf, textOf } from '../text.js'
 export const bucketFor = (database: number, key: string): number => bucketOf(bytesOf(key), database)
 
 /** A key's hash tag, or the whole key if it has none. */
-export const tagIn = (key: string): string => /\{([^}]+)\}/.exec(key)?.[1] ?? key
+export const tagIn = (key: string): string => /^[^{]*\{([^}]+)\}/.exec(key)?.[1] ?? key
 
 /** The buckets of a transaction's keys. The first is its routing bucket, which holds its idempotency record. */
 export const bucketsOf = ({ database, checks, operations }: Transaction): number[] => [

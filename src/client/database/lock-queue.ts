@@ -303,8 +303,12 @@ async function awaitChange(
  * hash (FNV-1a) of the lock's key, which spreads the queues of different locks over the buckets.
  */
 function queuePrefixOf(key: Bytes): Bytes {
-  const hash = bytesOf(key).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5)
-  return appendSuffix(key, `:waiting{${hash.toString(16)}}:`)
+  const bytes = bytesOf(key)
+  const hash = bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5)
+  // After an empty `{}`, no braces are a tag. So such a key is cut there, and only its hash identifies the lock.
+  const open = bytes.indexOf(0x7b)
+  const start = open !== -1 && bytes[open + 1] === 0x7d ? bytes.subarray(0, open) : key
+  return appendSuffix(start, `:waiting{${hash.toString(16)}}:`)
 }
 
 const appendSuffix = (start: Bytes, end: string): Bytes =>

@@ -1,50 +1,59 @@
 import type { Bucket } from '../../base/index.js'
-import { murmur3_32 } from './murmur3.js'
 
 export const BUCKET_BITS = 10
+const SLOT_BITS = 14
 const OPEN = 0x7b // {
 const CLOSE = 0x7d // }
 
+/** CRC-16/XMODEM (polynomial 0x1021) of each byte. */
+const CRC_TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte << 8
+  for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1
+  return crc
+})
+
 /**
- * The bucket of a key. The key space is divided into 1,024 fixed buckets, and a partition is a range of them. The
- * bucket number is the top 10 bits of a hash, which covers the key's first non-empty `{tag}`, or the whole key if there
- * is no tag. Keys with the same tag share a bucket, and so a partition, whatever the number of partitions.
- *
- * A tag is the text between a `{` and the next `}`, as in Redis Cluster's hash tags. Unlike in Redis Cluster, an empty
- * `{}` does not end the search: `{}{a}` has the tag `a`.
- *
- * All of that holds in database 0. Each other database lies in one bucket (`databaseBucket`).
+ * A key's hash slot, from 0 to 16,383: the CRC16 of its hash tag, or of the whole key if it has none. Source: the Redis
+ * Cluster specification, "Key distribution model".
  */
-export function bucketOf(key: Uint8Array, database = 0): Bucket {
-  if (database !== 0) return databaseBucket(database)
-  return tagBucket(key) ?? topBits(murmur3_32(key))
+export function slotOf(key: Uint8Array): number {
+  const open = indexOf(key, OPEN, 0)
+  const close = tagEnd(key, open)
+  const end = close === -1 ? key.length : close
+  let crc = 0
+  for (let at = close === -1 ? 0 : open + 1; at < end; at++)
+    crc = ((crc << 8) & 0xffff) ^ CRC_TABLE[(crc >>> 8) ^ key[at]!]!
+  return crc & ((1 << SLOT_BITS) - 1)
 }
 
 /**
- * The bucket of a key's hash tag (`{tag}`), or undefined if the key has no tag. If it has one, all keys of database 0
- * that begin with `key` lie in this bucket.
+ * The bucket of a key. In database 0, each of the 1,024 buckets is 16 consecutive hash slots, so keys with the same tag
+ * share a partition, whatever the number of partitions. Each other database lies in one bucket (`databaseBucket`).
  */
-export function tagBucket(key: Uint8Array): Bucket | undefined {
-  const start = tagStart(key)
-  return start === -1 ? undefined : topBits(murmur3_32(key, 0, start, indexOf(key, CLOSE, start)))
-}
+export const bucketOf = (key: Uint8Array, database = 0): Bucket =>
+  database === 0 ? ((slotOf(key) >>> (SLOT_BITS - BUCKET_BITS)) as Bucket) : databaseBucket(database)
 
-/** A key's Redis hash tag without its braces, or undefined if it has none. */
+/**
+ * The bucket of a key's hash tag, or undefined if the key has no tag. If it has one, all keys of database 0 that begin
+ * with `key` lie in this bucket.
+ */
+export const tagBucket = (key: Uint8Array): Bucket | undefined =>
+  tagEnd(key, indexOf(key, OPEN, 0)) === -1 ? undefined : bucketOf(key)
+
+/**
+ * A key's hash tag: the text between its first `{` and the next `}`. Undefined if there is none, or if it is empty, as
+ * in `{}{a}`.
+ */
 export function tagOf(key: Uint8Array): Uint8Array | undefined {
-  const start = tagStart(key)
-  return start === -1 ? undefined : key.subarray(start, indexOf(key, CLOSE, start))
+  const open = indexOf(key, OPEN, 0)
+  const close = tagEnd(key, open)
+  return close === -1 ? undefined : key.subarray(open + 1, close)
 }
 
-/** The index of the first byte of a key's hash tag (the non-empty text between `{` and `}`), or -1 if it has none. */
-function tagStart(key: Uint8Array): number {
-  let open = indexOf(key, OPEN, 0)
-  while (open !== -1) {
-    const close = indexOf(key, CLOSE, open + 1)
-    if (close === -1) break
-    if (close > open + 1) return open + 1
-    open = indexOf(key, OPEN, close + 1)
-  }
-  return -1
+/** The index of the `}` that ends a key's tag, or -1. `open` is the index of its first `{`, or -1. */
+function tagEnd(key: Uint8Array, open: number): number {
+  const close = open === -1 ? -1 : indexOf(key, CLOSE, open + 1)
+  return close === open + 1 ? -1 : close
 }
 
 /**
@@ -62,5 +71,3 @@ function indexOf(key: Uint8Array, byte: number, start: number): number {
   for (let at = start; at < key.length; at++) if (key[at] === byte) return at
   return -1
 }
-
-const topBits = (hash: number): Bucket => (hash >>> (32 - BUCKET_BITS)) as Bucket

@@ -455,6 +455,15 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     equal(served, [0, 2, 3, 4])
   },
 
+  async 'keeps the waiters for a lock in one bucket, even if its key has an empty tag'(db) {
+    const held = await db.acquire('empty{}tag')
+    const queued = gate()
+    const waiter = db.lock('empty{}tag', () => 0, { onWaiting: queued.open })
+    await queued.opened
+    const keys = await take(db.keys({ prefix: 'empty:waiting{' }))
+    equal([keys.length, await held.release(), await waiter], [1, true, 0])
+  },
+
   async 'ends calls when their signal aborts'(db) {
     const stop = new AbortController()
     const { signal } = stop

@@ -1,49 +1,65 @@
+import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { BUCKET_COUNT, isPartitionCount, toBucket, toPartitionId } from '../../../src/base/index.js'
-import { bucketOf, bucketRange, murmur3_32, partitionOf, placeGroups } from '../../../src/core/placement/index.js'
+import { bucketOf, bucketRange, partitionOf, placeGroups, slotOf } from '../../../src/core/placement/index.js'
 import { expect, suite } from '../../harness.js'
 
 const key = (value: string): Buffer => Buffer.from(value, 'utf8')
-const wholeKeyBucket = (value: string): number => murmur3_32(key(value)) >>> 22
+
+/** The slot of a text without regard to tags, computed bit by bit. */
+function wholeKeySlot(value: string): number {
+  let crc = 0
+  for (const byte of key(value)) {
+    crc ^= byte << 8
+    for (let bit = 0; bit < 8; bit++) crc = (crc << 1) ^ (crc & 0x8000 ? 0x11021 : 0)
+  }
+  return crc % 16_384
+}
+
+const wholeKeyBucket = (value: string): number => Math.floor(wholeKeySlot(value) / 16)
 const COUNTS = Array.from({ length: 11 }, (_, bits) => 2 ** bits)
 const anyBucket = fc.nat(BUCKET_COUNT - 1).map(toBucket)
 
-/**
- * Known keys with their hash buckets. These must never change: if a key hashed to another bucket, every existing
- * cluster would lose data.
- */
-const GOLDEN: ReadonlyArray<readonly [key: string, bucket: number]> = [
-  ['a', 240],
-  ['key', 906],
-  ['hello', 146],
-  ['user:1', 814],
-  ['user:2', 928],
-  ['user:1000', 229],
-  ['{user:1}:name', 814],
-  ['session/00000000/state', 254],
-  ['ключ', 617],
-  ['日本語', 662],
-  ['😀', 762],
-  ['a{}', 1004],
-  ['{}{a}', 240],
-  [' ', 507],
-  ['0', 841],
-  ['x'.repeat(1024), 199],
-  ['foo/bar/baz', 162],
-  ['The quick brown fox jumps over the lazy dog', 185]
+/** Keys with their slots in Redis Cluster. If a key hashed to another bucket, every existing cluster would lose data. */
+const GOLDEN: ReadonlyArray<readonly [key: string, slot: number]> = [
+  ['foo', 12182],
+  ['123456789', 12739],
+  ['a', 15495],
+  ['user:1', 10778],
+  ['{user:1}:name', 10778],
+  ['ключ', 10303],
+  ['a{}', 6082],
+  ['{}{a}', 13650],
+  ['foo{{bar}}zap', 4015],
+  ['foo{bar}{zap}', 5061],
+  ['x'.repeat(1024), 5695]
 ]
 
+const EPOCH_MS = Date.UTC(2027, 0, 1)
+const FAMILIES: Readonly<Record<string, (i: number) => string>> = {
+  counters: (i) => `user:${i}`,
+  'padded counters': (i) => `session/${i.toString(16).padStart(8, '0')}/state`,
+  tags: (i) => `{user${i}}:cart`,
+  UUIDs: (i) =>
+    createHash('md5')
+      .update(`${i}`)
+      .digest('hex')
+      .replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
+  timestamps: (i) => `event:${EPOCH_MS + i}`,
+  'ISO timestamps': (i) => new Date(EPOCH_MS + i * 1000).toISOString(),
+  paths: (i) => `/srv/${i % 20}/photos/${Math.floor(i / 20) % 50}/img_${Math.floor(i / 1000)}.jpg`
+}
+
 suite('buckets', ({ test }) => {
-  test('of the golden keys never change', () => {
-    for (const [name, bucket] of GOLDEN) expect.is(bucketOf(key(name)), bucket, name)
+  test('of the golden keys are their slots in Redis Cluster, divided by 16', () => {
+    for (const [name, slot] of GOLDEN)
+      expect.equal([slotOf(key(name)), bucketOf(key(name))], [slot, Math.floor(slot / 16)], name)
   })
 
   for (const [name, tag] of [
     ['{user}:name', 'user'],
     ['name:{user}', 'user'],
     ['a{b}{c}', 'b'],
-    ['{}{user}', 'user'],
-    ['{}a{}b{tag}', 'tag'],
     ['{{a}', '{a'],
     ['{a{b}', 'a{b'],
     ['}{x}', 'x'],
@@ -54,7 +70,21 @@ suite('buckets', ({ test }) => {
     })
   }
 
-  for (const name of ['plain', '{', '}', '{}', 'a{}', '{open', 'close}', '}a{', '{}{', '{}{}', '{}{open']) {
+  for (const name of [
+    'plain',
+    '{',
+    '}',
+    '{}',
+    'a{}',
+    '{open',
+    'close}',
+    '}a{',
+    '{}{',
+    '{}{}',
+    '{}{open',
+    '{}{a}',
+    'a{}b{c}'
+  ]) {
     test(`of ${name}, which has no tag, is that of the whole key`, () => {
       expect.is(bucketOf(key(name)), wholeKeyBucket(name))
     })
@@ -74,19 +104,30 @@ suite('buckets', ({ test }) => {
     )
   })
 
-  test('get equal numbers of keys that follow one pattern', () => {
-    for (const pattern of [
-      (i: number) => `user:${i}`,
-      (i: number) => `${i}`,
-      (i: number) => `session/${i.toString(16).padStart(8, '0')}/state`
-    ]) {
-      const hits = new Array<number>(BUCKET_COUNT).fill(0)
-      const keyCount = 200 * BUCKET_COUNT
-      for (let i = 0; i < keyCount; i++) hits[bucketOf(key(pattern(i)))]!++
-      const chiSquare = hits.reduce((sum, count) => sum + (count - 200) ** 2 / 200, 0)
-      const z = (chiSquare - (BUCKET_COUNT - 1)) / Math.sqrt(2 * (BUCKET_COUNT - 1))
-      expect.ok(Math.abs(z) < 4, `chi square of ${pattern(0)} deviates by ${z.toFixed(1)} standard deviations`)
-    }
+  // CRC16 is linear, so a family of keys is not spread like random keys. These bounds are what an operator can notice.
+  for (const [name, keyAt] of Object.entries(FAMILIES))
+    test(`spread 100,000 ${name} within 10 % over 16 and 64 partitions, and within 40 % over 1,024`, () => {
+      const buckets = Array.from({ length: 100_000 }, (_, i) => bucketOf(key(keyAt(i))))
+      for (const [count, deviationMax] of [
+        [16, 0.1],
+        [64, 0.1],
+        [BUCKET_COUNT, 0.4]
+      ] as const) {
+        const hits = new Array<number>(count).fill(0)
+        for (const bucket of buckets) hits[partitionOf(bucket, count)]!++
+        const deviation = Math.max(...hits.map((hit) => Math.abs((hit * count) / buckets.length - 1)))
+        expect.ok(deviation <= deviationMax, `one of ${count} partitions deviates by ${deviation}`)
+      }
+    })
+
+  test('are all reached by a short counter after any stem, as the temporary keys of imports need', () => {
+    fc.assert(
+      fc.property(fc.stringMatching(/^[a-z0-9:-]{0,40}$/), (stem) => {
+        const reached = new Set(Array.from({ length: 50_000 }, (_, i) => bucketOf(key(stem + i))))
+        expect.is(reached.size, BUCKET_COUNT)
+      }),
+      { numRuns: 5 }
+    )
   })
 })
 
@@ -134,13 +175,13 @@ suite('partitions', ({ test }) => {
     )
   })
 
-  test('are the top bits of the hash', () => {
+  test('are the top bits of the slot', () => {
     fc.assert(
       fc.property(
         fc.string({ minLength: 1 }).filter((value) => !value.includes('{')),
         fc.integer({ min: 1, max: 10 }),
         (value, bits) => {
-          expect.is(partitionOf(bucketOf(key(value)), 2 ** bits), murmur3_32(key(value)) >>> (32 - bits))
+          expect.is(partitionOf(bucketOf(key(value)), 2 ** bits), wholeKeySlot(value) >>> (14 - bits))
         }
       )
     )

@@ -183,7 +183,7 @@ function checkText(name: string, given: unknown, sizeBytesMax: number): string {
 
 /** The prefix of a queue's keys. It has a hash tag, so that they share a partition. */
 function buildPrefix(name: string): string {
-  if (/\{[^}]+\}/.test(name)) return `queue:${name}:`
+  if (/^[^{]*\{[^}]+\}/.test(name)) return `queue:${name}:`
   if (/[{}]/.test(name)) throw invalidArgument('name', 'may have braces only around a hash tag, as in {bank}receipts')
   return `queue:{${name}}:`
 }

@@ -12,7 +12,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'command that is atomic over two databases; use a prefix and RENAME': 'move',
   'users or passwords': 'acl',
   'cluster mode, and needs none: connect to any node as to a single Redis, or to a Sentinel':
-    'cluster readonly readwrite asking replicaof slaveof',
+    'readonly readwrite asking replicaof slaveof',
   'need for this: every write is on the disks of a majority before its reply': 'save bgsave bgrewriteaof wait',
   'such command; stop a node with a signal': 'shutdown'
 }

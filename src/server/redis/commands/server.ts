@@ -2,6 +2,7 @@
  * The commands with which clients and tools inspect the server. Each reply describes only the node that received the
  * command.
  */
+import { slotOf } from '../../../core/placement/index.js'
 import { OK } from '../../../core/redis/index.js'
 import { VALUE_BYTES_MAX } from '../../../ports/index.js'
 import { CommandError, failureReply, wrongArity } from '../errors.js'
@@ -95,6 +96,16 @@ const slowLog = subcommands('slowlog', {
   ]
 })
 
+const keySlot = subcommands('cluster', { keyslot: [1, 1, ([key]) => slotOf(key!)] })
+
+function cluster(args: Args, context: Context): Reply {
+  if (word(args[0]) === 'keyslot') return keySlot(args, context)
+  // Begins with Redis' wording, because clients match on it.
+  throw new CommandError(
+    'ERR This instance has cluster support disabled. Connect to any node as to a single Redis. GoKeyDB has CLUSTER KEYSLOT.'
+  )
+}
+
 export const SERVER_COMMANDS: readonly Command[] = [
   exclusive('INFO [section ...]', -1, 'Describes this node', anyToken, false, info),
   {
@@ -135,5 +146,6 @@ export const SERVER_COMMANDS: readonly Command[] = [
     anyToken,
     subcommands('latency', { latest: [0, 0, () => []] })
   ),
+  local('CLUSTER KEYSLOT key', -2, "Returns a key's hash slot, as Redis Cluster does", anyToken, cluster),
   local('MODULE LIST', -2, 'There are no modules', anyToken, subcommands('module', { list: [0, 0, () => []] }))
 ]
