@@ -150,10 +150,10 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: 'After a snapshot was installed, a replica continues with its own old revision.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/replicas/state-machine/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/kv-snapshot-installer.ts',
     find: 'arriving.state = new KvState({ revision, slice: { ...slice, keyCounts }',
     replace:
-      'arriving.state = new KvState({ revision: this.revision < revision ? this.revision : revision, slice: { ...slice, keyCounts }',
+      'arriving.state = new KvState({ revision: this.#machine.revision < revision ? this.#machine.revision : revision, slice: { ...slice, keyCounts }',
     scenario: 'snapshot-slow-slave',
     seedsMax: 100
   },

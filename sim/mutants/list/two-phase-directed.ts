@@ -17,7 +17,7 @@ export const twoPhaseDirectedMutants: readonly Mutant[] = [
     ...MERGE,
     id: `locked-partition-${kind}s`,
     about: `A partition ${kind}s while it is locked.`,
-    file: 'src/node/replicas/state-machine/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/slice-changer.ts',
     find: 'if (state.counts.lock !== undefined) return true',
     replace: `if (state.counts.lock !== undefined && command.kind !== '${kind}') return true`,
     more: [

@@ -113,17 +113,17 @@ export const twoPhaseRecoveryMutants: readonly Mutant[] = [
     ...RECOVERY,
     id: 'recovery-keeps-lock-after-skip',
     about: 'A recovery that has skipped a write keeps the lock.',
-    file: 'src/node/replicas/state-machine/kv-machine.ts',
-    find: 'if (this.#skippedBuckets.size > 0) this.#state.dropLock()',
+    file: 'src/node/replicas/state-machine/slice-changer.ts',
+    find: 'if (machine.skippedBuckets.size > 0) machine.state.dropLock()',
     replace: ''
   },
   {
     ...RECOVERY,
     id: 'recovery-drops-every-lock',
     about: 'A recovery drops a lock whose commit would still fit.',
-    file: 'src/node/replicas/state-machine/kv-machine.ts',
-    find: 'if (this.#skippedBuckets.size > 0) this.#state.dropLock()',
-    replace: 'this.#state.dropLock()'
+    file: 'src/node/replicas/state-machine/slice-changer.ts',
+    find: 'if (machine.skippedBuckets.size > 0) machine.state.dropLock()',
+    replace: 'machine.state.dropLock()'
   },
   {
     ...RECOVERY,

@@ -117,7 +117,7 @@ export const twoPhaseMutants: readonly Mutant[] = [
     id: 'locked-partition-splits',
     about: 'A partition splits while it is locked.',
     breaks: 'a locked partition does not split, seal or absorb',
-    file: 'src/node/replicas/state-machine/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/slice-changer.ts',
     find: 'if (state.counts.lock !== undefined) return true',
     replace: '',
     more: [

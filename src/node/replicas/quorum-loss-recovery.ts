@@ -196,10 +196,10 @@ export class QuorumLossRecovery {
    */
   #settle(replica: Replica): boolean {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
-    if (machine !== undefined) machine.isLastReplica = true
+    if (machine !== undefined) machine.sliceChanger.isLastReplica = true
     this.#leaveOutLost(replica)
     replica.settle()
-    if (machine !== undefined) machine.isLastReplica = false
+    if (machine !== undefined) machine.sliceChanger.isLastReplica = false
     return replica.isReadable
   }
 
@@ -228,7 +228,7 @@ export class QuorumLossRecovery {
       if (machine !== undefined)
         this.#reportDroppedLock(machine, () => {
           if (this.#withGaps.delete(id)) machine.state.dropLock()
-          machine.continueWith(range.last, states)
+          machine.sliceChanger.continueWith(range.last, states)
         })
       replica.recover(term, nowMs)
       // The replica may have been waiting for a snapshot. The recovery keeps its state instead, so delete the on-disk
@@ -289,9 +289,9 @@ export class QuorumLossRecovery {
     const machine = replicas.queue(source.partition)?.machine
     if (machine === undefined) throw new Error('a replica with buckets has a state machine')
     this.#reportDroppedLock(machine, () => machine.state.dropLock())
-    machine.endAt(last)
+    machine.sliceChanger.endAt(last)
     const isComplete = machine.slice.range.first >= first
-    const state = isComplete ? machine.state : machine.splitFrom(first)
+    const state = isComplete ? machine.state : machine.sliceChanger.splitFrom(first)
     source.writer.storeAll()
     if (isComplete) replicas.retireWithoutBuckets(source)
     else if (this.#outdated.has(source)) this.#donors.push(source)

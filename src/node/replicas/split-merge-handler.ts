@@ -22,7 +22,8 @@ import type { BucketOwnerTable } from './bucket-owner-table.js'
 import { mergeStates, storeInheritedState } from './group-restart.js'
 import type { RetiredReplicaCleaner } from './retired-replica-cleaner.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
-import type { AbsorbCommand, KvMachine, Neighbours, SplitCommand } from './state-machine/kv-machine.js'
+import type { KvMachine } from './state-machine/kv-machine.js'
+import type { AbsorbCommand, Neighbours, SplitCommand } from './state-machine/slice-changer.js'
 import type { AppliedPosition } from './state-machine/machine.js'
 import type { Replica, StoredKeys } from './replica/replica.js'
 import type { RequestQueue } from './proposals/request-queue.js'
@@ -255,7 +256,7 @@ export class SplitMergeHandler implements Neighbours {
     if (machine === undefined || keys === 'none') return []
     return this.#splitOffAfter(last, machine.slice.range)
       .toReversed()
-      .map(({ id, range }) => this.#keep(id, machine.splitFrom(range.first), keys))
+      .map(({ id, range }) => this.#keep(id, machine.sliceChanger.splitFrom(range.first), keys))
   }
 
   #splitOffAfter(last: Bucket, within: BucketRange): readonly MapPartition[] {

@@ -279,7 +279,7 @@ export class SnapshotReceiver {
       keyCount: header.keyCount
     })
     if (keepsState) {
-      replica.machine.beginInstall(header, true)
+      replica.machine.installer.beginInstall(header, true)
       this.#beginDraft(install, replica, slice.range)
       return
     }
@@ -293,7 +293,7 @@ export class SnapshotReceiver {
       this.#node.replicas.keepSplitOff(replica, slice.range.last, storedKeys)
     }
     replica.lifecycle.forgetState()
-    replica.machine.beginInstall(header, false)
+    replica.machine.installer.beginInstall(header, false)
     commit.put(
       installingKey(header.partition),
       encodeInstalling(header.partition, {
@@ -432,7 +432,7 @@ export class SnapshotReceiver {
     for (const { key, value } of hasLarge
       ? frame.records.map((record) => ({ key: toLongLivedBytes(record.key), value: toLongLivedBytes(record.value) }))
       : frame.records) {
-      install.replica?.machine.installRecord(key, value)
+      install.replica?.machine.installer.installRecord(key, value)
       // Data records and the system partition's record are stored now. All other records are client sessions, stored
       // once the state is complete.
       if (isDataKey(key)) {
@@ -517,13 +517,13 @@ export class SnapshotReceiver {
     const { commit, effects } = this.#node
     if (replica.failure !== undefined)
       throw new DecodeError(`partition ${replica.partition} has ended on this node: ${replica.failure}`)
-    replica.machine.checkInstall(header)
+    replica.machine.installer.checkInstall(header)
     if (install.draft !== undefined) this.#replaceOld(install, install.draft, header, replica, nowMs)
     else if (!replica.group.agreesWith(header))
       throw new DecodeError(
         `a snapshot contradicts the committed entry ${header.lastIndex} of partition ${replica.partition}`
       )
-    replica.machine.finishInstall()
+    replica.machine.installer.finishInstall()
     replica.lifecycle.snapshotInstalled(header, nowMs)
     replica.isReceiving = false
     this.#tooFewBytes.delete(replica)
@@ -585,7 +585,7 @@ export class SnapshotReceiver {
     if (install.replica === undefined) return
     install.replica.isReceiving = false
     if (install.draft !== undefined) {
-      install.replica.machine.endInstall()
+      install.replica.machine.installer.endInstall()
       this.#node.sides.drop(install.replica.partition)
     }
     this.#node.log.warn('a snapshot was not installed', {

@@ -76,10 +76,7 @@ class SnapshotReceiverFixture {
         revision: 1,
         slice: header.slice,
         storedBytes: header.slice?.sizeBytes,
-        beginInstall() {},
-        installRecord() {},
-        checkInstall,
-        finishInstall() {}
+        installer: { beginInstall() {}, installRecord() {}, checkInstall, finishInstall() {} }
       }
     } as unknown as Replica
     this.receiver = new SnapshotReceiver(

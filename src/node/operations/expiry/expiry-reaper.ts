@@ -11,6 +11,7 @@ import { DeadRecordFinder } from './dead-record-finder.js'
 import type { WatchedKeysRpc } from './watched-keys.js'
 import type { Round } from './watched-expiry-finder.js'
 import { isRemovalLocked } from '../../../core/kv/index.js'
+import type { KvState } from '../../../core/kv/index.js'
 
 /** How often a master checks for expired keys, in ms. */
 const CHECK_EVERY_MS = 1000
@@ -141,10 +142,10 @@ export class ExpiryReaper {
     this.#newestMs = new Map()
     for (const queue of this.#node.replicas.queues.all()) {
       const { machine, replica } = queue
-      const newestMs = machine.newestSessionMs()
+      const newestMs = newestSessionMs(machine.state)
       if (newestMs === 0) continue
       this.#newestMs.set(queue, newestMs)
-      const forgetMs = machine.newestSessionMs(before.get(queue) ?? 0)
+      const forgetMs = newestSessionMs(machine.state, before.get(queue) ?? 0)
       if (forgetMs === 0 || !mayRemove(queue)) continue
       replica.tick(nowMs) // an idle replica's clock is out of date
       if (mayRemove(queue)) replica.propose('commands', encodeCommandEntry({ origins: [], forgetMs }))
@@ -371,3 +372,13 @@ const isCurrent = ({ queue, term, sliceVersion, skippedRemovalCount }: Job): boo
 
 const isInFlight = ({ isReading, lastIndex, queue }: Job): boolean =>
   isReading || queue.replica.group.appliedIndex < lastIndex
+
+/**
+ * Returns the highest `Session.newestMs` (the start time of a node's newest command) among the deduplication sessions,
+ * ignoring times after `upToMs`. Returns 0 if there is none.
+ */
+function newestSessionMs(state: KvState, upToMs = Infinity): number {
+  let foundMs = 0
+  for (const { newestMs } of state.sessions()) if (newestMs <= upToMs) foundMs = Math.max(foundMs, newestMs)
+  return foundMs
+}

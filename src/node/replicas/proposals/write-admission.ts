@@ -252,7 +252,7 @@ export class WriteAdmission {
   /** The checks that do not depend on a write's content: whether it is a duplicate, is misrouted or is too late. */
   precheck(work: PendingWrite): Admission | undefined {
     const { machine } = this.#queue
-    const result = machine.lookup(work.peer, work.generation, work.sequence)
+    const result = machine.state.lookup(work.peer, work.generation, work.sequence)
     if (result !== undefined) return { kind: 'repeat', result }
     if (!machine.owns(work.bucket)) return reject('misrouted', MOVED)
     if (this.#proposed.has(work)) return { kind: 'repeat', result: undefined }

@@ -24,6 +24,7 @@ export interface Machine {
   readonly partition: PartitionId
   readonly revision: Revision
   readonly keyCount: number
+  readonly installer: SnapshotInstaller
   /**
    * The partition's hash buckets, with the number of keys in each. While a snapshot replaces the state, the slice
    * covers all buckets that may have data on the disk. Undefined for the system partition, which has no buckets.
@@ -72,6 +73,10 @@ export interface Machine {
    * @throws {DiskError | DecodeError}
    */
   reread(): LogIndex
+}
+
+/** Replaces the state of a `Machine` with a snapshot from the master. */
+export interface SnapshotInstaller {
   /**
    * Begins to install a received snapshot.
    * @param keepsState if true, the old state stays in use until the snapshot is complete. If false, nothing may be read

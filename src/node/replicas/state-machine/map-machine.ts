@@ -12,7 +12,7 @@ import { decodeClusterMap, decodeMapEntry, encodeClusterMap } from '../../../../
 import type { ClusterMap, MapCommand } from '../../../../protocols/cluster/index.js'
 import type { LogEntry } from '../../../../protocols/replication/index.js'
 import type { GroupCommit } from '../../persistence/group-commit.js'
-import type { AppliedPosition, Machine } from './machine.js'
+import type { AppliedPosition, Machine, SnapshotInstaller } from './machine.js'
 import { decodeEntry } from './undecodable-entry.js'
 
 export interface MapListener {
@@ -25,7 +25,8 @@ export interface MapListener {
 }
 
 /** The state machine of the system partition. */
-export class MapMachine implements Machine {
+export class MapMachine implements Machine, SnapshotInstaller {
+  readonly installer: SnapshotInstaller = this
   readonly dirtyCount = 0
   readonly dirtyBytes = 0
   readonly partition: PartitionId = SYSTEM_PARTITION
