@@ -55,10 +55,7 @@ export class FrameDispatcher {
         case 'urgent': {
           const member = this.#parts.cluster.memberOf(peer)
           if (member === undefined || this.#holdsBack(peer, frame)) return
-          for (const message of decodeReplicationFrame(payload)) {
-            if (message.kind === 'vote-request') this.#parts.replicas.onVoteRequest(message.partition, nowMs)
-            this.#parts.replicas.step(member, message, nowMs)
-          }
+          for (const message of decodeReplicationFrame(payload)) this.#parts.replicas.step(member, message, nowMs)
           return
         }
         case 'membership':

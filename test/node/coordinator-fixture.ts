@@ -50,7 +50,7 @@ export class CoordinatorFixture {
     })
     this.coordinator = new Coordinator(
       fakeContext({
-        replicas: this,
+        replicas: { system: this },
         cluster: this,
         health: this,
         options: { tuning: { replaceAfterMs: REPLACE_AFTER_MS, planStallMsMax: 60_000 } }
@@ -66,8 +66,6 @@ export class CoordinatorFixture {
     this.#proposed.push(command)
     return true
   }
-
-  recoverMap(): void {}
 
   goneSinceMs(member: MemberId): number | undefined {
     return this.goneSince.get(member)

@@ -59,7 +59,7 @@ export const accessMutants: readonly Mutant[] = [
     about: 'A revocation is checked against the committed map, although an uncommitted change precedes it in the log.',
     breaks: 'liveness: a revocation without --force leaves every group its quorum',
     file: 'src/node/coordinator/coordinator-service.ts',
-    find: '(this.#node.replicas.isMapChanging || this.#coordinator.validator.awaitsReport(map))',
+    find: '(this.#node.replicas.system.isMapChanging || this.#coordinator.validator.awaitsReport(map))',
     replace: 'this.#coordinator.validator.awaitsReport(map)',
     scenario: 'revoke-during-demotion',
     seedsMax: 20,

@@ -101,8 +101,8 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'last-replica-of-a-half-on-a-full-disk',
     'A replica that has missed a split is deleted entirely, to make space for a snapshot of its left half.',
     'snapshots/snapshot-receiver',
-    'keepSplitOff(replica, slice.range.last, storedKeys)',
-    "keepSplitOff(replica, slice.range.last, 'none')"
+    'keepSplitOff(replica.partition, slice.range.last, storedKeys)',
+    "keepSplitOff(replica.partition, slice.range.last, 'none')"
   ),
   mutant(
     'remains-count-as-nothing',

@@ -72,7 +72,7 @@ export class ClusterVersionRaiser {
 
   tick(nowMs: number): void {
     const { cluster, replicas } = this.#node
-    const map = cluster.clusterVersion < this.#clusterVersions.allowed ? replicas.coordinatorMap : undefined
+    const map = cluster.clusterVersion < this.#clusterVersions.allowed ? replicas.system.coordinatorMap : undefined
     if (map === undefined) {
       if (this.#checkAtMs !== Infinity) this.#responses.clear()
       this.#checkAtMs = Infinity
@@ -106,8 +106,8 @@ export class ClusterVersionRaiser {
     }
     this.#clusterVersions.promise(clusterVersion)
     if (lacking.length > 0) request(lacking, clusterVersion)
-    else if (this.#clusterVersions.promised >= clusterVersion && !replicas.isMapChanging)
-      replicas.proposeMap({ kind: 'raise', clusterVersion, epoch: map.epoch })
+    else if (this.#clusterVersions.promised >= clusterVersion && !replicas.system.isMapChanging)
+      replicas.system.proposeMap({ kind: 'raise', clusterVersion, epoch: map.epoch })
   }
 
   /**

@@ -50,7 +50,9 @@ export class CoordinatorService implements ChangeReview {
     // Raft group that is replacing a voter may have fewer than the map lists. An uncommitted change of the map may
     // assign other voters, or revoke one.
     if (command.kind === 'revoke-node')
-      return !command.force && (this.#node.replicas.isMapChanging || this.#coordinator.validator.awaitsReport(map))
+      return (
+        !command.force && (this.#node.replicas.system.isMapChanging || this.#coordinator.validator.awaitsReport(map))
+      )
     if (command.kind !== 'leave') return false
     if (!health.isPresent(command.member))
       return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)
@@ -168,7 +170,7 @@ export class CoordinatorService implements ChangeReview {
    * current or last plan.
    */
   getPlanResponse(partitionCount: number | undefined, nowMs: number): PlanResponse {
-    const map = this.#node.replicas.coordinatorMap
+    const map = this.#node.replicas.system.coordinatorMap
     if (nowMs !== this.#cachedResponses.atMs || map !== this.#cachedResponses.map)
       this.#cachedResponses = { atMs: nowMs, map, byCount: new Map() }
     const { byCount } = this.#cachedResponses
@@ -178,7 +180,7 @@ export class CoordinatorService implements ChangeReview {
 
   #buildPlanResponse(partitionCount: number | undefined, nowMs: number): PlanResponse {
     const { replicas } = this.#node
-    const map = replicas.coordinatorMap
+    const map = replicas.system.coordinatorMap
     const plan = this.#coordinator.plan(partitionCount, nowMs)
     if (map === undefined || plan === undefined) return undefined
     const view = this.#toleranceView(map, nowMs)

@@ -206,14 +206,14 @@ export class Coordinator {
    * check is due now if a resharding plan is running, and otherwise `CHECK_EVERY_MS` after the last one.
    */
   checkSoon(): void {
-    const map = this.#node.replicas.coordinatorMap
+    const map = this.#node.replicas.system.coordinatorMap
     this.#checkBy(map !== undefined && runningPlan(map) !== undefined ? 0 : this.#checkedMs + CHECK_EVERY_MS)
   }
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (nowMs < this.#checkAtMs) return
-    const map = this.#node.replicas.coordinatorMap
+    const map = this.#node.replicas.system.coordinatorMap
     this.#isCoordinating = map !== undefined
     if (map === undefined) {
       // Test the size first, because `clear` allocates a new hash table each time, and this runs in every iteration of
@@ -225,7 +225,7 @@ export class Coordinator {
     }
     if (this.#node.health.isOwnDiskHanging) this.#availability.pause()
     else this.#availability.watch(this.#members, nowMs)
-    if (this.#node.replicas.isMapChanging) {
+    if (this.#node.replicas.system.isMapChanging) {
       this.#checkAtMs = nowMs + RECHECK_MS
       return
     }
@@ -237,7 +237,8 @@ export class Coordinator {
         ? CHECK_EVERY_MS
         : CHECK_AT_REST_EVERY_MS)
     for (const command of commands)
-      if (command.kind !== 'remove' || this.#mayRemove(map, command.member)) this.#node.replicas.proposeMap(command)
+      if (command.kind !== 'remove' || this.#mayRemove(map, command.member))
+        this.#node.replicas.system.proposeMap(command)
   }
 
   /**
@@ -486,7 +487,7 @@ export class Coordinator {
    * @param partitionCount the number of partitions to preview a plan for, or undefined to get the progress
    */
   plan(partitionCount: number | undefined, nowMs: number): PlanView | undefined {
-    const map = this.#node.replicas.coordinatorMap
+    const map = this.#node.replicas.system.coordinatorMap
     if (map === undefined) return undefined
     const view =
       partitionCount === undefined ? this.#scaling.view(map, nowMs) : this.#scaling.preview(map, partitionCount, nowMs)

@@ -54,13 +54,13 @@ export class LivenessChecker {
    */
   handleJoin(newMember: MemberId, respond: (missingCount: number) => void, nowMs: number): void {
     const { replicas } = this.#node
-    const map = replicas.coordinatorMap
+    const map = replicas.system.coordinatorMap
     if (map === undefined) return
     const missingCount = this.#coordinator.countUnderReplicated(map, nowMs)
     if (map.replicaCount === PLACED_BY_FILE) return respond(missingCount)
-    if (!replicas.isMapChanging)
+    if (!replicas.system.isMapChanging)
       for (const command of this.#coordinator.replacements.replaceAbsent(map, newMember, nowMs))
-        replicas.proposeMap(command)
+        replicas.system.proposeMap(command)
     if (missingCount > 0) return respond(missingCount)
     this.#afterPoll(map, `join ${newMember}`, (current, unconfirmed) =>
       respond(this.#coordinator.countMissing(current, this.#node.turn.nowMs, unconfirmed))
@@ -74,10 +74,10 @@ export class LivenessChecker {
   handleStop(member: MemberId, respond: (response: RpcReply<'stop'>) => void): void {
     const { replicas, turn } = this.#node
     const { handovers, validator } = this.#coordinator
-    const map = replicas.coordinatorMap
+    const map = replicas.system.coordinatorMap
     if (map === undefined) return
     this.#afterPoll(map, `stop ${member}`, (current, unconfirmed) => {
-      if (!replicas.isMapChanging && !validator.awaitsReport(current))
+      if (!replicas.system.isMapChanging && !validator.awaitsReport(current))
         respond(handovers.assess(current, member, unconfirmed, turn.nowMs))
     })
   }
@@ -97,7 +97,7 @@ export class LivenessChecker {
       (member) => holders.has(member),
       (conditions) => {
         this.#isPolling = false
-        const current = replicas.coordinatorMap
+        const current = replicas.system.coordinatorMap
         if (current === undefined) return this.#queued.clear()
         this.#trackSilence([...holders].filter((member) => !conditions.has(member)))
         const unconfirmed = current.members.filter((member) => this.#isUnconfirmed(member, conditions))

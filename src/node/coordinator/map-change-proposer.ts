@@ -222,7 +222,7 @@ export class MapChangeProposer {
    * begun.
    */
   #noteMade(): void {
-    const map = this.#node.replicas.coordinatorMap
+    const map = this.#node.replicas.system.coordinatorMap
     if (map === undefined || map.epoch === this.#notedEpoch) return
     this.#notedEpoch = map.epoch
     for (const proposed of this.#proposed)
@@ -290,7 +290,7 @@ export class MapChangeProposer {
    * not known yet.
    */
   #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
-    const map = this.#node.replicas.coordinatorMap
+    const map = this.#node.replicas.system.coordinatorMap
     if (map === undefined) {
       const error = command.kind === 'recover' ? this.#review.recoverMap(command, nowMs) : undefined
       return peer === undefined && error !== undefined
@@ -305,7 +305,9 @@ export class MapChangeProposer {
       return { kind: 'rejected', code: 'outdated', reason: `clients may not request "${command.kind}"` }
     // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
     // that the requested change is already made, or is impossible.
-    if (command.kind === 'recover' ? this.#node.replicas.isMapChanging : this.#node.replicas.isMapOutdated)
+    if (
+      command.kind === 'recover' ? this.#node.replicas.system.isMapChanging : this.#node.replicas.system.isMapOutdated
+    )
       return undefined
     if (this.#review.isUndecided(map, command, nowMs)) return undefined
     const complete = this.#review.complete(map, command, nowMs)
@@ -327,8 +329,8 @@ export class MapChangeProposer {
           )
         : undefined
     if (outcome === 'unchanged' && requests === undefined) return { kind: 'done' }
-    if (requests !== undefined && this.#node.replicas.isMapChanging) return undefined
-    if (this.#proposed.length >= WAITING_MAX || !this.#node.replicas.proposeMap(complete, requests))
+    if (requests !== undefined && this.#node.replicas.system.isMapChanging) return undefined
+    if (this.#proposed.length >= WAITING_MAX || !this.#node.replicas.system.proposeMap(complete, requests))
       return { kind: 'not-coordinator' }
     if (requests !== undefined) this.#review.onRecorded(map, requests)
     this.#proposed.push({
@@ -348,10 +350,10 @@ export class MapChangeProposer {
    * whether a proposed change was made.
    */
   #settle(nowMs: number): void {
-    const map = this.#node.replicas.coordinatorMap
+    const map = this.#node.replicas.system.coordinatorMap
     this.#proposed = this.#proposed.filter((proposed) => {
       if (map === undefined || nowMs >= proposed.forgetAtMs) return false
-      if (proposed.isOnlyRecorded && this.#node.replicas.isMapChanging) return true
+      if (proposed.isOnlyRecorded && this.#node.replicas.system.isMapChanging) return true
       const outcome = proposed.isMade ? 'unchanged' : applyMapCommand(map, proposed.command).outcome
       if (outcome === 'changed') return true
       this.#reply(

@@ -56,7 +56,7 @@ export class SettingsService {
     this.#nowMs = nowMs
     const proposed = this.#proposed
     if (proposed === undefined) return
-    const { coordinatorMap: map, isMapChanging } = this.#node.replicas
+    const { coordinatorMap: map, isMapChanging } = this.#node.replicas.system
     if (map !== undefined && isMapChanging) return
     this.#proposed = undefined
     if (map !== undefined) proposed.callback(responseOf(map, proposed.rejection))
@@ -76,12 +76,12 @@ export class SettingsService {
     nowMs: number
   ): void {
     const { replicas, cluster, options } = this.#node
-    const map = replicas.coordinatorMap
-    if (map === undefined || replicas.isMapOutdated) return
+    const map = replicas.system.coordinatorMap
+    if (map === undefined || replicas.system.isMapOutdated) return
     const requested = file ?? startPartitionCount
     if (requested === undefined) return callback(responseOf(map, ''))
     const node = from === undefined ? options.name : cluster.map && memberByPeer(cluster.map, from)?.name
-    if (node === undefined || replicas.isMapChanging || this.#proposed !== undefined) return
+    if (node === undefined || replicas.system.isMapChanging || this.#proposed !== undefined) return
     const blocker = this.#coordinator.validator.validateScale(map)
     const { requests, command, rejection } =
       typeof requested === 'number'
@@ -92,7 +92,7 @@ export class SettingsService {
       command === undefined
         ? NO_CHANGE
         : { ...command, ...this.#coordinator.estimate(map, command.partitionCount, nowMs) }
-    if (!replicas.proposeMap(complete, requests)) return
+    if (!replicas.system.proposeMap(complete, requests)) return
     logReplaced(this.#node.log, map, requests)
     this.#proposed = { rejection, callback }
   }

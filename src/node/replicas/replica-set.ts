@@ -12,8 +12,7 @@ import {
 import { bucketRange } from '../../core/placement/index.js'
 import { SendWindowTable } from '../../core/replication/index.js'
 import type { Fitness, GroupOptions } from '../../core/replication/index.js'
-import type { ClusterMap, MapCommand, MapPartition, SettingRequest } from '../../../protocols/cluster/index.js'
-import { encodeMapEntry } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { DiskUse, NodeTuning } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -27,7 +26,6 @@ import { BucketOwnerTable } from './bucket-owner-table.js'
 import type { MapListener } from './state-machine/map-machine.js'
 import type { QueueServices } from './proposals/pending-request.js'
 import { QuorumLossRecovery } from './quorum-loss-recovery.js'
-import type { StoredKeys } from './replica/replica.js'
 import type { ReplicaOwner, ReplicaParts } from './replica/replica-parts.js'
 import { RetiredReplicaCleaner } from './retired-replica-cleaner.js'
 import { KvMachine } from './state-machine/kv-machine.js'
@@ -41,11 +39,10 @@ import { Replica } from './replica/replica.js'
 import { noRequestsListener } from './replica/replica-listener.js'
 import type { ReplicaListener } from './replica/replica-listener.js'
 import { ReplicaSchedule } from './replica/replica-schedule.js'
-import type { ScheduledReplica } from './replica/replica-schedule.js'
 import { FreeSpaceReporter } from './free-space-reporter.js'
 import { forgetState, SplitMergeHandler } from './split-merge-handler.js'
 import type { ReplicaRegistry } from './split-merge-handler.js'
-import type { SystemPartition } from './system-partition.js'
+import { SystemPartition } from './system-partition.js'
 import { WriteBackScheduler } from './replica/write-back-scheduler.js'
 
 /** The epoch of a cluster's first map. */
@@ -76,30 +73,30 @@ interface GroupStart {
 }
 
 /** All replicas of one node, including that of the system partition. */
-export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistry {
+export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
   readonly #node: NodeContext
   readonly #owner: MapListener
   readonly #options: ReplicaSetOptions
+  readonly system = new SystemPartition()
   readonly queues: RequestQueues
   readonly windows = new SendWindowTable()
   readonly masterships = { won: 0, lost: 0 }
   readonly #owners = new BucketOwnerTable()
   readonly retired: RetiredReplicaCleaner
-  readonly #splitAndMerge: SplitMergeHandler
+  readonly splitAndMerge: SplitMergeHandler
   readonly quorumLossRecovery: QuorumLossRecovery
-  readonly #schedule: ReplicaSchedule
+  readonly schedule: ReplicaSchedule
   readonly #freeSpaceReporter: FreeSpaceReporter
   readonly #replicaParts: ReplicaParts
   readonly #machineParts: KvMachineParts
   #replicas: Replica[] = []
   readonly #byPartition = new Map<PartitionId, Replica>()
-  #system: { readonly replica: Replica; readonly machine: MapMachine } | undefined
   /**
    * Each partition's boot state: its records as found on the disk when the process started. An entry is removed once
    * its replica has started.
    */
   #boots: Map<PartitionId, PartitionBoot> | undefined
-  #self: MemberId | undefined
+  self: MemberId | undefined
   /** The cluster map with which `start` was last called, or undefined before the first call. */
   map: ClusterMap | undefined
   /**
@@ -140,35 +137,31 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#owner = owner
     this.#options = options
     this.queues = new RequestQueues(owner, commit, node, tuning)
-    this.#schedule = new ReplicaSchedule(this, events, tuning, random)
+    this.schedule = new ReplicaSchedule(this, events, tuning, random)
     this.#freeSpaceReporter = new FreeSpaceReporter(commit, log)
     const budget = new LogBudget(tuning, this)
     this.#replicaParts = {
       replicas: this,
       node,
       events,
-      liveness: this.#schedule.liveness,
+      schedule: this.schedule,
       windows: this.windows,
       budget,
       writeBacks: new WriteBackScheduler(tuning, budget, disk.batchBytesMax),
-      throttle: new ApplyThrottle(commit, writeBuffer, this),
+      throttle: new ApplyThrottle(commit, writeBuffer, this.schedule),
       commit,
       log,
       random
     }
     const isPlacedHere = (partition: PartitionId): boolean =>
       this.map !== undefined &&
-      this.#self !== undefined &&
-      partitionById(this.map, partition)?.replicas.includes(this.#self) === true
+      this.self !== undefined &&
+      partitionById(this.map, partition)?.replicas.includes(this.self) === true
     this.retired = new RetiredReplicaCleaner(node, buckets, isPlacedHere)
     const changing = { replicas: this, buckets, retired: this.retired, events, commit, log }
-    this.#splitAndMerge = new SplitMergeHandler(changing)
+    this.splitAndMerge = new SplitMergeHandler(changing)
     this.quorumLossRecovery = new QuorumLossRecovery(changing)
-    this.#machineParts = { commit, disk, sides, writeBuffer, filters, results: owner, neighbours: this.#splitAndMerge }
-  }
-
-  schedule(replica: ScheduledReplica): void {
-    this.#schedule.touch(replica)
+    this.#machineParts = { commit, disk, sides, writeBuffer, filters, results: owner, neighbours: this.splitAndMerge }
   }
 
   startAgain(): void {
@@ -201,18 +194,13 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return this.#byPartition.get(partition)
   }
 
-  /** The map as applied by this node's replica of the system partition, if this node is the coordinator. */
-  get coordinatorMap(): ClusterMap | undefined {
-    return this.#system?.replica.isMaster === true ? this.#system.machine.map : undefined
-  }
-
   /**
    * Starts every replica that is on the disk. Also creates those that the map places on this member, unless another
    * replica here has their hash buckets. A replica that the map places elsewhere might still be in its Raft group, so
    * it runs until the group reports its removal (`retire`).
    */
   start(map: ClusterMap, self: MemberId, boots: Map<PartitionId, PartitionBoot>, nowMs: number): void {
-    this.#self = self
+    this.self = self
     this.map = map
     this.#boots ??= this.#readBoots(boots)
     this.#startSystem(map, self, nowMs)
@@ -236,11 +224,11 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * else this node's map.
    */
   recoverMap(term: Term, nowMs: number): void {
-    const found = this.#system?.replica
+    const found = this.system.running?.replica
     if (found?.hasState === true) {
       found.settle()
       found.recover(term, nowMs)
-      if (this.map !== undefined) this.#system?.machine.continueFrom(this.map)
+      if (this.map !== undefined) this.system.running?.machine.continueFrom(this.map)
       return
     }
     // A snapshot of the cluster map is arriving, so let it finish. The recovery request will be retried, and can then
@@ -250,7 +238,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     // Delete the old replica of the cluster map's Raft group. Once it is gone, the `replicasMayStart` event makes
     // `#startSystem` create the new one.
     if (found !== undefined) this.retire(found, found.group.lastIndex)
-    if (this.map !== undefined && this.#self !== undefined) this.#startSystem(this.map, this.#self, nowMs)
+    if (this.map !== undefined && this.self !== undefined) this.#startSystem(this.map, this.self, nowMs)
   }
 
   /**
@@ -260,7 +248,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * the map places it elsewhere, because the group may need the vote. If an earlier replica here was removed by the
    * group, no new one is created.
    */
-  onVoteRequest(partition: PartitionId, nowMs: number): void {
+  #onVoteRequest(partition: PartitionId, nowMs: number): void {
     const placed = this.map === undefined ? undefined : partitionById(this.map, partition)
     if (this.map !== undefined && placed !== undefined && this.retired.get(partition) === undefined)
       this.#startNewReplica(this.map, placed, nowMs)
@@ -323,15 +311,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const machine = new KvMachine(this.#machineParts, partition, boot)
     const queue = this.queues.open(machine)
     this.#owners.claim(partition, boot.slice.range)
-    queue.attach(
-      this.#open(
-        machine,
-        boot,
-        queue,
-        { preferred: placed?.replicas[0], initialVoters: placed?.initialVoters, initialLeader },
-        nowMs
-      )
-    )
+    const group = { preferred: placed?.replicas[0], initialVoters: placed?.initialVoters, initialLeader }
+    queue.attach(this.#open(machine, boot, queue, group, nowMs))
   }
 
   /** Replaces a replica that `isDamaged` by a new one with the same stored state and the log in `boot`. */
@@ -341,7 +322,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     assert(map !== undefined && replica.isDamaged, 'only a replica that has never run is opened again')
     this.remove(replica)
     const slice = boot.slice ?? machine.slice
-    if (slice === undefined) this.#system = this.#openSystem(map, boot, this.#nowMs)
+    if (slice === undefined) this.#openSystem(map, boot, this.#nowMs)
     else this.#openKeys(partition, { ...boot, slice }, partitionById(map, partition), this.#nowMs)
     this.onSliceChanged()
   }
@@ -392,7 +373,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       if (
         mayBeAbsorbed ||
         !this.#node.events.isMajorityPresent(placed.replicas) ||
-        (this.#self !== undefined && this.quorumLossRecovery.isPending(placed, this.#self))
+        (this.self !== undefined && this.quorumLossRecovery.isPending(placed, this.self))
       ) {
         this.#sweepAtMs = this.#nowMs + SWEEP_AGAIN_MS
         continue
@@ -423,7 +404,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * @returns false if the replica has to stay for now
    */
   retireKeepingOthers(replica: Replica, retiredIndex: LogIndex): boolean {
-    const outcome = this.#splitAndMerge.keepForOthers(replica)
+    const outcome = this.splitAndMerge.keepForOthers(replica)
     if (outcome === 'rest') this.retire(replica, retiredIndex)
     return outcome !== 'wait'
   }
@@ -446,7 +427,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#replicas = this.#replicas.filter((each) => each !== replica)
     this.#byPartition.delete(partition)
     this.queues.close(partition)
-    if (partition === SYSTEM_PARTITION) this.#system = undefined
+    if (partition === SYSTEM_PARTITION) this.system.running = undefined
   }
 
   /**
@@ -454,23 +435,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * Otherwise returns undefined.
    */
   bucketConflict(replica: Replica, range: BucketRange): string | undefined {
-    return this.quorumLossRecovery.bucketConflict(replica, range) ?? this.#splitAndMerge.bucketConflict(replica, range)
-  }
-
-  /**
-   * Makes room for a snapshot that `replica` is receiving for the buckets in `range`: retires (deletes) this node's
-   * other replicas that hold any of these buckets.
-   */
-  freeBuckets(replica: Replica, range: BucketRange): void {
-    this.#splitAndMerge.freeBuckets(replica.partition, range)
-  }
-
-  /**
-   * For a replica that has missed partition splits: keeps its keys in the buckets after `last`, as outdated replicas of
-   * the partitions that were split off. They may be the last good copy. See `SplitMergeHandler.keepSplitOff`.
-   */
-  keepSplitOff(replica: Replica, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
-    return this.#splitAndMerge.keepSplitOff(replica.partition, last, keys)
+    return this.quorumLossRecovery.bucketConflict(replica, range) ?? this.splitAndMerge.bucketConflict(replica, range)
   }
 
   /**
@@ -488,10 +453,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
         before: this.retired.get(SYSTEM_PARTITION)
       })
       this.#mapRestartTerm = undefined
-      this.#system = this.#openSystem(map, boot, nowMs)
-      this.#system.machine.store(boot.group.logStart)
+      this.#openSystem(map, boot, nowMs).store(boot.group.logStart)
     } else if (found !== undefined || map.systemVoters.includes(self))
-      this.#system = this.#openSystem(map, found ?? this.retired.get(SYSTEM_PARTITION) ?? emptyPartition, nowMs)
+      this.#openSystem(map, found ?? this.retired.get(SYSTEM_PARTITION) ?? emptyPartition, nowMs)
   }
 
   /**
@@ -499,11 +463,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * which the first voters store as their initial state. A voter that is added later only has a newer map, and would
    * apply those commands a second time. So such a voter begins without a state and waits for a snapshot.
    */
-  #openSystem(
-    map: ClusterMap,
-    boot: PartitionBoot,
-    nowMs: number
-  ): { readonly replica: Replica; readonly machine: MapMachine } {
+  #openSystem(map: ClusterMap, boot: PartitionBoot, nowMs: number): MapMachine {
     const { commit } = this.#node
     const machine = new MapMachine(commit, boot.map ?? map, boot.group.appliedIndex, this.#owner)
     const isNew = boot.map === undefined && !boot.group.installing && boot.failure === undefined
@@ -513,16 +473,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       commit.put(installingKey(SYSTEM_PARTITION), encodeInstalling(SYSTEM_PARTITION, { ...logStart, range: undefined }))
     else if (isNew) machine.store(logStart)
     const found = isStateless ? { ...boot, group: { ...boot.group, installing: true } } : boot
-    return {
-      machine,
-      replica: this.#open(
-        machine,
-        found,
-        noRequestsListener,
-        { preferred: map.systemVoters[0], initialVoters: map.systemInitialVoters, initialLeader: undefined },
-        nowMs
-      )
-    }
+    const group = { preferred: map.systemVoters[0], initialVoters: map.systemInitialVoters, initialLeader: undefined }
+    this.system.running = { machine, replica: this.#open(machine, found, noRequestsListener, group, nowMs) }
+    return machine
   }
 
   #open(machine: Machine, boot: PartitionBoot, listener: ReplicaListener, group: GroupStart, nowMs: number): Replica {
@@ -530,7 +483,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const { tuning, promisedMs } = this.#options
     const { partition } = machine
     const { preferred, initialVoters, initialLeader } = group
-    const self = this.#self
+    const { self } = this
     assert(self !== undefined, 'replicas run on members')
     const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
     // `initialVoters` is unknown if the partition was merged into another one and its stored configuration is damaged.
@@ -579,29 +532,6 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return replica
   }
 
-  get self(): MemberId | undefined {
-    return this.#self
-  }
-
-  /** Whether this node's log of the system partition has entries that are not applied yet. */
-  get isMapChanging(): boolean {
-    const group = this.#system?.replica.group
-    return group !== undefined && group.appliedIndex < group.lastIndex
-  }
-
-  get isMapOutdated(): boolean {
-    const group = this.#system?.replica.group
-    return group !== undefined && (!group.isLeaderReady || group.appliedIndex < group.commitIndex)
-  }
-
-  proposeMap(command: MapCommand, requests?: readonly SettingRequest[]): boolean {
-    return (
-      this.#system !== undefined &&
-      this.#system.replica.isMaster &&
-      this.#system.replica.propose('map', encodeMapEntry({ command, requests })).kind === 'accepted'
-    )
-  }
-
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (this.#isStartDue || nowMs >= this.#sweepAtMs) {
@@ -609,7 +539,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       this.#sweepAtMs = Infinity
       this.#node.events.replicasMayStart()
     }
-    this.#schedule.tick(nowMs)
+    this.schedule.tick(nowMs)
   }
 
   expire(nowMs: number): void {
@@ -617,18 +547,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.queues.expire(nowMs)
   }
 
-  executeEffects(): void {
-    this.#schedule.executeEffects()
-  }
-
   apply(): void {
-    this.#schedule.apply()
+    this.schedule.apply()
     this.#replicaParts.writeBacks.step(this.#nowMs)
     this.#node.filters.buildNext()
   }
 
   get nextDeadlineMs(): number {
-    return Math.min(this.#schedule.nextDeadlineMs, this.#replicaParts.writeBacks.nextDeadlineMs)
+    return Math.min(this.schedule.nextDeadlineMs, this.#replicaParts.writeBacks.nextDeadlineMs)
   }
 
   /**
@@ -636,14 +562,15 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * nodes share.
    */
   step(from: MemberId, message: ReplicationMessage | NodeHeartbeat, nowMs: number): void {
-    if (message.kind === 'node-heartbeat') this.#schedule.heartbeat(from, message, nowMs)
+    if (message.kind === 'vote-request') this.#onVoteRequest(message.partition, nowMs)
+    if (message.kind === 'node-heartbeat') this.schedule.heartbeat(from, message, nowMs)
     else this.get(message.partition)?.step(from, message, nowMs)
     if (message.kind === 'append-reply' && message.quiesceSession !== 0)
-      this.#schedule.liveness.checkAcceptance(from, message.partition, message.term)
+      this.schedule.liveness.checkAcceptance(from, message.partition, message.term)
   }
 
   memberDisconnected(member: MemberId, nowMs: number): void {
-    this.#schedule.memberDisconnected(member, nowMs)
+    this.schedule.memberDisconnected(member, nowMs)
     for (const replica of this.#replicas) replica.input()?.onMemberDisconnected(member, nowMs)
   }
 
@@ -690,11 +617,6 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return [...uses, ...this.#node.sides.drafts]
   }
 
-  /** A number that rises whenever a replica is given something to do. */
-  get activity(): number {
-    return this.#schedule.activity
-  }
-
   /**
    * Counts of work in progress: waiting requests, request queues that the main loop currently polls in every iteration,
    * and pending Raft read index requests.
@@ -703,17 +625,6 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     let reads = 0
     for (const { group } of this.#replicas) reads += group.readCount
     return { ...this.queues.inFlight, readIndexes: reads }
-  }
-
-  /** Whether this node is the master of a partition that another replica could take over. */
-  get canTransferLeadership(): boolean {
-    return this.#replicas.some((replica) => replica.isMaster && replica.voterCount > 1)
-  }
-
-  get masteredCount(): number {
-    let count = 0
-    for (const queue of this.queues.all()) if (queue.replica.isMaster) count++
-    return count
   }
 
   /** Stops every replica, because the disk has failed, and data that is only in memory must not be relied on. */

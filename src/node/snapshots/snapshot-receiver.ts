@@ -289,8 +289,8 @@ export class SnapshotReceiver {
         { partition: header.partition, sizeBytes: slice.sizeBytes }
       )
     if (slice !== undefined) {
-      this.#node.replicas.freeBuckets(replica, slice.range)
-      this.#node.replicas.keepSplitOff(replica, slice.range.last, storedKeys)
+      this.#node.replicas.splitAndMerge.freeBuckets(replica.partition, slice.range)
+      this.#node.replicas.splitAndMerge.keepSplitOff(replica.partition, slice.range.last, storedKeys)
     }
     replica.lifecycle.forgetState()
     replica.machine.installer.beginInstall(header, false)
@@ -564,8 +564,12 @@ export class SnapshotReceiver {
       throw new DecodeError(
         `partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`
       )
-    replicas.freeBuckets(replica, range)
-    sides.replace(replica.partition, both, replicas.keepSplitOff(replica, range.last, storedKeys))
+    replicas.splitAndMerge.freeBuckets(replica.partition, range)
+    sides.replace(
+      replica.partition,
+      both,
+      replicas.splitAndMerge.keepSplitOff(replica.partition, range.last, storedKeys)
+    )
     install.draft = undefined
   }
 

@@ -24,7 +24,7 @@ export function collectCounters(view: NodeView): Counters {
     partitions: {
       count: cluster.map?.partitions.length ?? 0,
       replicas: replicas.queues.size,
-      masters: replicas.masteredCount,
+      masters: [...replicas.queues.all()].filter(({ replica }) => replica.isMaster).length,
       masterless: masterless(view)
     }
   }

@@ -10,11 +10,7 @@ suite('the report of a deposed master', ({ test }) => {
     const coordinator = new Coordinator(
       fakeContext({
         replicas: {
-          coordinatorMap: map,
-          isMapChanging: false,
-          isMapOutdated: false,
-          proposeMap: () => true,
-          recoverMap: () => {}
+          system: { coordinatorMap: map, isMapChanging: false, isMapOutdated: false, proposeMap: () => true }
         },
         cluster: { map },
         health: {

@@ -104,7 +104,6 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
         },
         isMapChanging: false,
         isMapOutdated: false,
-        recoverMap() {},
         proposeMap: ({ kind }) => {
           if (kind === 'stay') cancelledMs.push(nowMs)
           return true

@@ -61,18 +61,19 @@ class MapChangeCluster {
           }
         },
         replicas: {
-          get coordinatorMap() {
-            return coordinatorMap()
-          },
-          isMapChanging: false,
-          get isMapOutdated() {
-            return isMapOutdated()
-          },
-          proposeMap: (command) => {
-            this.proposed.push(command)
-            return true
-          },
-          recoverMap: () => {}
+          system: {
+            get coordinatorMap() {
+              return coordinatorMap()
+            },
+            isMapChanging: false,
+            get isMapOutdated() {
+              return isMapOutdated()
+            },
+            proposeMap: (command) => {
+              this.proposed.push(command)
+              return true
+            }
+          }
         },
         options: { name: nodeName(number) }
       }),

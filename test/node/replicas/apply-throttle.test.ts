@@ -81,7 +81,7 @@ suite('a slave that has paused', ({ test }) => {
   test('does not hold up other partitions, and shares the limit on waiting entries with them', () => {
     const writeBuffer = { writtenBytes: 0 }
     const throttle = new ApplyThrottle({ afterUrgentFlush: () => {} } as never, writeBuffer as never, {
-      schedule: () => {}
+      touch: () => {}
     })
     const one: Parameters<ApplyThrottle['allowance']>[0] = slaveWith(40 * MIB)
     const other = { ...one }

@@ -155,7 +155,7 @@ suite('the replica of the system partition at its start', ({ test }) => {
     expect.is(replica?.serves, false)
     for (let nowMs = 0; nowMs <= 5000; nowMs += 100) {
       replicas.tick(nowMs)
-      replicas.executeEffects()
+      replicas.schedule.executeEffects()
       replicas.apply()
     }
     expect.is(replica?.serves, true)

@@ -100,8 +100,7 @@ class SnapshotReceiverFixture {
           all: [replica],
           get: () => replica,
           bucketConflict: () => undefined,
-          freeBuckets() {},
-          keepSplitOff: () => []
+          splitAndMerge: { freeBuckets() {}, keepSplitOff: () => [] }
         },
         turn: {
           input: (input) => {

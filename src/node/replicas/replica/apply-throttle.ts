@@ -3,7 +3,7 @@ import type { LogEntry } from '../../../../protocols/replication/index.js'
 import type { GroupView } from '../../../core/replication/index.js'
 import type { GroupCommit } from '../../persistence/group-commit.js'
 import type { Machine } from '../state-machine/machine.js'
-import type { ScheduledReplica } from './replica-schedule.js'
+import type { ReplicaSchedule, ScheduledReplica } from './replica-schedule.js'
 
 /**
  * Write amplification limit: once applying entries has written this many bytes more than the entries contain, the
@@ -44,7 +44,7 @@ interface ThrottledReplica extends ScheduledReplica {
 export class ApplyThrottle {
   readonly #commit: GroupCommit
   readonly #writeBuffer: WriteBuffer
-  readonly #replicas: { schedule(replica: ScheduledReplica): void }
+  readonly #schedule: Pick<ReplicaSchedule, 'touch'>
   readonly #waiting = new Set<ThrottledReplica>()
   /**
    * Applying a small log entry can rewrite a large record. This counts the bytes written beyond the entries' own size,
@@ -53,10 +53,10 @@ export class ApplyThrottle {
   #rewrittenBytes = 0
   #ownBytes = new WeakMap<ThrottledReplica, number>()
 
-  constructor(commit: GroupCommit, writeBuffer: WriteBuffer, replicas: { schedule(replica: ScheduledReplica): void }) {
+  constructor(commit: GroupCommit, writeBuffer: WriteBuffer, schedule: Pick<ReplicaSchedule, 'touch'>) {
     this.#commit = commit
     this.#writeBuffer = writeBuffer
-    this.#replicas = replicas
+    this.#schedule = schedule
   }
 
   /**
@@ -92,7 +92,7 @@ export class ApplyThrottle {
   #resume(): void {
     this.#rewrittenBytes = 0
     this.#ownBytes = new WeakMap()
-    for (const replica of this.#waiting) this.#replicas.schedule(replica)
+    for (const replica of this.#waiting) this.#schedule.touch(replica)
     this.#waiting.clear()
   }
 }

@@ -43,7 +43,7 @@ export class EffectExecutor {
    * call may produce messages or disk writes to execute.
    */
   touch(): ReplicationGroup {
-    this.#parts.replicas.schedule(this.#replica)
+    this.#parts.schedule.touch(this.#replica)
     return this.#group
   }
 

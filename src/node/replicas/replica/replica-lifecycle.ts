@@ -146,7 +146,7 @@ export class ReplicaLifecycle {
    * it.
    */
   snapshotFailed(): void {
-    if (this.#phase.failure === undefined) this.#parts.replicas.schedule(this.#replica)
+    if (this.#phase.failure === undefined) this.#parts.schedule.touch(this.#replica)
   }
 
   /**

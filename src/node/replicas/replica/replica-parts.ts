@@ -1,11 +1,5 @@
 import type { Logger, PartitionId, Prng } from '../../../base/index.js'
-import type {
-  GroupBoot,
-  GroupView,
-  NodeLiveness,
-  ReplicationGroup,
-  SendWindowTable
-} from '../../../core/replication/index.js'
+import type { GroupBoot, GroupView, ReplicationGroup, SendWindowTable } from '../../../core/replication/index.js'
 import type { RecordRepairs } from '../../context/record-repairs.js'
 import type { RaftLogStore } from '../../persistence/raft-log-store.js'
 import type { Machine } from '../state-machine/machine.js'
@@ -16,16 +10,11 @@ import type { NodeEvents } from '../../context/node-events.js'
 import type { GroupCommit } from '../../persistence/group-commit.js'
 import type { ApplyThrottle } from './apply-throttle.js'
 import type { LogBudget } from './log-budget.js'
-import type { ScheduledReplica } from './replica-schedule.js'
+import type { ReplicaSchedule, ScheduledReplica } from './replica-schedule.js'
 import type { WriteBackScheduler } from './write-back-scheduler.js'
 
 /** The set of all replicas of the node. `ReplicaSet` implements this interface. */
 export interface ReplicaOwner {
-  /**
-   * The replica was given an input: its effects have to be executed in this turn of the main loop, and its deadline may
-   * have changed.
-   */
-  schedule(replica: ScheduledReplica): void
   /**
    * Calls `ReplicaSet.start` again in the next iteration of the main loop. That retries any recovery from quorum loss
    * that had to wait for a replica on this node.
@@ -43,7 +32,7 @@ export interface ReplicaParts {
   readonly replicas: ReplicaOwner
   readonly node: Pick<NodeContext, 'memory' | 'repairs' | 'turn'>
   readonly events: NodeEvents
-  readonly liveness: NodeLiveness
+  readonly schedule: ReplicaSchedule
   readonly windows: SendWindowTable
   readonly budget: LogBudget
   readonly throttle: ApplyThrottle

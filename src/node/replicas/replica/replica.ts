@@ -76,13 +76,13 @@ export class Replica implements ReplicaCore {
     this.records = records
     this.retention = new LogRetention(parts.budget, records)
     this.nowMs = this.ledAtMs = nowMs
-    const group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
+    const group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.schedule.liveness, parts.windows)
     this.group = this.#group = group
     this.executor = new EffectExecutor(this, group, parts, listener)
     const unstored = new WriteBackTimer(options.partition, options.self, storeDelayMs)
     this.writer = new StateWriter(this, group, parts, unstored, boot.appliedIndex)
     this.lifecycle = new ReplicaLifecycle(this, group, parts, listener, boot, options.electionTimeoutMsMax)
-    parts.replicas.schedule(this)
+    parts.schedule.touch(this)
   }
 
   /** Returns the Raft group for one input, and schedules its effects. Undefined if the replica has stopped. */
