@@ -173,7 +173,7 @@ export class EventRouter implements PartListener {
     const { cluster, peerManager } = this.#parts
     return findBootstrapBlocker(
       peerManager.discovery.sources.discovery(this.nowMs),
-      (peer) => cluster.disks.helloOf(peer) !== undefined
+      (peer) => cluster.handshakes.helloOf(peer) !== undefined
     )
   }
 

@@ -213,7 +213,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     const { cluster, peerManager } = this.parts
     const peers = new Set([
       ...peerManager.knownPeers(),
-      ...cluster.connectedPeers,
+      ...cluster.handshakes.peers,
       ...(cluster.map?.members.flatMap(({ peer }) => peer ?? []) ?? [])
     ])
     return {
@@ -228,10 +228,13 @@ export abstract class LocalApi implements NodeApi, SurveySource {
         ...this.parts.pubsub.inFlight,
         mapWatchers: this.parts.mapWatches.watcherCount,
         snapshotsInstalling: this.parts.snapshots.count,
-        disksOfForgottenPeers: [...cluster.knownDisks].filter((peer) => !peers.has(peer)).length
+        disksOfForgottenPeers: [...cluster.handshakes.knownDisks].filter((peer) => !peers.has(peer)).length
       },
       perPeer: {
-        ...cluster.perPeer,
+        connected: cluster.handshakes.linkCount,
+        knownDisks: cluster.handshakes.knownDisks.size,
+        mapRequests: cluster.exchange.requestedCount,
+        clocks: this.parts.time.readingCount,
         ...peerManager.perPeer,
         ...this.parts.pubsub.links.perPeer,
         framesBeforeHandshake: this.parts.early.peerCount,

@@ -1,14 +1,5 @@
 import { newestMark, toEpoch } from '../../base/index.js'
-import type {
-  BatchNumber,
-  ClusterId,
-  Epoch,
-  Generation,
-  MemberId,
-  Multiaddr,
-  NodeName,
-  PeerId
-} from '../../base/index.js'
+import type { BatchNumber, ClusterId, Epoch, MemberId, Multiaddr, NodeName, PeerId } from '../../base/index.js'
 import {
   findMapError,
   isClosed,
@@ -16,7 +7,6 @@ import {
   clusterVersionOf,
   memberById,
   memberByPeer,
-  membersSharingGroups,
   REVOKED_TEXT,
   zonesOf
 } from '../../core/cluster-map/index.js'
@@ -24,17 +14,11 @@ import type { BootstrapSetup } from '../../core/cluster-map/index.js'
 import { mapKey, withChecksum } from '../../core/disk-format/index.js'
 import { promiseMsOf } from '../../core/replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
-import type {
-  ClusterMap,
-  ClusterMessage,
-  MapCommand,
-  RejectionCode,
-  SettingEdit
-} from '../../../protocols/cluster/index.js'
+import type { ClusterMap, ClusterMessage, MapCommand, RejectionCode } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
-import type { AuthorizationResult, HandshakeOwner, SelfIntroduction } from '../connections/handshake-manager.js'
-import type { Hello, MemberWithoutReplicas } from '../connections/link.js'
+import type { HandshakeOwner, SelfIntroduction } from '../connections/handshake-manager.js'
+import type { Hello } from '../connections/link.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
@@ -45,12 +29,12 @@ import { PeerAuthorizer } from './peer-authorizer.js'
 import { ClusterBootstrapper, type BootstrapperOwner } from './cluster-bootstrapper.js'
 import { createBootstrapSetup } from './bootstrap-setup.js'
 import { HandshakeManager, clusterVersionAllowedBy } from '../connections/handshake-manager.js'
-import { DiskIdentity, type IdentityOwner } from './disk-identity.js'
+import { DiskIdentity } from './disk-identity.js'
 import { ClusterVersionTracker } from './cluster-version-tracker.js'
 import { LocalMapStore } from './local-map-store.js'
 import { MapExchange } from './map-exchange.js'
-import type { MapHistory } from './map-history.js'
 import { ConnectionDiagnostics, type KnownNodes } from './connection-diagnostics.js'
+import { MemberContacts } from './member-contacts.js'
 import { MapTrustPolicy } from './map-trust.js'
 import { AdmissionRequester } from './admission-requester.js'
 import { OwnNodeRecord } from './own-record.js'
@@ -89,30 +73,31 @@ const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
  * The cluster that this node belongs to: how it is bootstrapped, how nodes become members, and how this node gets new
  * versions (epochs) of the cluster map (`src/core/cluster-map/DESIGN.md`).
  */
-export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, BootstrapperOwner {
+export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   readonly #node: NodeContext
   readonly #system: SystemPartition
   readonly #time: ClusterTime
   readonly #admissions: AdmissionHandler
   readonly #options: NodeOptions
   readonly #setup: BootstrapSetup
-  readonly #record: OwnNodeRecord
-  readonly #identity: DiskIdentity
-  readonly #handshakes: HandshakeManager
+  readonly record: OwnNodeRecord
+  readonly identity: DiskIdentity
+  readonly handshakes: HandshakeManager
+  readonly contacts: MemberContacts
   readonly notices: ConnectionDiagnostics
   readonly clusterVersions: ClusterVersionTracker
   readonly entry: PeerAuthorizer
-  readonly #bootstrapper: ClusterBootstrapper
-  readonly #mapStore: LocalMapStore
-  readonly #exchange: MapExchange
+  readonly bootstrapper: ClusterBootstrapper
+  readonly mapStore: LocalMapStore
+  readonly exchange: MapExchange
   #clusterId: ClusterId | undefined
-  readonly #admission: AdmissionRequester
+  readonly admission: AdmissionRequester
   #nowMs: number
   #announced = { epoch: 0, atMs: 0 }
   readonly #trust: MapTrustPolicy
 
   constructor(node: NodeContext, system: SystemPartition, time: ClusterTime, admissions: AdmissionHandler) {
-    const { options, boot, commit, outbox, transport, effects, log, turn } = node
+    const { options, boot, commit, outbox, transport, effects, events, log, turn } = node
     const { nowMs } = turn
     this.#node = node
     this.#system = system
@@ -123,37 +108,40 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     this.#clusterId = boot.node.clusterId
     this.#setup = createBootstrapSetup(options)
     this.notices = new ConnectionDiagnostics(log, options.origin, nowMs)
-    this.#record = new OwnNodeRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
-    this.#trust = new MapTrustPolicy(this, node.events, system, nowMs)
+    this.record = new OwnNodeRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
     this.entry = new PeerAuthorizer(node, (peer) => this.#trusts(peer), options.invite)
-    this.#identity = new DiskIdentity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
-    this.#admission = new AdmissionRequester(this, outbox, options)
-    this.#mapStore = new LocalMapStore(commit, (map) => {
+    this.admission = new AdmissionRequester(this, outbox, options)
+    this.mapStore = new LocalMapStore(commit, (map) => {
       this.#onMapStored(map)
     })
-    if (boot.node.clusterId !== undefined && boot.map !== undefined) this.#mapStore.begin(boot.map)
-    this.#handshakes = new HandshakeManager(
-      { cluster: this, outbox, transport, effects, turn },
+    if (boot.node.clusterId !== undefined && boot.map !== undefined) this.mapStore.begin(boot.map)
+    this.handshakes = new HandshakeManager(
+      { cluster: this, outbox, transport, effects, turn, events, time },
       options,
       boot.knownPeers
     )
-    this.clusterVersions = new ClusterVersionTracker(node, this.#handshakes, {
+    this.contacts = new MemberContacts(node, this.handshakes)
+    this.#trust = new MapTrustPolicy(this, this.contacts, events, system, nowMs)
+    this.identity = new DiskIdentity(node, this.contacts, this.record, this.notices, () =>
+      this.handshakes.repeatAll(this.#nowMs)
+    )
+    this.clusterVersions = new ClusterVersionTracker(node, this.handshakes, {
       known: options.knownClusterVersion ?? CLUSTER_VERSION_KNOWN,
       max: options.clusterVersionMax,
       stored: boot.clusterVersion
     })
-    this.#exchange = new MapExchange(this.#mapStore, outbox, this.#handshakes)
-    this.#bootstrapper = new ClusterBootstrapper(node, this, this.#exchange, this.#handshakes, this.#setup)
+    this.exchange = new MapExchange(this.mapStore, outbox, this.handshakes)
+    this.bootstrapper = new ClusterBootstrapper(node, this, this.exchange, this.handshakes, this.#setup)
   }
 
   /** Starts bootstrapping a cluster or requesting admission, depending on the disk and the configuration. */
   begin(nowMs: number): void {
     this.#nowMs = nowMs
-    this.#bootstrapper.begin(nowMs)
+    this.bootstrapper.begin(nowMs)
     if (this.entry.isRevoked(this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
     else if (this.map !== undefined) {
       this.#node.events.mapStored(this.map)
-      this.#admission.begin(nowMs)
+      this.admission.begin(nowMs)
     }
   }
 
@@ -162,7 +150,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   get map(): ClusterMap | undefined {
-    return this.#mapStore.map
+    return this.mapStore.map
   }
 
   /**
@@ -173,26 +161,9 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return this.#trust.hasDoubted(this.#nowMs)
   }
 
-  /**
-   * Queries some connected peers for the map changes since epoch `after`. Used when `history` no longer goes back that
-   * far.
-   */
-  requestOldChanges(after: Epoch): void {
-    this.#exchange.requestOldChanges(after)
-  }
-
-  /** The changes that led to the map, as far as this node knows them. */
-  get history(): MapHistory {
-    return this.#mapStore.history
-  }
-
   /** The map's epoch, or 0 if there is no map. */
   get epoch(): Epoch {
     return this.map?.epoch ?? toEpoch(0)
-  }
-
-  get clusterVersion(): number {
-    return clusterVersionOf(this.map)
   }
 
   /** This node's member id in the cluster map; undefined until it is admitted. */
@@ -201,21 +172,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   get nextDeadlineMs(): number {
-    return Math.min(this.#bootstrapper.nextDeadlineMs, this.#admission.nextDeadlineMs, this.#handshakes.nextDeadlineMs)
-  }
-
-  /** Why this node is not a member yet, as text for operators. */
-  get situation(): string {
-    if (this.#admission.hasLeft) return 'this node has left its cluster'
-    const reasons = [
-      this.#bootstrapper.waiting,
-      ...(this.map === undefined ? this.notices.resolutions : []),
-      ...this.notices.blockers(this.connectedNames())
-    ].filter((reason) => reason !== '')
-    if (reasons.length > 0) return reasons.join('; ')
-    return this.#options.hasNoReplicas === true
-      ? 'no member with replicas is connected'
-      : 'waiting for the coordinator to admit this node'
+    return Math.min(this.bootstrapper.nextDeadlineMs, this.admission.nextDeadlineMs, this.handshakes.nextDeadlineMs)
   }
 
   memberOf(peer: PeerId): MemberId | undefined {
@@ -227,102 +184,13 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return peer === undefined || isRevoked(this.map, peer) ? undefined : peer
   }
 
-  /**
-   * Peers that hold replicas of the same partitions as this node. Connections to them stay open, so that an election
-   * need not dial first.
-   */
-  replicaPeers(): ReadonlySet<PeerId> {
-    const self = this.selfMember
-    const members = this.map === undefined || self === undefined ? [] : membersSharingGroups(this.map, self)
-    return new Set(members.flatMap((member) => this.peerOf(member) ?? []))
-  }
-
-  /**
-   * The peers that this node may request to admit it to the cluster. Empty once it is admitted, or before it knows a
-   * cluster map.
-   */
-  admitters(): PeerId[] {
-    return this.#admission.admitters()
-  }
-
   isAccepted(peer: PeerId): boolean {
-    return this.#handshakes.isAccepted(peer)
-  }
-
-  /**
-   * The connected peers whose handshake was accepted as that of a node of this cluster. Excludes members that only
-   * serve clients and hold no replicas.
-   */
-  get acceptedPeers(): readonly PeerId[] {
-    return this.#handshakes.accepted()
-  }
-
-  /** The connected members without replicas. */
-  membersWithoutReplicas(): readonly MemberWithoutReplicas[] {
-    return this.#handshakes.membersWithoutReplicas()
-  }
-
-  /** The number of `acceptedPeers`. */
-  get acceptedCount(): number {
-    return this.#handshakes.accepted().length
-  }
-
-  /** Connected peers, of any cluster. */
-  get connectedPeers(): readonly PeerId[] {
-    return this.#handshakes.peers
-  }
-
-  get perPeer(): Readonly<Record<string, number>> {
-    return {
-      connected: this.#handshakes.linkCount,
-      knownDisks: this.knownDisks.size,
-      mapRequests: this.#exchange.requestedCount,
-      clocks: this.#time.readingCount
-    }
-  }
-
-  /** The peers for which this node remembers the identity of their disks, as exchanged in handshakes. */
-  get knownDisks(): ReadonlySet<PeerId> {
-    return this.#handshakes.knownDisks
-  }
-
-  /**
-   * To be called when gossip no longer lists a peer. Forgets the identity of that peer's disk, as exchanged in
-   * handshakes, unless the peer is still in the cluster map.
-   */
-  forget(peer: PeerId): void {
-    if (!this.isMember(peer)) this.#handshakes.forget(peer)
-  }
-
-  /** Names of the connected peers that have sent a handshake, of any cluster. */
-  connectedNames(): NodeName[] {
-    return this.#handshakes.names()
-  }
-
-  /**
-   * The handshake manager, which remembers what peers have announced about their disks. That is used to recognise a
-   * peer that runs on a copy of a disk, or on an older state of it.
-   */
-  get disks(): HandshakeManager {
-    return this.#handshakes
-  }
-
-  /**
-   * The number of the newest storage batch (group commit) that this node may announce to its peers as durable. See
-   * `DiskIdentity.announcedBatch`.
-   */
-  get announcedBatch(): BatchNumber {
-    return this.#identity.announcedBatch
+    return this.handshakes.isAccepted(peer)
   }
 
   /** Whether this process counts as the original node, and not as a process on a copy of that node's disk. */
   get isRecognised(): boolean {
-    return this.#identity.isRecognised(this.#nowMs)
-  }
-
-  /** Whether a connected member has accepted this process's handshake, by sending a `welcome`. */
-  get isWelcome(): boolean {
-    return this.#handshakes.isWelcome
+    return this.identity.isRecognised(this.#nowMs)
   }
 
   /** Whether this node's own map lists the peer. */
@@ -334,48 +202,24 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     return this.map?.members.length
   }
 
-  get runningCount(): number {
-    return this.map?.members.filter(({ id }) => this.#node.events.isPresent(id)).length ?? 0
-  }
-
-  get hasOthers(): boolean {
-    return this.map?.members.some(({ peer }) => peer !== undefined && peer !== this.#options.peer) === true
-  }
-
-  isAmongMembers(without?: PeerId): boolean {
-    return this.#handshakes.accepted().some((peer) => peer !== without && this.isMember(peer))
-  }
-
   /** This node's description of itself in its handshakes. */
   get introduction(): SelfIntroduction {
     const { known, allowed } = this.clusterVersions
-    const { expected } = this.#bootstrapper
+    const { expected } = this.bootstrapper
     return {
-      version: this.clusterVersion,
+      version: clusterVersionOf(this.map),
       ...(known > 1 ? { knownClusterVersion: known } : {}),
       ...(allowed < known ? { clusterVersionMax: allowed } : {}),
       ...(expected === undefined ? {} : { expected }),
       ...this.#time.createClockRequest(this.#node.turn.nowMs),
       clusterName: this.map?.clusterName ?? this.#setup.clusterName,
       clusterId: this.#clusterId,
-      generation: this.#record.now.generation,
+      generation: this.record.now.generation,
       epoch: this.epoch,
-      durableBatch: this.announcedBatch,
-      lineage: this.#identity.lineage,
+      durableBatch: this.identity.announcedBatch,
+      lineage: this.identity.lineage,
       ...zonesOf(this.#options)
     }
-  }
-
-  authorizePeer(peer: PeerId, hello: Hello): AuthorizationResult {
-    return this.entry.authorize(peer, hello)
-  }
-
-  welcomeFor({ requestedMs }: Hello): ClusterMessage {
-    return { kind: 'welcome', ...this.#time.createClockResponse(requestedMs, this.#node.turn.nowMs) }
-  }
-
-  introduceAgain(): void {
-    this.#handshakes.repeatAll(this.#nowMs)
   }
 
   /**
@@ -386,48 +230,30 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     this.#nowMs = nowMs
     if (!this.isAccepted(peer) && this.#clusterId !== undefined) {
       // Two processes have this peer id, and neither is accepted yet. Close both connections; both may try again.
-      reject(encodeClusterFrame([this.#handshakes.introduction(peer)]))
+      reject(encodeClusterFrame([this.handshakes.introduction(peer)]))
       this.#node.effects.emit({ kind: 'hang-up', peer })
       return
     }
     const reason = `a process with your identity is connected here and alive; yours is the second one, at ${remote}`
-    this.notices.onMemberDuplicated(peer, this.#handshakes.helloOf(peer)?.name, remote)
+    this.notices.onMemberDuplicated(peer, this.handshakes.helloOf(peer)?.name, remote)
     reject(
       encodeClusterFrame([
-        this.#handshakes.introduction(peer),
+        this.handshakes.introduction(peer),
         { kind: 'reject', code: 'identity_in_use', reason, clusterId: this.#clusterId }
       ])
     )
     this.#node.outbox.cluster(peer, { kind: 'duplicate-identity', multiaddr: remote })
   }
 
-  /**
-   * A second process with this node's identity has connected to another node, so it must be running on a copy of this
-   * node's disk. This node writes a new mark to its own disk, so that the two disks can be told apart.
-   */
-  onCloneDetected(by: string, multiaddr: Multiaddr): void {
-    this.notices.onSelfDuplicated(by, multiaddr)
-    this.#identity.onCloneDetected(this.#nowMs)
-  }
-
-  /**
-   * Called when a clone (a process on a copy of this node's disk) has announced the generation `announced`. If this
-   * process is established as the original, takes a higher generation, so that members prefer this process to the
-   * clone. `begin` gets the new generation once it is durable.
-   */
-  supersedeClone(announced: Generation, begin: (generation: Generation) => void): void {
-    this.#identity.supersedeClone(announced, begin, this.#nowMs)
-  }
-
   onConnected(peer: PeerId, nowMs: number): void {
     this.#nowMs = nowMs
-    this.#handshakes.onConnected(peer, nowMs)
+    this.handshakes.onConnected(peer, nowMs)
   }
 
   onDisconnected(peer: PeerId): void {
-    this.#handshakes.onDisconnected(peer)
-    this.#bootstrapper.onDisconnected(peer)
-    this.#exchange.onDisconnected(peer)
+    this.handshakes.onDisconnected(peer)
+    this.bootstrapper.onDisconnected(peer)
+    this.exchange.onDisconnected(peer)
     this.#time.onDisconnected(peer)
     this.entry.onDisconnected(peer)
   }
@@ -443,8 +269,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
    * number of the peer's newest durable disk batch.
    */
   onProbe(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
-    this.#handshakes.recordBatch(peer, durableBatch)
-    if (epoch > this.epoch && this.#trusts(peer, epoch)) this.#exchange.request(peer, this.map?.epoch)
+    this.handshakes.recordBatch(peer, durableBatch)
+    if (epoch > this.epoch && this.#trusts(peer, epoch)) this.exchange.request(peer, this.map?.epoch)
   }
 
   /**
@@ -452,13 +278,13 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
    * member is connected.
    */
   #trusts(peer: PeerId, epoch?: Epoch): boolean {
-    if (this.#handshakes.helloOf(peer)?.hasNoReplicas === true) return false
+    if (this.handshakes.helloOf(peer)?.hasNoReplicas === true) return false
     if (this.#trust.trusts(peer, this.#nowMs)) {
       if (epoch !== undefined && (epoch >= this.#announced.epoch || !this.isBehind))
         this.#announced = { epoch, atMs: this.#node.turn.nowMs }
       return true
     }
-    if (this.#trust.isContradicted(this.#nowMs)) this.notices.onOutdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
+    if (this.#trust.isContradicted(this.#nowMs)) this.notices.onOutdatedMap(peer, this.handshakes.helloOf(peer)?.name)
     return false
   }
 
@@ -467,54 +293,33 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   }
 
   /**
-   * Whether this node joined an existing cluster, and is still waiting for the coordinator to report that no partition
-   * lacks replicas.
-   */
-  get isJoining(): boolean {
-    return this.#record.now.isJoining
-  }
-
-  /** Records that this node has finished joining. To be called once no partition lacks replicas any more. */
-  finishJoining(): void {
-    this.#record.update({ isJoining: false })
-  }
-
-  /**
-   * Persists the pending edits: changes that were made in this node's configuration file, and that the cluster has not
-   * yet applied or discarded.
-   */
-  storeEdits(edits: readonly SettingEdit[]): void {
-    this.#record.update({ edits })
-  }
-
-  /**
    * Compares the version (`epoch`) of a peer's cluster map with this node's. Requests the peer's map if it is newer,
    * and offers this node's map if the peer's is older.
    */
   compare(peer: PeerId, epoch: Epoch): void {
     if (epoch > this.epoch && this.#trusts(peer, epoch))
-      this.#exchange.requestThrottled(peer, this.map?.epoch, this.#node.turn.nowMs)
-    else if (epoch < this.epoch) this.#exchange.offer(peer, epoch)
+      this.exchange.requestThrottled(peer, this.map?.epoch, this.#node.turn.nowMs)
+    else if (epoch < this.epoch) this.exchange.offer(peer, epoch)
   }
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     this.#trust.tick(nowMs)
-    this.#bootstrapper.tick(nowMs)
-    this.#admission.tick(nowMs)
-    this.#record.tick(nowMs)
-    if (isClosed(this.map) && this.entry.isCheckDue()) this.#handshakes.reauthorizePeers(nowMs)
-    this.#handshakes.tick(nowMs)
+    this.bootstrapper.tick(nowMs)
+    this.admission.tick(nowMs)
+    this.record.tick(nowMs)
+    if (isClosed(this.map) && this.entry.isCheckDue()) this.handshakes.reauthorizePeers(nowMs)
+    this.handshakes.tick(nowMs)
   }
 
   step(from: PeerId, message: ClusterMessage, nowMs: number): void {
     this.#nowMs = nowMs
     if (message.kind === 'hello') {
-      this.#bootstrapper.onHello(message, nowMs)
-      this.#handshakes.hello(from, message, nowMs)
+      this.bootstrapper.onHello(message, nowMs)
+      this.handshakes.hello(from, message, nowMs)
       return
     }
-    const hello = this.#handshakes.helloOf(from)
+    const hello = this.handshakes.helloOf(from)
     if (hello === undefined) return // messages before the handshake are ignored
     if (hello.hasNoReplicas === true && DECIDING_KINDS.has(message.kind)) return
     const { name, clusterId } = hello
@@ -522,9 +327,9 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     switch (message.kind) {
       case 'reject':
         // Ignore a rejection that is meant for another process with this identity, or is about an older handshake.
-        if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return
+        if (message.mark !== undefined && message.mark !== newestMark(this.identity.lineage)?.mark) return
         this.#onRejected(from, hello, message.code, message.reason)
-        this.#bootstrapper.step(
+        this.bootstrapper.step(
           {
             kind: 'rejection',
             peer: from,
@@ -538,18 +343,18 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         return
       case 'welcome':
         if (isAccepted && message.clock !== undefined) this.#time.recordReading(from, message.clock, nowMs)
-        this.#handshakes.onWelcome(from)
+        this.handshakes.onWelcome(from)
         this.#noteWelcome()
         return
       case 'mark':
         if (isAccepted && this.memberOf(from) !== undefined)
-          this.#handshakes.learnMark(message.peer, message.mark, nowMs)
+          this.handshakes.learnMark(message.peer, message.mark, nowMs)
         return
       case 'duplicate-identity':
-        if (this.#handshakes.isAuthoritative(from)) this.onCloneDetected(name, message.multiaddr)
+        if (this.handshakes.isAuthoritative(from)) this.identity.onCloneDetected(name, message.multiaddr, nowMs)
         return
       case 'bootstrap-propose':
-        this.#bootstrapper.step(
+        this.bootstrapper.step(
           {
             kind: 'proposal',
             peer: from,
@@ -562,20 +367,20 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         )
         return
       case 'bootstrap-accept':
-        this.#bootstrapper.limitClusterVersion(clusterVersionAllowedBy(hello))
-        this.#bootstrapper.step(
+        this.bootstrapper.limitClusterVersion(clusterVersionAllowedBy(hello))
+        this.bootstrapper.step(
           { kind: 'acceptance', peer: from, name, clusterId: message.clusterId, zones: zonesOf(hello) },
           this.#nowMs
         )
         return
       case 'bootstrap-status':
-        this.#bootstrapper.onStatus(from, hello, message, nowMs)
+        this.bootstrapper.onStatus(from, hello, message, nowMs)
         return
       case 'map-request':
         // A peer that is already accepted as a node of this cluster gets only the changes since its version (epoch) of
         // the cluster map. A node that is still joining needs the full map.
         if (message.epoch === undefined || this.epoch > message.epoch)
-          this.#exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
+          this.exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
         return
       case 'map':
         if (
@@ -584,14 +389,14 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         )
           return
         if (this.#clusterId === undefined)
-          this.#bootstrapper.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
+          this.bootstrapper.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
         else if (isAccepted && this.#trusts(from) && findMapError(message.map) === undefined)
           this.takeMap(message.map, undefined)
         return
       case 'map-changes':
         if (isAccepted && this.#trusts(from)) {
           this.#node.events.onMapChanges(message.after, message.commands)
-          for (const { map, command } of this.#exchange.follow(from, message, nowMs)) this.takeMap(map, command)
+          for (const { map, command } of this.exchange.follow(from, message, nowMs)) this.takeMap(map, command)
         }
         return
       case 'admit-request':
@@ -601,8 +406,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
               cluster: this,
               admissions: this.#admissions,
               system: this.#system,
-              handshakes: this.#handshakes,
-              exchange: this.#exchange,
+              handshakes: this.handshakes,
+              exchange: this.exchange,
               clusterVersions: this.clusterVersions,
               entry: this.entry
             },
@@ -620,8 +425,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     // While this node has no cluster, ignore a member without replicas. Such a member takes no part in bootstrapping,
     // and its cluster may no longer exist.
     if (hello.hasNoReplicas === true && this.#clusterId === undefined) return
-    this.#bootstrapper.onHandshake(from, hello, this.#nowMs)
-    this.#bootstrapper.step(
+    this.bootstrapper.onHandshake(from, hello, this.#nowMs)
+    this.bootstrapper.step(
       {
         kind: 'hello',
         peer: from,
@@ -637,31 +442,23 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
       this.#nowMs
     )
     if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#trusts(from, hello.epoch))
-      this.#exchange.request(from, this.map?.epoch)
+      this.exchange.request(from, this.map?.epoch)
   }
 
   onPeerAccepted(peer: PeerId, hello: Hello): void {
-    if (this.map !== undefined && this.selfMember === undefined) this.#admission.requestSoon(this.#nowMs)
+    if (this.map !== undefined && this.selfMember === undefined) this.admission.requestSoon(this.#nowMs)
     this.#noteWelcome()
     this.#node.events.peerAccepted(peer, hello)
   }
 
-  onForeignPeer(peer: PeerId, hello: Hello): void {
-    this.#node.events.onForeignPeer(peer, hello)
-  }
-
-  onMemberMarked(peer: PeerId): void {
-    this.#node.events.onMemberMarked(peer)
-  }
-
   #noteWelcome(): void {
-    if (this.#handshakes.isWelcome) this.#identity.onWelcome(this.#nowMs)
+    if (this.handshakes.isWelcome) this.identity.onWelcome(this.#nowMs)
   }
 
   onPeerRejected(peer: PeerId, code: RejectionCode, reason: string, named?: NodeName): void {
     this.notices.onRejectingPeer(
       peer,
-      named ?? this.#handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name),
+      named ?? this.handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name),
       code,
       reason,
       this.map === undefined
@@ -670,14 +467,14 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
 
   #onRejected(from: PeerId, { name, epoch }: Hello, code: RejectionCode, reason: string): void {
     const isFatal =
-      this.#handshakes.isAuthoritative(from) &&
-      (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
+      this.handshakes.isAuthoritative(from) &&
+      (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.identity.isEstablished(this.#nowMs, from)))
     const text = `${name} rejected this node: ${reason}`
     if (isFatal)
       this.#node.turn.fatal(
         code === 'disk_rolled_back' ? describeStaleDisk(text) : describeDuplicateNode(text, this.#options.name)
       )
-    else if (!this.#admission.hasLeft && this.entry.isFinal(from, code, epoch, reason))
+    else if (!this.admission.hasLeft && this.entry.isFinal(from, code, epoch, reason))
       this.#node.turn.fatal(
         this.selfMember === undefined || code === 'revoked' ? text : `this node is no longer a member. ${text}`
       )
@@ -691,8 +488,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   storeAgain(): void {
     const { map } = this
     if (map === undefined) return
-    this.#record.update({})
-    this.#bootstrapper.storeAgain()
+    this.record.update({})
+    this.bootstrapper.storeAgain()
     this.clusterVersions.storeAgain()
     this.#node.commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
   }
@@ -704,7 +501,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   joinCluster(map: ClusterMap): void {
     const { commit, log } = this.#node
     const memberId = memberByPeer(map, this.#options.peer)?.id
-    this.#record.joinCluster({ clusterId: map.clusterId, memberId })
+    this.record.joinCluster({ clusterId: map.clusterId, memberId })
     this.clusterVersions.promise(clusterVersionOf(map))
     commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
     commit.afterUrgentFlush(() => {
@@ -714,12 +511,12 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
         admitted: memberId !== undefined
       })
       this.#clusterId = map.clusterId
-      this.#mapStore.begin(map)
-      this.#handshakes.rejectOlder(clusterVersionOf(map), this.#nowMs)
+      this.mapStore.begin(map)
+      this.handshakes.rejectOlder(clusterVersionOf(map), this.#nowMs)
       this.notices.clearBlocker()
       this.#node.events.mapStored(map)
-      this.#admission.begin(this.#nowMs)
-      this.#handshakes.repeatAll(this.#nowMs)
+      this.admission.begin(this.#nowMs)
+      this.handshakes.repeatAll(this.#nowMs)
     })
   }
 
@@ -733,47 +530,46 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return
     // Ignore a map whose cluster version this release does not know. No correct member sends one: it would reject this
     // node's handshake first.
-    if (clusterVersionOf(map) > this.clusterVersions.known) return
-    const [before, versionBefore, old = map] = [this.selfMember, this.clusterVersion, this.map]
-    this.clusterVersions.promise(clusterVersionOf(map))
-    this.#mapStore.take(map, command)
+    const clusterVersion = clusterVersionOf(map)
+    if (clusterVersion > this.clusterVersions.known) return
+    const [before, versionBefore, old = map] = [this.selfMember, clusterVersionOf(this.map), this.map]
+    this.clusterVersions.promise(clusterVersion)
+    this.mapStore.take(map, command)
     for (const member of this.entry.onMapChanged(old, map))
       if (member !== before)
         commit.afterUrgentFlush(() => {
           this.#node.events.memberRevoked(member)
         })
-    if (this.clusterVersion > versionBefore) {
+    if (clusterVersion > versionBefore) {
       this.#node.log.info(
         'the cluster version has risen: new operations are available, and older releases can no longer run in it',
-        { clusterVersion: this.clusterVersion }
+        { clusterVersion }
       )
-      this.#handshakes.rejectOlder(this.clusterVersion, this.#nowMs)
+      this.handshakes.rejectOlder(clusterVersion, this.#nowMs)
     }
     const memberId = this.selfMember
     if (memberId !== undefined && before === undefined) {
       this.notices.clearBlocker()
-      this.#record.update({ isJoining: true })
+      this.record.update({ isJoining: true })
     }
     if (memberId === undefined && before !== undefined) {
-      this.#admission.hasLeft = true
+      this.admission.hasLeft = true
       // A revoked node is stopped by its map (`begin`), with advice of its own.
       if (!isRevoked(map, this.#options.peer))
-        this.#record.update({
-          departure: memberById(old, before)?.leavingProcess === undefined ? 'removed' : 'on_stop'
-        })
+        this.record.update({ departure: memberById(old, before)?.leavingProcess === undefined ? 'removed' : 'on_stop' })
       commit.afterUrgentFlush(() => {
         if (isRevoked(map, this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
         else this.#node.events.departed()
       })
     }
-    if (map.admission !== old.admission) this.#handshakes.reauthorizePeers(this.#nowMs)
-    const listeners = this.membersWithoutReplicas().map(({ peer }) => peer)
+    if (map.admission !== old.admission) this.handshakes.reauthorizePeers(this.#nowMs)
+    const listeners = this.handshakes.membersWithoutReplicas().map(({ peer }) => peer)
     if (
       this.#system.coordinatorMap !== undefined &&
-      this.#handshakes.linkCount - listeners.length <= MAP_PUSH_PEERS_MAX
+      this.handshakes.linkCount - listeners.length <= MAP_PUSH_PEERS_MAX
     ) {
-      for (const peer of [...this.#handshakes.accepted(), ...listeners])
-        this.#exchange.offer(peer, toEpoch(map.epoch - 1))
+      for (const peer of [...this.handshakes.accepted(), ...listeners])
+        this.exchange.offer(peer, toEpoch(map.epoch - 1))
     }
   }
 
@@ -783,7 +579,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
       members: map.members.length,
       admitted: this.selfMember !== undefined
     })
-    this.#handshakes.onMapChanged(this.#nowMs)
+    this.handshakes.onMapChanged(this.#nowMs)
     this.#noteWelcome()
     this.#node.events.mapStored(map)
   }

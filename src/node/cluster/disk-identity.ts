@@ -1,6 +1,8 @@
 import { extendLineage, Prng, toGeneration } from '../../base/index.js'
-import type { BatchNumber, Generation, Lineage, PeerId } from '../../base/index.js'
+import type { BatchNumber, Generation, Lineage, Multiaddr, PeerId } from '../../base/index.js'
+import type { NodeContext } from '../context/node-context.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
+import type { ConnectionDiagnostics } from './connection-diagnostics.js'
 import type { MemberContacts } from './member-contacts.js'
 import type { OwnNodeRecord } from './own-record.js'
 
@@ -23,19 +25,15 @@ const ESTABLISHED_MS = 10_000
  */
 const MARK_EVERY_MS = 600_000
 
-/** The part of the cluster that `DiskIdentity` uses. `Cluster` implements it. */
-export interface IdentityOwner extends MemberContacts {
-  /** Sends every connected peer a new handshake. It contains the disk's current lineage. */
-  introduceAgain(): void
-}
-
 /**
  * Finds out whether this process is the original node or runs on a copy of the node's disk (`DESIGN.md`,
  * "Identity of a disk"). Both disks contain the same private key. So each process adds a random number, its mark, to
  * its disk when it starts, and members tell the disks apart by their marks.
  */
 export class DiskIdentity {
-  readonly #cluster: IdentityOwner
+  readonly #contacts: MemberContacts
+  readonly #notices: ConnectionDiagnostics
+  readonly #introduceAgain: () => void
   readonly #commit: GroupCommit
   readonly #record: OwnNodeRecord
   readonly #random: Prng
@@ -63,26 +61,27 @@ export class DiskIdentity {
    */
   #welcomeMs = Infinity
 
-  /** @param seed seeds the generator of the marks */
+  /** @param introduceAgain sends every connected peer a new handshake, which contains the disk's current lineage */
   constructor(
-    cluster: IdentityOwner,
-    commit: GroupCommit,
+    { commit, options, boot, turn }: NodeContext,
+    contacts: MemberContacts,
     record: OwnNodeRecord,
-    seed: string,
-    durableBatch: BatchNumber,
-    nowMs: number
+    notices: ConnectionDiagnostics,
+    introduceAgain: () => void
   ) {
     const { lineage, unrecognisedSince } = record.now
-    this.#cluster = cluster
+    this.#contacts = contacts
+    this.#notices = notices
+    this.#introduceAgain = introduceAgain
     this.#commit = commit
     this.#record = record
-    this.#random = new Prng(`${seed}/marks`)
-    this.#startedMs = nowMs
+    this.#random = new Prng(`${options.seed}/marks`)
+    this.#startedMs = turn.nowMs
     this.#lineage = lineage
     this.#unrecognisedSince = unrecognisedSince
     // At startup, `claimDisk` sets `unrecognisedSince` to `durableBatch - 1` if it extends the disk's lineage. Any
     // other value means that the lineage is still the previous process's.
-    this.#isLineageInherited = unrecognisedSince !== durableBatch - 1
+    this.#isLineageInherited = unrecognisedSince !== boot.durableBatch - 1
   }
 
   get lineage(): Lineage {
@@ -105,8 +104,8 @@ export class DiskIdentity {
    * Members reject a process on a copy of a running node's disk.
    */
   isRecognised(nowMs: number): boolean {
-    if (this.#welcomeMs !== Infinity || !this.#cluster.hasOthers) return true
-    return nowMs - this.#startedMs >= UNCONTRADICTED_MS && !this.#cluster.isAmongMembers()
+    if (this.#welcomeMs !== Infinity || !this.#contacts.hasOthers) return true
+    return nowMs - this.#startedMs >= UNCONTRADICTED_MS && !this.#contacts.isAmongMembers()
   }
 
   /**
@@ -114,7 +113,7 @@ export class DiskIdentity {
    * @param without a member whose connection does not count
    */
   isEstablished(nowMs: number, without?: PeerId): boolean {
-    return nowMs - this.#welcomeMs >= ESTABLISHED_MS && this.#cluster.isAmongMembers(without)
+    return nowMs - this.#welcomeMs >= ESTABLISHED_MS && this.#contacts.isAmongMembers(without)
   }
 
   /**
@@ -132,10 +131,11 @@ export class DiskIdentity {
   }
 
   /**
-   * Called when a process on a copy of this disk has connected to a member. Writes a new mark to this disk, which
-   * distinguishes it from the copy from now on.
+   * Called when a process on a copy of this disk has connected to the member `by`. Writes a new mark to this disk,
+   * which distinguishes it from the copy from now on.
    */
-  onCloneDetected(nowMs: number): void {
+  onCloneDetected(by: string, clone: Multiaddr, nowMs: number): void {
+    this.#notices.onSelfDuplicated(by, clone)
     if (nowMs - this.#markedMs < MARK_EVERY_MS) return
     this.#markedMs = nowMs
     this.#extendLineage()
@@ -147,7 +147,7 @@ export class DiskIdentity {
     this.#record.update({ lineage })
     this.#commit.afterUrgentFlush(() => {
       this.#lineage = lineage
-      this.#cluster.introduceAgain()
+      this.#introduceAgain()
     })
   }
 
@@ -156,7 +156,7 @@ export class DiskIdentity {
    * members accept this process again. `begin` gets the new generation once it is durable. Does nothing if the
    * generation is already higher, or if this process is not yet established as the original.
    */
-  supersedeClone(announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
+  supersedeClone(announced: Generation, nowMs: number, begin: (generation: Generation) => void): void {
     if (announced < this.#record.now.generation || !this.isEstablished(nowMs)) return
     const generation = toGeneration(announced + 1)
     this.#record.update({ generation })

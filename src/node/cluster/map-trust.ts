@@ -33,7 +33,8 @@ const CONTRADICTED_MS = 10_000
  * node learns it.
  */
 export class MapTrustPolicy {
-  readonly #cluster: MemberContacts & ClusterView
+  readonly #cluster: ClusterView
+  readonly #contacts: MemberContacts
   readonly #events: NodeEvents
   readonly #system: SystemPartition
   /**
@@ -53,8 +54,15 @@ export class MapTrustPolicy {
    */
   #contradictedSinceMs = Infinity
 
-  constructor(cluster: MemberContacts & ClusterView, events: NodeEvents, system: SystemPartition, nowMs: number) {
+  constructor(
+    cluster: ClusterView,
+    contacts: MemberContacts,
+    events: NodeEvents,
+    system: SystemPartition,
+    nowMs: number
+  ) {
     this.#cluster = cluster
+    this.#contacts = contacts
     this.#events = events
     this.#system = system
     this.#quorumSeenMs = nowMs
@@ -97,7 +105,7 @@ export class MapTrustPolicy {
 
   /** Whether the map lists other members, but none of them is connected. */
   get #isAlone(): boolean {
-    return this.#cluster.hasOthers && !this.#cluster.isAmongMembers()
+    return this.#contacts.hasOthers && !this.#contacts.isAmongMembers()
   }
 
   /**

@@ -114,8 +114,8 @@ export class MapWatchRegistry {
    */
   onChanges(after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
     const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
-    if (!isWanted || after >= this.#cluster.history.since) return
-    this.#cluster.history.prepend(after, commands)
+    if (!isWanted || after >= this.#cluster.mapStore.history.since) return
+    this.#cluster.mapStore.history.prepend(after, commands)
     this.#nextAtMs = nowMs
   }
 
@@ -142,7 +142,7 @@ export class MapWatchRegistry {
   #requestOldChanges(after: Epoch, nowMs: number): void {
     if (nowMs >= this.#requestAtMs) {
       this.#requestAtMs = nowMs + REQUEST_EVERY_MS
-      this.#cluster.requestOldChanges(after) // the responses arrive through `onChanges`
+      this.#cluster.exchange.requestOldChanges(after) // the responses arrive through `onChanges`
     }
     this.#nextAtMs = Math.min(this.#nextAtMs, this.#requestAtMs)
   }
@@ -173,7 +173,7 @@ export class MapWatchRegistry {
   }
 
   #changes(after: Epoch, map: ClusterMap): MapResponse | undefined {
-    const { history } = this.#cluster
+    const { history } = this.#cluster.mapStore
     const commands = history.between(after, map.epoch)
     return (
       commands && {

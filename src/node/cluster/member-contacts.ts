@@ -1,11 +1,32 @@
 import type { PeerId } from '../../base/index.js'
+import type { HandshakeManager } from '../connections/handshake-manager.js'
+import type { NodeContext } from '../context/node-context.js'
 
-/**
- * Whether this node is in contact with other members listed in its cluster map. `Cluster` implements this interface.
- */
-export interface MemberContacts {
+/** Whether this node is in contact with other members listed in its cluster map. */
+export class MemberContacts {
+  readonly #node: NodeContext
+  readonly #handshakes: HandshakeManager
+
+  constructor(node: NodeContext, handshakes: HandshakeManager) {
+    this.#node = node
+    this.#handshakes = handshakes
+  }
+
+  /** The number of members that seem to run, including this node. */
+  get runningCount(): number {
+    const { cluster, events } = this.#node
+    return cluster.map?.members.filter(({ id }) => events.isPresent(id)).length ?? 0
+  }
+
   /** Whether the map lists other members with a peer id. */
-  readonly hasOthers: boolean
+  get hasOthers(): boolean {
+    const { cluster, options } = this.#node
+    return cluster.map?.members.some(({ peer }) => peer !== undefined && peer !== options.peer) === true
+  }
+
   /** Whether this node is connected to any other member, not counting the peer given as `without`. */
-  isAmongMembers(without?: PeerId): boolean
+  isAmongMembers(without?: PeerId): boolean {
+    const { cluster } = this.#node
+    return this.#handshakes.accepted().some((peer) => peer !== without && cluster.memberOf(peer) !== undefined)
+  }
 }

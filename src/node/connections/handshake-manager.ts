@@ -10,7 +10,8 @@ import type {
   PeerId
 } from '../../base/index.js'
 import type { KnownPeerRecord } from '../../core/disk-format/index.js'
-import type { ClusterMessage, RejectionCode } from '../../../protocols/cluster/index.js'
+import type { RejectionCode } from '../../../protocols/cluster/index.js'
+import type { ClockReading } from '../../../protocols/membership/index.js'
 import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
 import type { Hello, KnownBefore, Link, MemberWithoutReplicas } from './link.js'
 import type { Outbox } from './outbox.js'
@@ -98,32 +99,19 @@ export interface HandshakeOwner {
   readonly introduction: SelfIntroduction
   /** The number of members in this node's map; undefined without one. */
   readonly memberCount: number | undefined
-  /** The number of members that seem to run, including this node. */
-  readonly runningCount: number
+  /** See `MemberContacts`. */
+  readonly contacts: { readonly runningCount: number }
   /**
    * Whether this node's own cluster map lists the peer. An unlisted peer can claim to belong to the same cluster, but
    * what it says about this node is ignored.
    */
   isMember(peer: PeerId): boolean
   /** Decides whether a peer may talk to this node, or is rejected because it is revoked or has no invite. */
-  authorizePeer(peer: PeerId, hello: Hello): AuthorizationResult
-  /**
-   * The message with which this node accepts the peer's handshake `hello`. It includes this node's clock reading, which
-   * the handshake requested.
-   */
-  welcomeFor(hello: Hello): ClusterMessage
+  readonly entry: { authorize(peer: PeerId, hello: Hello): AuthorizationResult }
   /** A peer has sent a valid handshake, so this node can now send it messages. */
   onPeerIntroduced(peer: PeerId, hello: Hello): void
-  /** A peer's handshake names another cluster than this node's. The peer may be rejected afterwards. */
-  onForeignPeer(peer: PeerId, hello: Hello): void
   /** A connected peer belongs to the same cluster as this node. */
   onPeerAccepted(peer: PeerId, hello: Hello): void
-  /**
-   * Called when this node has learned a mark of a peer's disk that should be stored. A mark (`LineageMark`) is a random
-   * number that distinguishes a disk from its copies. This one is either a newer mark of a member's disk, or the mark
-   * of a disk that this node rejected.
-   */
-  onMemberMarked(peer: PeerId): void
   /**
    * Called when this node rejects a peer. `name` is the peer's name. It is given if `HandshakeManager` does not keep
    * the peer's handshake, so that the name cannot be looked up.
@@ -138,6 +126,16 @@ export interface HandshakeParts {
   readonly transport: TransportReader
   readonly effects: Effects
   readonly turn: Turn
+  readonly events: {
+    /** A peer's handshake names another cluster than this node's. The peer may be rejected afterwards. */
+    onForeignPeer(peer: PeerId, hello: Hello): void
+    /** This node has to store a newer mark of a member's disk, or the mark of a disk that it has rejected. */
+    onMemberMarked(peer: PeerId): void
+  }
+  /** Supplies the clock reading that a peer's handshake requests (`ClusterTime`). */
+  readonly time: {
+    createClockResponse(requestedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading }
+  }
 }
 
 /**
@@ -367,10 +365,10 @@ export class HandshakeManager {
   }
 
   #noteIfForeign(peer: PeerId, hello: Hello): void {
-    const { cluster } = this.#parts
+    const { cluster, events } = this.#parts
     const { clusterId } = cluster.introduction
     if (clusterId !== undefined && hello.clusterId !== undefined && hello.clusterId !== clusterId)
-      cluster.onForeignPeer(peer, hello)
+      events.onForeignPeer(peer, hello)
   }
 
   /**
@@ -387,7 +385,7 @@ export class HandshakeManager {
    */
   #mayEnter(peer: PeerId, link: Link, hello: Hello, nowMs: number): boolean {
     const { cluster, outbox } = this.#parts
-    const verdict = cluster.authorizePeer(peer, hello)
+    const verdict = cluster.entry.authorize(peer, hello)
     if (verdict === 'accept') return true
     if (verdict !== 'wait') {
       this.#introduce(peer, link, nowMs) // the peer needs the handshake's epoch to evaluate the rejection
@@ -543,7 +541,7 @@ export class HandshakeManager {
     // because the original disk could have it too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
       this.#rolledBack.set(peer, newest)
-      this.#parts.cluster.onMemberMarked(peer)
+      this.#parts.events.onMemberMarked(peer)
     }
     return true
   }
@@ -597,7 +595,7 @@ export class HandshakeManager {
 
   #mark(peer: PeerId, mark: LineageMark): void {
     this.#marks.set(peer, mark)
-    this.#parts.cluster.onMemberMarked(peer)
+    this.#parts.events.onMemberMarked(peer)
   }
 
   /**
@@ -653,13 +651,13 @@ export class HandshakeManager {
     this.#remember(peer, hello)
     // Reply with a `welcome` message even if this handshake is a repeat, because the first `welcome` may have been
     // lost.
-    this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
+    const { outbox, time, turn } = this.#parts
+    outbox.cluster(peer, { kind: 'welcome', ...time.createClockResponse(hello.requestedMs, turn.nowMs) })
     if (!isNew) return
     // Send the peer the known disk marks. A new node needs the marks of all disks. A member only needs those of disks
     // that have been copied.
     for (const [member, known] of this.#marks)
-      if (!isMember || this.#copied.has(member))
-        this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
+      if (!isMember || this.#copied.has(member)) outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
     this.#parts.cluster.onPeerAccepted(peer, hello)
   }
 
@@ -678,7 +676,7 @@ export class HandshakeManager {
       ...(invite === undefined ? {} : { invite: invite.proof }),
       ...(memberCount === undefined || cluster.isMember(peer)
         ? {}
-        : { memberCount, runningCount: cluster.runningCount }),
+        : { memberCount, runningCount: cluster.contacts.runningCount }),
       ...(this.#options.hasNoReplicas === true ? { hasNoReplicas: true } : {}),
       ...this.#parts.cluster.introduction,
       name: this.#options.name,

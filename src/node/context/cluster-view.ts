@@ -12,11 +12,6 @@ export interface ClusterView {
   readonly map: ClusterMap | undefined
   /** The map's version number, or 0 if there is no map. */
   readonly epoch: Epoch
-  /**
-   * The cluster version (protocol level) in this node's map, which every member's release supports. It never decreases.
-   * 1 if there is no map.
-   */
-  readonly clusterVersion: number
   /** This node's member id in the map; undefined until the node is admitted to the cluster. */
   readonly selfMember: MemberId | undefined
   memberOf(peer: PeerId): MemberId | undefined

@@ -72,7 +72,8 @@ export class ClusterVersionRaiser {
 
   tick(nowMs: number): void {
     const { cluster, replicas } = this.#node
-    const map = cluster.clusterVersion < this.#clusterVersions.allowed ? replicas.system.coordinatorMap : undefined
+    const map =
+      clusterVersionOf(cluster.map) < this.#clusterVersions.allowed ? replicas.system.coordinatorMap : undefined
     if (map === undefined) {
       if (this.#checkAtMs !== Infinity) this.#responses.clear()
       this.#checkAtMs = Infinity

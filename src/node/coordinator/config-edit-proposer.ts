@@ -190,6 +190,6 @@ export class ConfigEditProposer {
 
   #keep(edits: readonly SettingEdit[]): void {
     this.#edits = edits
-    this.#node.cluster.storeEdits(edits)
+    this.#node.cluster.record.update({ edits })
   }
 }

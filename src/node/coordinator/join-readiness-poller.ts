@@ -45,11 +45,11 @@ export class JoinReadinessPoller {
   }
 
   get nextDeadlineMs(): number {
-    return this.#cluster.isJoining && !this.#isRequesting ? this.#requestAtMs : Infinity
+    return this.#cluster.record.now.isJoining && !this.#isRequesting ? this.#requestAtMs : Infinity
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#requestAtMs || this.#isRequesting || !this.#cluster.isJoining) return
+    if (nowMs < this.#requestAtMs || this.#isRequesting || !this.#cluster.record.now.isJoining) return
     const extraCount = Math.max(0, (this.#cluster.memberCount ?? 0) - FEW_MEMBERS_MAX)
     this.#requestAtMs = nowMs + REQUEST_EVERY_MS + Math.min(EXTRA_MS.max, extraCount * EXTRA_MS.perMember)
     this.#isRequesting = true
@@ -57,7 +57,8 @@ export class JoinReadinessPoller {
       this.#isRequesting = false
       if (found === undefined) return
       this.#missing = found.underReplicatedCount ?? 0
-      if (this.#missing === 0 && this.#replicas.all.every(({ serves }) => serves)) this.#cluster.finishJoining()
+      if (this.#missing === 0 && this.#replicas.all.every(({ serves }) => serves))
+        this.#cluster.record.update({ isJoining: false })
     })
   }
 }

@@ -202,7 +202,7 @@ export class DuplicateClusterDetector {
     const expectedCount = origin.kind === 'expecting' ? origin.count : named.length
     const expectsMore = map.members.filter(({ peer }) => peer !== undefined).length < expectedCount
     // The quorum is a lower bound, so that a member that has just restarted does not yield to a single node.
-    const ownCount = Math.max(cluster.runningCount, quorumOf(map.systemVoters.length))
+    const ownCount = Math.max(cluster.contacts.runningCount, quorumOf(map.systemVoters.length))
     const seen = [...this.#seen.values()]
     return seen.find(({ peer, clusterId, runningCount }) => {
       if (!expectsMore && !this.#seeds.has(peer)) return false

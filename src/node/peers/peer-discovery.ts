@@ -127,7 +127,7 @@ export class PeerDiscovery {
     const { cluster, effects } = this.#node
     const { origin, name: self } = this.#options
     if (origin.kind === 'named') {
-      const present = new Set(cluster.connectedNames())
+      const present = new Set(cluster.handshakes.names())
       const own = origin.peers.findIndex((peer) => peer.name === self)
       const wanted = this.waitsForDials(nowMs) ? origin.peers.slice(0, own) : origin.peers
       const missing = wanted.filter(({ name }) => name !== self && !present.has(name))
@@ -136,7 +136,7 @@ export class PeerDiscovery {
     }
     if (this.#membership.usesOverlay) this.#dialAdmitters()
     if (this.waitsForDials(nowMs)) return
-    if (cluster.acceptedCount > 0) {
+    if (cluster.handshakes.accepted().length > 0) {
       if (nowMs < this.#dialForUnknownAtMs) return
       if (!(this.#isMemberUnknown || this.#isInMinority)) return this.#dialJoinAddresses(nowMs)
       this.#dialForUnknownAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
@@ -267,7 +267,7 @@ export class PeerDiscovery {
    */
   #dialAdmitters(): void {
     const { cluster, transport, effects } = this.#node
-    for (const peer of cluster.admitters()) {
+    for (const peer of cluster.admission.admitters()) {
       if (transport.isConnected(peer)) continue
       const [multiaddr] = this.#membership.get(peer)?.record.multiaddrs ?? []
       if (multiaddr !== undefined) effects.emit({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })

@@ -1,5 +1,6 @@
 import { addressesToTell, isPeerId, toPeerId, withoutPeer, withPeer } from '../../base/index.js'
 import type { Generation, MemberId, Multiaddr, PeerId, Prng } from '../../base/index.js'
+import { membersSharingGroups } from '../../core/cluster-map/index.js'
 import { encodeKnownPeer, peerKey } from '../../core/disk-format/index.js'
 import { Membership, noMembershipEffects } from '../../core/membership/index.js'
 import type { MemberView } from '../../core/membership/index.js'
@@ -267,7 +268,7 @@ export class PeerManager implements PeerHealth {
     const members = (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
       peer !== undefined && cluster.isAccepted(peer) && isKept(id, peer) ? [peer] : []
     )
-    return [...members, ...cluster.membersWithoutReplicas().map(({ peer }) => peer)]
+    return [...members, ...cluster.handshakes.membersWithoutReplicas().map(({ peer }) => peer)]
   }
 
   /**
@@ -382,13 +383,13 @@ export class PeerManager implements PeerHealth {
     // connections anyway.
     if (nowMs >= this.#pingListenersAtMs && !this.usesOverlay) {
       this.#pingListenersAtMs = nowMs + LISTENER_PING_PROBES * this.#options.tuning.probeIntervalMs
-      for (const { peer } of cluster.membersWithoutReplicas()) this.#membership.probeNow(peer, nowMs)
+      for (const { peer } of cluster.handshakes.membersWithoutReplicas()) this.#membership.probeNow(peer, nowMs)
     }
     if (nowMs >= this.#idleCheckAtMs) {
       this.#idleCheckAtMs = nowMs + IDLE_CHECK_EVERY_MS
       if (this.usesOverlay) this.#hangUpIdle()
     }
-    this.#membership.setReportedState({ epoch: cluster.epoch, durableBatch: cluster.announcedBatch })
+    this.#membership.setReportedState({ epoch: cluster.epoch, durableBatch: cluster.identity.announcedBatch })
     if (this.#membership.isDue(nowMs)) this.#membership.tick(nowMs)
     this.#execute()
   }
@@ -476,7 +477,9 @@ export class PeerManager implements PeerHealth {
    */
   #hangUpIdle(): void {
     const { cluster, effects, log } = this.#node
-    const replicaPeers = cluster.replicaPeers()
+    const { map, selfMember } = cluster
+    const sharing = map === undefined || selfMember === undefined ? [] : membersSharingGroups(map, selfMember)
+    const replicaPeers = new Set(sharing.map((member) => cluster.peerOf(member)))
     const idle = this.#idle.check((peer) => this.#membership.needsConnection(peer) || replicaPeers.has(peer))
     for (const peer of idle) effects.emit({ kind: 'hang-up', peer })
     if (idle.length > 0) log.debug('closed idle connections', { count: idle.length })
@@ -506,12 +509,13 @@ export class PeerManager implements PeerHealth {
     // A member without replicas skips DHT searches. A search also publishes a DHT provider record for it, which other
     // nodes would keep for two days.
     if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
-    const searcherCount = cluster.acceptedCount - cluster.membersWithoutReplicas().length
+    const acceptedCount = cluster.handshakes.accepted().length
+    const searcherCount = acceptedCount - cluster.handshakes.membersWithoutReplicas().length
     const areAllPresent = this.#areAllPresent
     const isLargeGroup = searcherCount > SEARCHERS_MAX
     if (isLargeGroup && fitnessMonitor.isOverloaded) return
     if (isLargeGroup && !areAllPresent && !this.#random.chance(SEARCHERS_MAX, searcherCount)) return
-    if (cluster.acceptedCount === 0 || this.#nowMs >= (areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
+    if (acceptedCount === 0 || this.#nowMs >= (areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.emit({ kind: 'discover', rendezvous: cluster.clusterId })
       if (this.#nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity
     }
@@ -545,8 +549,9 @@ export class PeerManager implements PeerHealth {
     this.#deadConnections.forget(peer)
     this.#unreached.forget(peer)
     for (const peers of [this.#reachedByOthers, this.#disconnectedOnce, this.#down]) peers.delete(peer)
-    this.#node.effects.emit({ kind: 'set-addresses', peer, multiaddrs: [] })
-    this.#node.cluster.forget(peer)
+    const { cluster, effects } = this.#node
+    effects.emit({ kind: 'set-addresses', peer, multiaddrs: [] })
+    if (!cluster.isMember(peer)) cluster.handshakes.forget(peer)
   }
 
   /**
@@ -555,7 +560,7 @@ export class PeerManager implements PeerHealth {
    */
   onMapChanged(): void {
     const { cluster, transport } = this.#node
-    for (const peer of cluster.knownDisks) {
+    for (const peer of cluster.handshakes.knownDisks) {
       if (!this.#membership.knows(peer) && !transport.isConnected(peer) && !cluster.isMember(peer)) this.#forget(peer)
     }
   }
@@ -570,19 +575,17 @@ export class PeerManager implements PeerHealth {
   }
 
   #store(record: MemberRecord): void {
-    const {
-      commit,
-      cluster: { disks }
-    } = this.#node
+    const { commit } = this.#node
+    const { handshakes } = this.#node.cluster
     const { peer, health } = record
     commit.put(
       peerKey(peer),
       encodeKnownPeer(peer, {
         ...record,
         left: health === 'left',
-        heardBatch: disks.heardBatch(peer),
-        mark: disks.markOf(peer),
-        rolledBack: disks.rolledBackOf(peer)
+        heardBatch: handshakes.heardBatch(peer),
+        mark: handshakes.markOf(peer),
+        rolledBack: handshakes.rolledBackOf(peer)
       })
     )
   }
@@ -660,8 +663,9 @@ export class PeerManager implements PeerHealth {
           `this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`
         )
       } else {
-        cluster.onCloneDetected(this.#membership.get(from)?.record.name ?? from, elsewhere)
-        cluster.supersedeClone(record.generation, (generation) => {
+        const { nowMs } = this.#node.turn
+        cluster.identity.onCloneDetected(this.#membership.get(from)?.record.name ?? from, elsewhere, nowMs)
+        cluster.identity.supersedeClone(record.generation, nowMs, (generation) => {
           this.#membership.supersede(generation, this.#nowMs)
         })
       }

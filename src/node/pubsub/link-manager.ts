@@ -304,7 +304,7 @@ export class LinkManager {
       const partner = this.#open(peer)
       if (!this.#route(partner)) this.#partners.delete(peer)
     }
-    for (const peer of [...cluster.acceptedPeers, ...this.#guests]) if (this.#isDirect(peer)) need(peer)
+    for (const peer of [...cluster.handshakes.accepted(), ...this.#guests]) if (this.#isDirect(peer)) need(peer)
     for (const { peer } of cluster.map?.members ?? []) if (peer !== undefined && this.#isPresent(peer)) need(peer)
     for (const { table } of this.#partners.values()) for (const guest of table.guests) need(guest)
   }

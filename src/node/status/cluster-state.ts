@@ -30,7 +30,7 @@ export class ClusterStateCache {
     const mayLead = possibleMasters(view, map)
     const relayed = relayedLinks(view)
     const otherClusters = view.otherClusters.all
-    const withoutReplicas = view.cluster.membersWithoutReplicas().map(({ hello }) => hello.name)
+    const withoutReplicas = view.cluster.handshakes.membersWithoutReplicas().map(({ hello }) => hello.name)
     if (options.hasNoReplicas === true) withoutReplicas.push(options.name)
     if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters, withoutReplicas])))
       return this.#state

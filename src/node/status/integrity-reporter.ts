@@ -81,7 +81,7 @@ export class IntegrityReporter {
     const { cluster, replicas } = this.#node
     const faults = this.faults()
     // On a joining node, no replica counts as resyncing: the node has lost nothing, and is still getting its replicas.
-    const resyncing = (cluster.isJoining ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
+    const resyncing = (cluster.record.now.isJoining ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
       const replica = replicas.get(id)
       if (replica?.serves !== false) return []
       // Skip a replica that is moving back to this node: it has lost nothing, and only looks like a voter because the

@@ -105,7 +105,7 @@ function gossipOf({ cluster, peerManager, otherClusters, nowMs }: NodeView): Gos
     members,
     separated,
     otherClusters: otherClusters.all.length,
-    connectedPeers: [...cluster.connectedPeers].length,
+    connectedPeers: [...cluster.handshakes.peers].length,
     localHealth: peerManager.localHealth,
     rttMsMax,
     events: { ...peerManager.eventCounts }

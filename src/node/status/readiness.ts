@@ -34,7 +34,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
     {
       name: 'cluster',
       ok: map !== undefined,
-      detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}`
+      detail: map === undefined ? situationText(view) : `cluster ${map.clusterId}, epoch ${map.epoch}`
     },
     // If this node has no cluster map, skip the `admitted` check: it would only repeat the failure of the `cluster`
     // check.
@@ -87,7 +87,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
         ]
   const timeFault = map === undefined ? undefined : view.time.describeFault(view.nowMs)
   const informative = [
-    ...(cluster.isJoining && cluster.selfMember !== undefined
+    ...(cluster.record.now.isJoining && cluster.selfMember !== undefined
       ? [
           {
             name: 'redundancy',
@@ -144,6 +144,21 @@ function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }
   return absent.length === 0 ? text : `${text}; ${notices.unreachedText(absent)}`
 }
 
+/** Why this node is not a member yet, as text for operators. */
+export function situationText({ cluster, options }: Pick<NodeView, 'cluster' | 'options'>): string {
+  const { admission, bootstrapper, notices, handshakes } = cluster
+  if (admission.hasLeft) return 'this node has left its cluster'
+  const reasons = [
+    bootstrapper.waiting,
+    ...(cluster.map === undefined ? notices.resolutions : []),
+    ...notices.blockers(handshakes.names())
+  ].filter((reason) => reason !== '')
+  if (reasons.length > 0) return reasons.join('; ')
+  return options.hasNoReplicas === true
+    ? 'no member with replicas is connected'
+    : 'waiting for the coordinator to admit this node'
+}
+
 /**
  * The readiness check for whether the cluster has admitted this node as a member. A node that is configured to hold no
  * replicas counts as admitted for as long as it is connected to the cluster.
@@ -151,11 +166,11 @@ function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }
 export function checkAdmission(view: NodeView): { readonly ok: boolean; readonly detail: string } {
   const { cluster, options } = view
   if (options.hasNoReplicas === true)
-    return cluster.isWelcome
+    return cluster.handshakes.isWelcome
       ? { ok: true, detail: 'a member without replicas' }
-      : { ok: false, detail: cluster.situation }
+      : { ok: false, detail: situationText(view) }
   return cluster.selfMember === undefined
-    ? { ok: false, detail: lostVoterText(view) ?? cluster.situation }
+    ? { ok: false, detail: lostVoterText(view) ?? situationText(view) }
     : { ok: true, detail: `member ${cluster.selfMember}` }
 }
 

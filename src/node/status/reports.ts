@@ -146,7 +146,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       ...(record.peer === options.peer && options.hasNoReplicas === true ? { hasNoReplicas: true } : {})
     })
   }
-  for (const { peer, hello, sinceMs } of cluster.membersWithoutReplicas()) {
+  for (const { peer, hello, sinceMs } of cluster.handshakes.membersWithoutReplicas()) {
     const { name, generation, multiaddrs, http } = hello
     reports.set(peer, {
       name,

@@ -41,7 +41,7 @@ export class ReplicaTransferProgress {
    */
   report(nowMs: number): ReplicaTransfer | undefined {
     const { cluster, replicas } = this.#node
-    const { map, selfMember: self, isJoining } = cluster
+    const { map, selfMember: self } = cluster
     if (map === undefined || self === undefined) return undefined
     let placed = 0
     let done = 0
@@ -54,7 +54,7 @@ export class ReplicaTransferProgress {
       if (replica?.serves === true && replica.group.isMember && !replica.isReceiving) done++
     }
     const isLeaving = map.members.some(({ id, leaving }) => id === self && leaving)
-    if (done === placed && !isJoining && !isLeaving) {
+    if (done === placed && !cluster.record.now.isJoining && !isLeaving) {
       this.#mark = ''
       return undefined
     }

@@ -238,7 +238,7 @@ export class ChangeHistoryClient {
     const left = replicas.filter((peer) => !queried.includes(peer))
     const replica = left.find((peer) => transport.isConnected(peer)) ?? left[0]
     if (replica !== undefined || !isForgotten || queried.length > replicas.length + FORMER_REPLICAS_MAX) return replica
-    return cluster.acceptedPeers.find((peer) => !queried.includes(peer))
+    return cluster.handshakes.accepted().find((peer) => !queried.includes(peer))
   }
 
   #finish(pull: ChangeHistoryPull, result: PullResult): void {

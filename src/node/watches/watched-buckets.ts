@@ -109,7 +109,7 @@ export class WatchedBuckets {
     if (this.#needsBroadcast) {
       const watched = this.#ranges(nowMs)
       for (const peer of new Set([
-        ...cluster.connectedPeers.filter((each) => cluster.isAccepted(each)),
+        ...cluster.handshakes.peers.filter((each) => cluster.isAccepted(each)),
         ...this.#dialled
       ]))
         outbox.kv(peer, { kind: 'keep-history', watched })

@@ -8,9 +8,9 @@ const NON_MEMBER = peerOf('stranger')
 suite('a non-member that claims to have a newer map', ({ test }) => {
   test('is reported to operators only after the node has seen no member for ten seconds in a row', () => {
     let isAmongMembers = false
-    const cluster = { map: undefined, memberOf: () => undefined, hasOthers: true, isAmongMembers: () => isAmongMembers }
     const trust = new MapTrustPolicy(
-      fake(cluster),
+      fake({ map: undefined, memberOf: () => undefined }),
+      fake({ hasOthers: true, isAmongMembers: () => isAmongMembers }),
       fake({ isMajorityPresent: () => false }),
       fake({ coordinatorMap: undefined }),
       0

@@ -42,16 +42,15 @@ class HandshakeNode {
           lineage: { length: 1, marks: [7] }
         },
         memberCount: undefined,
-        runningCount: 0,
+        contacts: { runningCount: 0 },
         isMember: (peer) => this.members.has(peer),
-        authorizePeer: () => 'accept',
-        welcomeFor: () => ({ kind: 'welcome' }),
+        entry: { authorize: () => 'accept' },
         onPeerIntroduced() {},
         onPeerAccepted() {},
-        onForeignPeer() {},
-        onMemberMarked() {},
         onPeerRejected() {}
       },
+      events: { onForeignPeer() {}, onMemberMarked() {} },
+      time: { createClockResponse: () => ({}) },
       turn: fake({
         fatal(reason) {
           throw new Error(reason)

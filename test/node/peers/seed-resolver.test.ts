@@ -3,11 +3,12 @@ import { World } from '../../../sim/world/world.js'
 import type { Multiaddr } from '../../../src/base/index.js'
 import { NodeDriver } from '../../../src/node/index.js'
 import type { Discovery } from '../../../src/node/peers/seed-resolver.js'
+import { situationText } from '../../../src/node/status/readiness.js'
 import { expect, suite } from '../../harness.js'
 
 class InspectableDriver extends NodeDriver {
   get situation(): string {
-    return this.parts.cluster.situation
+    return situationText(this.parts)
   }
 
   discovery(nowMs: number): Discovery {

@@ -3,4 +3,7 @@ import { fake, fakeContext } from '../fake-context.js'
 
 /** Creates the `PubSub` of a node without peers or keyspace notifications. It works without a main loop. */
 export const lonePubSub = (): PubSub =>
-  new PubSub(fakeContext({ cluster: { acceptedPeers: [] }, scheduler: { requestTurn: () => {} } }), fake({}))
+  new PubSub(
+    fakeContext({ cluster: { handshakes: { accepted: () => [] } }, scheduler: { requestTurn: () => {} } }),
+    fake({})
+  )

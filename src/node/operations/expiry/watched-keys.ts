@@ -60,7 +60,7 @@ export class WatchedKeysRpc {
         deadlineMs: nowMs + WAIT_MS_MAX,
         awaited,
         attempt: (send) => {
-          for (const peer of cluster.connectedPeers) {
+          for (const peer of cluster.handshakes.peers) {
             const member = cluster.memberOf(peer)
             if (member !== undefined && send(member, {})) awaited.add(member)
           }
