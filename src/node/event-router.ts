@@ -41,7 +41,8 @@ export class EventRouter implements PartListener {
     const isAccepted = this.#parts.cluster.isAccepted(peer)
     if (isAccepted && (isUrgent || this.#parts.replicas.windows.isUrgent(to, message.kind, nowMs)))
       this.#parts.outbox.urgent(peer, message)
-    else if (isAccepted || !this.#parts.peerManager.waitsForDials(nowMs)) this.#parts.outbox.replication(peer, message)
+    else if (isAccepted || !this.#parts.peerManager.discovery.waitsForDials(nowMs))
+      this.#parts.outbox.replication(peer, message)
   }
 
   get changes(): ChangeListener {

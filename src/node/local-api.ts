@@ -212,7 +212,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   counts(): NodeCounts {
     const { cluster, peerManager } = this.parts
     const peers = new Set([
-      ...peerManager.knownPeers(),
+      ...peerManager.membership.knownPeers(),
       ...cluster.handshakes.peers,
       ...(cluster.map?.members.flatMap(({ peer }) => peer ?? []) ?? [])
     ])

@@ -218,7 +218,7 @@ export class DuplicateClusterDetector {
    */
   #examine(member: PeerId): void {
     const { transport, effects } = this.#node
-    const records = this.#peers.members().map(({ record }) => record)
+    const records = this.#peers.membership.members().map(({ record }) => record)
     const known = new Set([
       ...transport.multiaddrs().map(withoutPeer),
       ...records.flatMap(({ peer, multiaddrs }) => (transport.isConnected(peer) ? multiaddrs : [])),

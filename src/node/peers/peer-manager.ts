@@ -3,7 +3,6 @@ import type { Generation, MemberId, Multiaddr, PeerId, Prng } from '../../base/i
 import { membersSharingGroups } from '../../core/cluster-map/index.js'
 import { encodeKnownPeer, peerKey } from '../../core/disk-format/index.js'
 import { Membership, noMembershipEffects } from '../../core/membership/index.js'
-import type { MemberView } from '../../core/membership/index.js'
 import type { MemberRecord, MembershipMessage } from '../../../protocols/membership/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 import type { Hello } from '../connections/link.js'
@@ -73,7 +72,8 @@ export class PeerManager implements PeerHealth {
   readonly discovery: PeerDiscovery
   readonly #node: ClusterContext
   readonly #options: NodeOptions
-  readonly #membership: Membership
+  /** Other parts of the node may only read it. */
+  readonly membership: Membership
   #discoverAtMs: number
   /**
    * The time from which this node searches the DHT even if peers are connected. The time is random, so that nodes that
@@ -92,7 +92,7 @@ export class PeerManager implements PeerHealth {
   readonly #deadConnections = new DeadConnectionDetector((peer) => {
     const { cluster, fitnessMonitor } = this.#node
     // Only neighbours are probed indirectly, which ends the grace period of a dead connection early.
-    const memberCount = this.#membership.isNeighbour(peer) ? (cluster.memberCount ?? 0) : 0
+    const memberCount = this.membership.isNeighbour(peer) ? (cluster.memberCount ?? 0) : 0
     return hangUpGraceMs(memberCount, fitnessMonitor.isOverloaded)
   })
   /**
@@ -120,7 +120,7 @@ export class PeerManager implements PeerHealth {
     const { nowMs } = node.turn
     this.#node = node
     this.#options = options
-    this.#membership = new Membership(
+    this.membership = new Membership(
       {
         peer: options.peer,
         name: options.name,
@@ -137,11 +137,11 @@ export class PeerManager implements PeerHealth {
       const { name, generation, incarnation, multiaddrs, http, signature } = known
       return { peer, name, generation, incarnation, health: known.left ? 'left' : 'alive', multiaddrs, http, signature }
     })
-    this.#membership.remember(remembered, nowMs)
+    this.membership.remember(remembered, nowMs)
     for (const { peer, multiaddrs } of remembered)
       if (peer !== options.peer) effects.emit({ kind: 'set-addresses', peer, multiaddrs })
-    this.discovery = new PeerDiscovery(node, this.#membership, remembered, random, nowMs)
-    this.#unreached = new DialFailureTracker(this.#membership)
+    this.discovery = new PeerDiscovery(node, this.membership, remembered, random, nowMs)
+    this.#unreached = new DialFailureTracker(this.membership)
     this.#nowMs = nowMs
     this.#random = random
     this.#idle = new IdleConnectionDetector(options.tuning.probeIntervalMs)
@@ -154,23 +154,9 @@ export class PeerManager implements PeerHealth {
   }
 
   get nextDeadlineMs(): number {
-    let next = Math.min(this.#membership.nextDeadlineMs, this.discovery.nextDeadlineMs, this.#discoverAtMs)
+    let next = Math.min(this.membership.nextDeadlineMs, this.discovery.nextDeadlineMs, this.#discoverAtMs)
     for (const atMs of this.#hangUpAtMs.values()) if (atMs < next) next = atMs
     return next
-  }
-
-  members(): readonly MemberView[] {
-    return this.#membership.members()
-  }
-
-  /** This node's local health score, from 0 (healthy) to 8 (its event loop is busy, or its network is bad). */
-  get localHealth(): number {
-    return this.#membership.localHealth
-  }
-
-  /** All peers that membership lists or remembers, including this node. */
-  knownPeers(): readonly PeerId[] {
-    return this.#membership.knownPeers()
   }
 
   get perPeer(): Readonly<Record<string, number>> {
@@ -182,7 +168,7 @@ export class PeerManager implements PeerHealth {
       disconnectedOnce: this.#disconnectedOnce.size,
       downPeers: this.#down.size,
       unreachedMembers: this.#unreached.count,
-      ...this.#membership.perPeer
+      ...this.membership.perPeer
     }
   }
 
@@ -191,7 +177,7 @@ export class PeerManager implements PeerHealth {
    * -Infinity if this node has never heard of it, or if it is revoked.
    */
   goneSinceMs(peer: PeerId): number | undefined {
-    const view = this.#node.cluster.entry.isRevoked(peer) ? undefined : this.#membership.get(peer)
+    const view = this.#node.cluster.entry.isRevoked(peer) ? undefined : this.membership.get(peer)
     return isAliveOrSuspect(view) ? undefined : (view?.sinceMs ?? -Infinity)
   }
 
@@ -211,8 +197,8 @@ export class PeerManager implements PeerHealth {
     const peer = cluster.peerOf(member)
     if (peer === undefined || peer === this.#options.peer) return peer !== undefined
     return (
-      this.#membership.get(peer)?.record.health === 'alive' &&
-      (this.usesOverlay || cluster.isAccepted(peer) || this.#reachedByOthers.has(peer))
+      this.membership.get(peer)?.record.health === 'alive' &&
+      (this.membership.usesOverlay || cluster.isAccepted(peer) || this.#reachedByOthers.has(peer))
     )
   }
 
@@ -224,7 +210,7 @@ export class PeerManager implements PeerHealth {
     const peer = this.#node.cluster.peerOf(member)
     return (
       this.isRunning(member) ||
-      (peer !== undefined && this.#membership.get(peer)?.record.health === 'alive' && !this.#disconnectedOnce.has(peer))
+      (peer !== undefined && this.membership.get(peer)?.record.health === 'alive' && !this.#disconnectedOnce.has(peer))
     )
   }
 
@@ -236,7 +222,8 @@ export class PeerManager implements PeerHealth {
     const { cluster } = this.#node
     const peer = cluster.peerOf(member)
     return (
-      peer === this.#options.peer || (this.usesOverlay ? undefined : peer !== undefined && cluster.isAccepted(peer))
+      peer === this.#options.peer ||
+      (this.membership.usesOverlay ? undefined : peer !== undefined && cluster.isAccepted(peer))
     )
   }
 
@@ -253,18 +240,20 @@ export class PeerManager implements PeerHealth {
    * (`DialFailureTracker`).
    */
   isUnreached(peer: PeerId, nowMs: number): boolean {
-    const record = this.#membership.get(peer)?.record
+    const record = this.membership.get(peer)?.record
     return record !== undefined && this.#unreached.has(peer, record.generation, nowMs)
   }
 
   isOutOfReach(peer: PeerId, nowMs: number): boolean {
-    return this.#unreached.hasFailed(peer, nowMs) && this.#membership.get(peer)?.record.health === 'alive'
+    return this.#unreached.hasFailed(peer, nowMs) && this.membership.get(peer)?.record.health === 'alive'
   }
 
   audience(): PeerId[] {
     const { cluster } = this.#node
     const isKept = (member: MemberId, peer: PeerId): boolean =>
-      !this.usesOverlay || this.#membership.needsConnection(peer) || cluster.map?.systemVoters.includes(member) === true
+      !this.membership.usesOverlay ||
+      this.membership.needsConnection(peer) ||
+      cluster.map?.systemVoters.includes(member) === true
     const members = (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
       peer !== undefined && cluster.isAccepted(peer) && isKept(id, peer) ? [peer] : []
     )
@@ -284,17 +273,12 @@ export class PeerManager implements PeerHealth {
    * respond soon.
    */
   isSuspect(peer: PeerId): boolean {
-    return this.#membership.get(peer)?.record.health === 'suspect'
+    return this.membership.get(peer)?.record.health === 'suspect'
   }
 
   /** The newest generation of a peer that this node has heard of, or undefined if it knows of none. */
   generationOf(peer: PeerId): Generation | undefined {
-    return this.#membership.get(peer)?.record.generation
-  }
-
-  /** Whether there are too many members for a full mesh, so that connections are opened on demand. */
-  get usesOverlay(): boolean {
-    return this.#membership.usesOverlay
+    return this.membership.get(peer)?.record.generation
   }
 
   /**
@@ -304,7 +288,7 @@ export class PeerManager implements PeerHealth {
    */
   onFramesSent(to: PeerId, isResponse: boolean): void {
     this.#idle.recordActivity(to)
-    if ((!isResponse || this.#membership.isNeighbour(to)) && this.#node.transport.isConnected(to))
+    if ((!isResponse || this.membership.isNeighbour(to)) && this.#node.transport.isConnected(to))
       this.#deadConnections.recordSent(to, this.#nowMs)
   }
 
@@ -318,12 +302,12 @@ export class PeerManager implements PeerHealth {
   onAccepted(peer: PeerId, hello: Hello, nowMs: number): void {
     this.#idle.onConnected(peer)
     // A member without replicas is never dialled, so its addresses are not kept.
-    if (hello.hasNoReplicas === true) return this.#membership.onListenerConnected(peer)
+    if (hello.hasNoReplicas === true) return this.membership.onListenerConnected(peer)
     this.#unreached.forget(peer)
     this.#down.delete(peer)
     this.#disconnectedOnce.delete(peer)
     this.#node.effects.emit({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
-    this.#membership.onConnectionOpened(peer, nowMs)
+    this.membership.onConnectionOpened(peer, nowMs)
     this.#storeOwnAddresses()
     this.#execute()
   }
@@ -334,7 +318,7 @@ export class PeerManager implements PeerHealth {
    * addresses.
    */
   #storeOwnAddresses(): void {
-    const record = this.#membership.get(this.#options.peer)?.record
+    const record = this.membership.get(this.#options.peer)?.record
     if (record === undefined || record.multiaddrs.join() === this.discovery.ownAddresses.join()) return
     this.discovery.ownAddresses = record.multiaddrs
     this.#store(record)
@@ -343,7 +327,7 @@ export class PeerManager implements PeerHealth {
   step(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'ping' && message.requestedMs !== undefined) this.#requestedMs.set(from, message.requestedMs)
     if (message.kind === 'ack' && message.clock !== undefined) this.#node.time.recordReading(from, message.clock, nowMs)
-    this.#membership.step(from, message, nowMs)
+    this.membership.step(from, message, nowMs)
   }
 
   /** Adds a clock request to a ping, and this node's clock reading to an ack. */
@@ -370,27 +354,27 @@ export class PeerManager implements PeerHealth {
     if (nowMs >= this.#checkAtMs) {
       // This periodic check needs no timer: `tick` is called at least once a second anyway.
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
-      this.#membership.updateSelf({ multiaddrs: addressesToTell(this.#node.transport.multiaddrs()) }, nowMs)
+      this.membership.updateSelf({ multiaddrs: addressesToTell(this.#node.transport.multiaddrs()) }, nowMs)
       for (const peer of this.#deadConnections.unresponsivePeers(nowMs)) {
         // Do not close the connection if `probeNow` returns false, which means that the peer has just responded to a
         // probe. The peer may simply have had nothing more to send.
-        if (!this.#membership.probeNow(peer, nowMs)) continue
-        if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#deadConnections.countCheck(peer, nowMs))
+        if (!this.membership.probeNow(peer, nowMs)) continue
+        if ((!this.membership.usesOverlay || cluster.isAccepted(peer)) && this.#deadConnections.countCheck(peer, nowMs))
           this.#node.effects.emit({ kind: 'hang-up', peer })
       }
     }
     // Ping the members without replicas, to detect dead connections. A large cluster need not: it closes idle
     // connections anyway.
-    if (nowMs >= this.#pingListenersAtMs && !this.usesOverlay) {
+    if (nowMs >= this.#pingListenersAtMs && !this.membership.usesOverlay) {
       this.#pingListenersAtMs = nowMs + LISTENER_PING_PROBES * this.#options.tuning.probeIntervalMs
-      for (const { peer } of cluster.handshakes.membersWithoutReplicas()) this.#membership.probeNow(peer, nowMs)
+      for (const { peer } of cluster.handshakes.membersWithoutReplicas()) this.membership.probeNow(peer, nowMs)
     }
     if (nowMs >= this.#idleCheckAtMs) {
       this.#idleCheckAtMs = nowMs + IDLE_CHECK_EVERY_MS
-      if (this.usesOverlay) this.#hangUpIdle()
+      if (this.membership.usesOverlay) this.#hangUpIdle()
     }
-    this.#membership.setReportedState({ epoch: cluster.epoch, durableBatch: cluster.identity.announcedBatch })
-    if (this.#membership.isDue(nowMs)) this.#membership.tick(nowMs)
+    this.membership.setReportedState({ epoch: cluster.epoch, durableBatch: cluster.identity.announcedBatch })
+    if (this.membership.isDue(nowMs)) this.membership.tick(nowMs)
     this.#execute()
   }
 
@@ -399,8 +383,8 @@ export class PeerManager implements PeerHealth {
     this.#deadConnections.onDisconnected(peer)
     this.#reachedByOthers.delete(peer)
     this.#disconnectedOnce.add(peer)
-    this.#membership.onConnectionClosed(peer, nowMs)
-    if (!this.#membership.knows(peer)) this.#forget(peer)
+    this.membership.onConnectionClosed(peer, nowMs)
+    if (!this.membership.knows(peer)) this.#forget(peer)
   }
 
   /**
@@ -410,12 +394,12 @@ export class PeerManager implements PeerHealth {
    */
   onConnectionRefused(target: PeerId | Multiaddr, nowMs: number): void {
     if (isPeerId(target) && !this.#reachedByOthers.has(toPeerId(target)))
-      this.#membership.onConnectionRefused(toPeerId(target), nowMs)
+      this.membership.onConnectionRefused(toPeerId(target), nowMs)
   }
 
   /** Called when a dial to a peer has failed, for whatever reason. */
   onDialFailed(peer: PeerId, isRefused: boolean, nowMs: number): void {
-    if (isRefused && this.#membership.knows(peer)) this.#down.add(peer)
+    if (isRefused && this.membership.knows(peer)) this.#down.add(peer)
     else this.#down.delete(peer)
     const record = this.#unconnectedMember(peer)
     if (record !== undefined) this.#unreached.recordFailure(peer, record.generation, nowMs)
@@ -429,7 +413,7 @@ export class PeerManager implements PeerHealth {
   }
 
   isStopped(peer: PeerId): boolean {
-    return this.isDown(peer) || this.#membership.get(peer)?.record.health === 'left'
+    return this.isDown(peer) || this.membership.get(peer)?.record.health === 'left'
   }
 
   /** Called when a peer has responded to a probe only through another node. Warns once if this continues. */
@@ -445,7 +429,7 @@ export class PeerManager implements PeerHealth {
   /** The record of a peer, if it is a member that is present but not connected. */
   #unconnectedMember(peer: PeerId): MemberRecord | undefined {
     const { cluster } = this.#node
-    const view = this.#membership.get(peer)
+    const view = this.membership.get(peer)
     return isAliveOrSuspect(view) && cluster.isMember(peer) && !cluster.isAccepted(peer) ? view?.record : undefined
   }
 
@@ -454,7 +438,7 @@ export class PeerManager implements PeerHealth {
     const { transport, effects } = this.#node
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
     // In a large cluster, do not dial a peer that is already known to be present: not all nodes need to be connected.
-    if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return
+    if (this.membership.usesOverlay && isAliveOrSuspect(this.membership.get(peer))) return
     // The DHT's responses are not signed. Their addresses are tried, but do not replace those that the peer itself
     // announced. The first address is always dialled, since it is the most likely to work. The remaining dials go to
     // addresses picked at random: a fixed order might pick, every time, addresses in networks that this node can never
@@ -466,7 +450,7 @@ export class PeerManager implements PeerHealth {
   }
 
   leave(nowMs: number): void {
-    this.#membership.leave(nowMs)
+    this.membership.leave(nowMs)
     this.#execute()
   }
 
@@ -480,14 +464,9 @@ export class PeerManager implements PeerHealth {
     const { map, selfMember } = cluster
     const sharing = map === undefined || selfMember === undefined ? [] : membersSharingGroups(map, selfMember)
     const replicaPeers = new Set(sharing.map((member) => cluster.peerOf(member)))
-    const idle = this.#idle.check((peer) => this.#membership.needsConnection(peer) || replicaPeers.has(peer))
+    const idle = this.#idle.check((peer) => this.membership.needsConnection(peer) || replicaPeers.has(peer))
     for (const peer of idle) effects.emit({ kind: 'hang-up', peer })
     if (idle.length > 0) log.debug('closed idle connections', { count: idle.length })
-  }
-
-  /** Whether this process has just started, and waits for other nodes to dial it (`PeerDiscovery.waitsForDials`). */
-  waitsForDials(nowMs: number): boolean {
-    return this.discovery.waitsForDials(nowMs)
   }
 
   /** Whether all members are present, except configured nodes that have never joined. */
@@ -521,7 +500,7 @@ export class PeerManager implements PeerHealth {
     }
     if (areAllPresent) return // any dead peer has been removed from the cluster
     let lookupCount = 0
-    for (const { record } of this.#membership.members()) {
+    for (const { record } of this.membership.members()) {
       if (lookupCount === FIND_MAX) return
       if (record.health !== 'dead' || transport.isConnected(record.peer)) continue
       effects.emit({ kind: 'find-addresses', peer: record.peer })
@@ -538,7 +517,7 @@ export class PeerManager implements PeerHealth {
     for (const [peer, atMs] of this.#hangUpAtMs) {
       if (nowMs < atMs) continue
       this.#hangUpAtMs.delete(peer)
-      if (this.#membership.get(peer)?.record.health === 'dead' && this.#node.transport.isConnected(peer))
+      if (this.membership.get(peer)?.record.health === 'dead' && this.#node.transport.isConnected(peer))
         this.#node.effects.emit({ kind: 'hang-up', peer })
     }
   }
@@ -561,7 +540,7 @@ export class PeerManager implements PeerHealth {
   onMapChanged(): void {
     const { cluster, transport } = this.#node
     for (const peer of cluster.handshakes.knownDisks) {
-      if (!this.#membership.knows(peer) && !transport.isConnected(peer) && !cluster.isMember(peer)) this.#forget(peer)
+      if (!this.membership.knows(peer) && !transport.isConnected(peer) && !cluster.isMember(peer)) this.#forget(peer)
     }
   }
 
@@ -570,7 +549,7 @@ export class PeerManager implements PeerHealth {
    * disk. Does nothing if `Membership` does not list the peer.
    */
   remember(peer: PeerId): void {
-    const view = this.#membership.get(peer)
+    const view = this.membership.get(peer)
     if (view !== undefined) this.#store(view.record)
   }
 
@@ -596,7 +575,7 @@ export class PeerManager implements PeerHealth {
    */
   #execute(): void {
     const { outbox, transport, effects, commit, cluster, log } = this.#node
-    const output = this.#membership.takeEffects()
+    const output = this.membership.takeEffects()
     if (output === noMembershipEffects) return
     for (const { to, message } of output.sends) outbox.membership(to, this.#withClock(to, message))
     this.#requestedMs.clear()
@@ -622,11 +601,11 @@ export class PeerManager implements PeerHealth {
       commit.delete(peerKey(peer))
       this.#forget(peer)
     }
-    if (this.#membership.unsignedCount >= this.#unsignedLogAt) {
+    if (this.membership.unsignedCount >= this.#unsignedLogAt) {
       log.warn('ignored statements about members that the members did not sign themselves', {
-        sinceStart: this.#membership.unsignedCount
+        sinceStart: this.membership.unsignedCount
       })
-      this.#unsignedLogAt = 2 * this.#membership.unsignedCount
+      this.#unsignedLogAt = 2 * this.membership.unsignedCount
     }
     for (const peer of output.reachedIndirectly) {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
@@ -634,7 +613,7 @@ export class PeerManager implements PeerHealth {
       if (!this.#node.fitnessMonitor.isOverloaded) this.#deadConnections.recordReachedIndirectly(peer, this.#nowMs)
       if (!this.#deadConnections.shouldHangUp(peer, this.#nowMs)) continue
       log.warn('a member that is alive does not respond on its connection: closing the connection and dialling again', {
-        name: this.#membership.get(peer)?.record.name,
+        name: this.membership.get(peer)?.record.name,
         peer
       })
       effects.emit({ kind: 'hang-up', peer })
@@ -642,7 +621,7 @@ export class PeerManager implements PeerHealth {
     for (const { peer, epoch, durableBatch } of output.peerReports) {
       // Skip an unknown peer that has disconnected since it sent this report. `#forget` has already run for that peer,
       // so whatever `cluster.onProbe` stored about it now would never be deleted.
-      if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer))
+      if (cluster.isAccepted(peer) || this.membership.knows(peer) || cluster.isMember(peer))
         cluster.onProbe(peer, epoch, durableBatch)
     }
     if (output.conflict !== undefined) {
@@ -664,9 +643,9 @@ export class PeerManager implements PeerHealth {
         )
       } else {
         const { nowMs } = this.#node.turn
-        cluster.identity.onCloneDetected(this.#membership.get(from)?.record.name ?? from, elsewhere, nowMs)
+        cluster.identity.onCloneDetected(this.membership.get(from)?.record.name ?? from, elsewhere, nowMs)
         cluster.identity.supersedeClone(record.generation, nowMs, (generation) => {
-          this.#membership.supersede(generation, this.#nowMs)
+          this.membership.supersede(generation, this.#nowMs)
         })
       }
     }

@@ -111,7 +111,7 @@ function memberStates(
   { options, cluster, peerManager, health, time, nowMs }: NodeView,
   map: ClusterMap
 ): MemberState[] {
-  const records = new Map(peerManager.members().map(({ record }) => [record.peer, record]))
+  const records = new Map(peerManager.membership.members().map(({ record }) => [record.peer, record]))
   return map.members
     .map(({ id, name, peer, leaving, ...zones }): MemberState => {
       const record = peer === undefined ? undefined : records.get(peer)

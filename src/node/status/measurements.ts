@@ -90,7 +90,7 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
 }
 
 function gossipOf({ cluster, peerManager, otherClusters, nowMs }: NodeView): GossipMeasurement {
-  const known = new Map(peerManager.members().map((member) => [member.record.peer, member]))
+  const known = new Map(peerManager.membership.members().map((member) => [member.record.peer, member]))
   const members = { alive: 0, suspect: 0, dead: 0, left: 0, unknown: 0 }
   let separated = 0
   let rttMsMax = 0
@@ -106,7 +106,7 @@ function gossipOf({ cluster, peerManager, otherClusters, nowMs }: NodeView): Gos
     separated,
     otherClusters: otherClusters.all.length,
     connectedPeers: [...cluster.handshakes.peers].length,
-    localHealth: peerManager.localHealth,
+    localHealth: peerManager.membership.localHealth,
     rttMsMax,
     events: { ...peerManager.eventCounts }
   }

@@ -121,7 +121,7 @@ export function memberReports(view: NodeView): MemberReport[] {
     map && map.partitions.reduce((count, { replicas }) => count + Number(id !== undefined && replicas.includes(id)), 0)
   const isLeaving = (id: MemberId | undefined): boolean =>
     map !== undefined && id !== undefined && memberById(map, id)?.leaving === true
-  for (const { record, sinceMs, rttMs, localHealth } of peerManager.members()) {
+  for (const { record, sinceMs, rttMs, localHealth } of peerManager.membership.members()) {
     const memberId = map && memberByPeer(map, record.peer)?.id // a revoked node has an id too
     reports.set(record.peer, {
       name: (memberId === undefined || map === undefined ? undefined : memberById(map, memberId)?.name) ?? record.name,
@@ -134,7 +134,9 @@ export function memberReports(view: NodeView): MemberReport[] {
       multiaddrs: record.multiaddrs,
       http: record.http,
       self: record.peer === options.peer,
-      reached: record.peer === options.peer || (peerManager.usesOverlay ? undefined : cluster.isAccepted(record.peer)),
+      reached:
+        record.peer === options.peer ||
+        (peerManager.membership.usesOverlay ? undefined : cluster.isAccepted(record.peer)),
       ...(peerManager.isDown(record.peer) ? { isDown: true } : {}),
       relayed: memberId === undefined ? [] : relayedOf(links, record.name),
       rttMs: rttMs === undefined ? undefined : Math.round(rttMs * 1000) / 1000,

@@ -71,7 +71,7 @@ function ownCondition(view: NodeView): NodeCondition {
     ...(limitErrors > 0 ? { limitErrors } : {}),
     ...(stalledLocks.length > 0 ? { stalledLocks } : {}),
     scrub: { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage },
-    localHealth: peerManager.localHealth,
+    localHealth: peerManager.membership.localHealth,
     freeSpace: commit.freeSpace,
     // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.
     freeBytes: Math.min(Math.max(0, Math.floor(commit.freeBytes)), Number.MAX_SAFE_INTEGER),
