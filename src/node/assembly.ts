@@ -224,7 +224,7 @@ export class NodeParts implements StoreContext {
     this.sides = new BucketDoubleBuffer(this, boot)
     this.ranges = new RangeReader(this)
     this.replicas = new ReplicaSet(this, this.events, { tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
-    this.cluster = new Cluster(this, this.replicas.system, this.time, this.events)
+    this.cluster = new Cluster(this, this.replicas, this.time, this.events)
     this.mapWatches = new MapWatchRegistry(this.cluster)
     this.peerManager = new PeerManager(this, peersRandom)
     this.health = new MemberHealth(options.peer, this.cluster, this.peerManager)

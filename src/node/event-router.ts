@@ -215,10 +215,6 @@ export class EventRouter implements PartListener {
     this.#parts.rebalancer.client.forwardAdmission(joining, this.nowMs)
   }
 
-  memberRevoked(member: MemberId): void {
-    this.#parts.replicas.memberDisconnected(member, this.nowMs)
-  }
-
   departed(): void {
     const { log, onDeparted } = this.#parts.ports
     this.#parts.replicas.hasLeft = true

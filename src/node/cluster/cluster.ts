@@ -21,7 +21,7 @@ import type { HandshakeOwner, SelfIntroduction } from '../connections/handshake-
 import type { Hello } from '../connections/link.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { NodeContext } from '../context/node-context.js'
-import type { SystemPartition } from '../replicas/system-partition.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
 import { admit } from './admitter.js'
 import type { AdmissionHandler } from './admitter.js'
 import type { ClusterTime } from './cluster-time.js'
@@ -75,7 +75,7 @@ const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
  */
 export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   readonly #node: NodeContext
-  readonly #system: SystemPartition
+  readonly #replicas: ReplicaSet
   readonly #time: ClusterTime
   readonly #admissions: AdmissionHandler
   readonly #options: NodeOptions
@@ -96,11 +96,11 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   #announced = { epoch: 0, atMs: 0 }
   readonly #trust: MapTrustPolicy
 
-  constructor(node: NodeContext, system: SystemPartition, time: ClusterTime, admissions: AdmissionHandler) {
+  constructor(node: NodeContext, replicas: ReplicaSet, time: ClusterTime, admissions: AdmissionHandler) {
     const { options, boot, commit, outbox, transport, effects, events, log, turn } = node
     const { nowMs } = turn
     this.#node = node
-    this.#system = system
+    this.#replicas = replicas
     this.#time = time
     this.#admissions = admissions
     this.#options = options
@@ -121,7 +121,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
       boot.knownPeers
     )
     this.contacts = new MemberContacts(node, this.handshakes)
-    this.#trust = new MapTrustPolicy(this, this.contacts, events, system, nowMs)
+    this.#trust = new MapTrustPolicy(this, this.contacts, events, replicas.system, nowMs)
     this.identity = new DiskIdentity(node, this.contacts, this.record, this.notices, () =>
       this.handshakes.repeatAll(this.#nowMs)
     )
@@ -405,7 +405,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
             {
               cluster: this,
               admissions: this.#admissions,
-              system: this.#system,
+              system: this.#replicas.system,
               handshakes: this.handshakes,
               exchange: this.exchange,
               clusterVersions: this.clusterVersions,
@@ -538,7 +538,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     for (const member of this.entry.onMapChanged(old, map))
       if (member !== before)
         commit.afterUrgentFlush(() => {
-          this.#node.events.memberRevoked(member)
+          this.#replicas.memberDisconnected(member, this.#node.turn.nowMs) // its frames are ignored from now on
         })
     if (clusterVersion > versionBefore) {
       this.#node.log.info(
@@ -565,7 +565,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     if (map.admission !== old.admission) this.handshakes.reauthorizePeers(this.#nowMs)
     const listeners = this.handshakes.membersWithoutReplicas().map(({ peer }) => peer)
     if (
-      this.#system.coordinatorMap !== undefined &&
+      this.#replicas.system.coordinatorMap !== undefined &&
       this.handshakes.linkCount - listeners.length <= MAP_PUSH_PEERS_MAX
     ) {
       for (const peer of [...this.handshakes.accepted(), ...listeners])

@@ -56,8 +56,6 @@ export interface NodeEvents {
    * that is too large for all nodes to stay connected to each other.
    */
   isMajorityConnected(members: readonly MemberId[]): boolean
-  /** A new map has revoked this member's node. Its frames are ignored from now on. */
-  memberRevoked(member: MemberId): void
   /** A new map no longer lists this node: it has left the cluster. */
   departed(): void
 }
