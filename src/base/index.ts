@@ -1,5 +1,6 @@
 export * from '../../protocols/types/index.js'
 export * from './backoff.js'
+export * from './batching-rule.js'
 export * from './binary-heap.js'
 export * from './closest.js'
 export * from './errors.js'

@@ -1,20 +1,9 @@
+import { BatchingRule } from '../../base/index.js'
 import type { PartitionId } from '../../base/index.js'
 import { QueueingEstimate } from './queueing-estimate.js'
 
-/**
- * Requests are batched only if at least this many are in progress. With fewer, the wait costs more than a batch saves.
- */
-const CONCURRENCY_MIN = 4
-/**
- * Once this many requests are waiting, they are routed at once as a batch. The fixed cost of such a batch is
- * negligible, so it need not wait for the previous batch.
- */
-const BATCH_SIZE_MAX = 256
-/**
- * The fraction of a batch's responses, or of the expected new requests, that is worth waiting for before the next batch
- * is routed. It is below 1 because some partitions are slow, and some clients send no further request.
- */
-const MOST = 0.9
+/** The fixed cost of a batch of 256 requests is negligible, so it need not wait for the previous batch. */
+const BATCHING = { clientCountMin: 4, batchSizeMax: 256 }
 /**
  * A new request is held back while the previous batch of requests is in flight, but for at most this multiple of the
  * cluster's estimated mean queueing delay.
@@ -41,82 +30,44 @@ export interface BatchedRequest {
 export class RoutingBatcher<Request extends BatchedRequest> {
   readonly #returnMsMax: number
   readonly #queueing = new QueueingEstimate(BATCH_WAIT_MS_MAX / QUEUEING_FACTOR)
+  readonly #rule: BatchingRule
   #waiting: Request[] = []
-  #batch = 0
-  #batchSize = 0
-  #finishedCount = 0
-  /** The time at which 90 % (`MOST`) of the newest batch's requests had finished. Infinity until then. */
-  #finishedAtMs = -Infinity
-  /** The highest number of requests that were waiting or unfinished together since the newest batch was routed. */
-  #concurrency = 0
-  /** Whether a request has arrived or finished since the last call of `take`. */
-  #hasProgress = false
-  #deadlineMs = Infinity
 
-  /**
-   * @param returnMsMax after a batch has completed, how long the next batch waits for the same clients to send new
-   * requests, in ms. While the cluster has no queueing delay, it also limits the total time that a request waits for
-   * its batch
-   */
+  /** @param returnMsMax see `BatchingOptions`. While the cluster has no queueing delay, it also limits the whole wait */
   constructor(returnMsMax: number) {
     this.#returnMsMax = returnMsMax
+    this.#rule = new BatchingRule({ ...BATCHING, returnMsMax })
   }
 
   get waitingCount(): number {
     return this.#waiting.length
   }
 
-  /**
-   * The latest time at which `take` must be called to release the waiting requests, or Infinity if none wait. A time in
-   * the past means in the next iteration of the main loop.
-   */
+  /** When `take` must be called again (`BatchingRule.nextDeadlineMs`). */
   get nextDeadlineMs(): number {
-    if (this.#waiting.length === 0) return Infinity
-    return Math.min(this.#deadlineMs, this.#finishedAtMs + this.#returnMsMax)
+    return this.#rule.nextDeadlineMs
   }
 
   add(request: Request, nowMs: number): void {
-    if (this.#waiting.push(request) === 1) {
-      const loadedMs = QUEUEING_FACTOR * this.#queueing.meanMs
-      this.#deadlineMs = nowMs + Math.max(this.#returnMsMax, loadedMs)
-    }
-    this.#concurrency = Math.max(this.#concurrency, this.#waiting.length + this.#batchSize - this.#finishedCount)
-    this.#hasProgress = true
+    const waitMsMax = Math.max(this.#returnMsMax, QUEUEING_FACTOR * this.#queueing.meanMs)
+    this.#rule.setWaiting(this.#waiting.push(request), waitMsMax, nowMs)
   }
 
   /** To be called when a request that `take` has returned gets its response. */
   finish(request: Request, nowMs: number): void {
     this.#queueing.add(request.partition, nowMs - request.batchedAtMs, nowMs)
-    if (request.batch !== this.#batch) return
-    this.#hasProgress = true
-    if (++this.#finishedCount >= MOST * this.#batchSize) this.#finishedAtMs = nowMs
+    if (request.batch === this.#rule.batch) this.#rule.finish(1, nowMs)
   }
 
-  /**
-   * Moves all waiting requests as one batch to `due`, the requests to route now, unless it is worth waiting for more.
-   * To be called in every iteration of the node's main loop.
-   */
+  /** Moves the waiting requests to `due`, the requests to route now, if their batch is due. Called in every turn. */
   take(due: Request[], nowMs: number): void {
-    const waiting = this.#waiting
-    const isHeld = waiting.length === 0 || this.#isWorthWaiting(nowMs)
-    this.#hasProgress = false
-    if (isHeld) return
-    this.#batch++
-    for (const request of waiting) {
-      request.batch = this.#batch
+    if (!this.#rule.isDue(nowMs)) return
+    this.#rule.begin()
+    for (const request of this.#waiting) {
+      request.batch = this.#rule.batch
       request.batchedAtMs = nowMs
       due.push(request)
     }
     this.#waiting = []
-    this.#concurrency = this.#batchSize = waiting.length
-    this.#finishedCount = 0
-    this.#finishedAtMs = Infinity
-  }
-
-  #isWorthWaiting(nowMs: number): boolean {
-    const count = this.#waiting.length
-    if (nowMs >= this.#deadlineMs || count >= BATCH_SIZE_MAX || this.#concurrency < CONCURRENCY_MIN) return false
-    if (count >= MOST * this.#concurrency) return false
-    return this.#hasProgress || nowMs < this.#finishedAtMs + this.#returnMsMax
   }
 }

@@ -26,7 +26,7 @@ class FakeLog {
 function begun(writes: number, logs: readonly FakeLog[] = [new FakeLog()]): { delay: CommitDelay; log: FakeLog } {
   const delay = new CommitDelay(DELAY_MS_MAX)
   expect.not(delay.holds(writes, Infinity, 0))
-  delay.begin(writes)
+  delay.begin()
   for (const log of logs) {
     log.append()
     delay.proposed(log)
@@ -70,7 +70,7 @@ suite('the commit delay', ({ test }) => {
     expect.ok(delay.holds(1, Infinity, 10))
     expect.ok(delay.holds(5, Infinity, 10 + DELAY_MS_MAX - 0.1))
     expect.not(delay.holds(5, Infinity, 10 + DELAY_MS_MAX))
-    delay.begin(5)
+    delay.begin()
     expect.is(delay.nextDeadlineMs, Infinity)
   })
 
@@ -96,7 +96,8 @@ suite('the commit delay', ({ test }) => {
 
   test('0 ms turns it off', () => {
     const delay = new CommitDelay(0)
-    delay.begin(100)
+    expect.not(delay.holds(100, Infinity, 0))
+    delay.begin()
     delay.proposed(Object.assign(new FakeLog(), { group: { commitIndex: toLogIndex(1), lastIndex: toLogIndex(2) } }))
     expect.not(delay.holds(50, Infinity, 1))
   })
@@ -106,7 +107,7 @@ suite('the commit delay', ({ test }) => {
     for (const count of [30, 10]) {
       for (let at = 0; at < count; at++) delay.addBatched('origin' as PeerId)
       expect.not(delay.holds(count, Infinity, 1))
-      delay.begin(count)
+      delay.begin()
     }
   })
 })

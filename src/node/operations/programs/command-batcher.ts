@@ -1,40 +1,22 @@
-import { outcomeByCode, toRevision } from '../../../base/index.js'
-import type { Bucket } from '../../../base/index.js'
+import { BatchingRule, outcomeByCode, toRevision } from '../../../base/index.js'
+import type { BatchingOptions, Bucket } from '../../../base/index.js'
 import { BATCH_CALL_COUNT_MAX, programBytes, SKIPPED_CALL } from '../../../../protocols/kv/index.js'
 import type { Program, ProgramStep } from '../../../../protocols/kv/index.js'
 import type { ProgramResponse, StoreOptions } from '../../../ports/index.js'
 import type { ClientRequest, CommandResponse } from '../../requests/client-request.js'
 import type { StoreContext } from '../bucket-requests.js'
 
-/**
- * Client requests (calls) are combined into batches only if at least this many are concurrent. With fewer, each is sent
- * at once: waiting would cost more than a batch saves.
- */
-const CONCURRENCY_MIN = 8
+const BATCHING = { clientCountMin: 8, batchSizeMax: BATCH_CALL_COUNT_MAX }
 /**
  * The largest client request (call) that is combined with others into a batch, in bytes; larger ones gain little. This
  * limits a batch to 256 KiB.
  */
 const CALL_BYTES_MAX = 2048
 /**
- * A batch is sent once this share of the expected calls has arrived: one call is expected from each client of the
- * previous batch. As in `CommitDelay`, some clients may never send another.
+ * A call waits for at most this multiple of `commitDelayMsMax`, because the previous batch may be stuck. A queue that
+ * stays empty for as long is deleted.
  */
-const EXPECTED_SHARE = 0.9
-/**
- * New Redis commands are held back until those sent before them (the previous round) complete, so that they can be
- * batched. They wait for at most this multiple of `commitDelayMsMax`, because the earlier commands may be stuck.
- */
-const ROUND_DELAY_FACTOR = 5
-
-/**
- * Counts the client calls that a batching queue has sent since it was last flushed: how many are in flight now, and the
- * most that were in flight at once.
- */
-interface Round {
-  inFlightCount: number
-  peakCount: number
-}
+const WAIT_FACTOR = 5
 
 interface Call {
   readonly program: Program
@@ -48,16 +30,7 @@ interface Call {
 interface Queue {
   readonly id: string
   readonly calls: Call[]
-  round: Round
-  /** When this queue last sent a call, or when the last of its calls in flight ended. */
-  activeMs: number
-  /** When the first of `calls` arrived. */
-  sinceMs: number
-  /**
-   * How many calls to wait for before sending the next batch. This estimates the number of active clients: the peak of
-   * calls in flight since the previous flush, plus the calls that were queued when none was left in flight.
-   */
-  expectedCount: number
+  readonly rule: BatchingRule
 }
 
 /**
@@ -82,17 +55,21 @@ export const isBatchable = (program: Program): boolean =>
  * (`../DESIGN.md`, "Batching").
  */
 export class CommandBatcher {
-  /** The time by which `flush` has to be called to send the batched commands, or Infinity. */
+  /** When `flush` must be called again (`BatchingRule.nextDeadlineMs`). */
   nextDeadlineMs = Infinity
   readonly #node: StoreContext
   readonly #createDecoder: CreateDecoder
+  readonly #batching: BatchingOptions
+  readonly #waitMsMax: number
   readonly #queues = new Map<string, Queue>()
-  /** The batching queues that hold Redis commands, or expect more soon. */
+  /** The queues in which calls have had to wait. The others are deleted as soon as their calls have ended. */
   readonly #busy = new Set<Queue>()
 
   constructor(node: StoreContext, createDecoder: CreateDecoder) {
     this.#node = node
     this.#createDecoder = createDecoder
+    this.#batching = { ...BATCHING, returnMsMax: node.options.tuning.commitDelayMsMax }
+    this.#waitMsMax = WAIT_FACTOR * this.#batching.returnMsMax
   }
 
   /**
@@ -114,12 +91,14 @@ export class CommandBatcher {
     )
     if (request === undefined) return
     const queue = this.#openQueue(program, options)
-    if (queue.calls.length === 0 && Math.max(queue.round.inFlightCount + 1, queue.expectedCount) < CONCURRENCY_MIN) {
-      const round = this.#beginCalls(queue, 1)
-      onEnd = () => this.#endCalls(queue, round, 1)
+    if (queue.rule.tryBypass()) {
+      const { batch } = queue.rule
+      onEnd = () => this.#finish(queue, batch, 1)
       return gateway.release(request)
     }
-    if (queue.calls.push({ program, request }) === 1) queue.sinceMs = turn.nowMs
+    // A request may spend at most an eighth of its timeout waiting for a batch to fill.
+    const waitMsMax = Math.min(this.#waitMsMax, request.timeoutMs / 8)
+    queue.rule.setWaiting(queue.calls.push({ program, request }), waitMsMax, turn.nowMs)
     this.#busy.add(queue)
   }
 
@@ -131,72 +110,50 @@ export class CommandBatcher {
     this.nextDeadlineMs = Infinity
     if (this.#busy.size === 0) return
     for (const queue of this.#busy) {
-      const dueMs = this.#dueMs(queue)
-      if (nowMs < dueMs) {
-        this.nextDeadlineMs = Math.min(this.nextDeadlineMs, dueMs)
-        continue
-      }
-      this.#busy.delete(queue)
-      queue.round = { inFlightCount: 0, peakCount: 0 }
-      queue.expectedCount = 0
-      const calls = queue.calls.splice(0).filter(({ request }) => request.stage !== 'done')
-      if (calls.length === 0) this.#queues.delete(queue.id)
-      this.#beginCalls(queue, calls.length)
-      for (let at = 0; at < calls.length; at += BATCH_CALL_COUNT_MAX)
-        this.#send(queue, calls.slice(at, at + BATCH_CALL_COUNT_MAX))
+      const { rule } = queue
+      if (rule.isDue(nowMs)) {
+        const calls = queue.calls.splice(0).filter(({ request }) => request.stage !== 'done')
+        rule.setWaiting(calls.length, 0, nowMs)
+        rule.begin()
+        if (calls.length === 0) this.#delete(queue)
+        for (let at = 0; at < calls.length; at += BATCH_CALL_COUNT_MAX)
+          this.#send(queue, calls.slice(at, at + BATCH_CALL_COUNT_MAX))
+      } else if (queue.calls.length > 0) this.nextDeadlineMs = Math.min(this.nextDeadlineMs, rule.nextDeadlineMs)
+      else if (rule.inFlightCount === 0 && nowMs >= rule.finishedAtMs + this.#waitMsMax) this.#delete(queue)
     }
-  }
-
-  #dueMs({ calls, round, activeMs, sinceMs, expectedCount }: Queue): number {
-    const delayMs = this.#node.options.tuning.commitDelayMsMax
-    const [first] = calls
-    const roundEndMs = activeMs + ROUND_DELAY_FACTOR * delayMs
-    if (first === undefined) return roundEndMs
-    if (calls.length >= BATCH_CALL_COUNT_MAX) return 0
-    // A request may spend at most an eighth of its timeout waiting for a batch to fill.
-    const latestMs = sinceMs + first.request.timeoutMs / 8
-    if (round.inFlightCount > 0) return Math.min(latestMs, roundEndMs)
-    return calls.length >= EXPECTED_SHARE * expectedCount
-      ? 0
-      : Math.min(latestMs, Math.max(activeMs, sinceMs) + delayMs)
   }
 
   #openQueue({ bucket, database, protocol }: Program, { timeoutMs }: StoreOptions): Queue {
     const id = `${database} ${this.#node.untagged.isSinglePartition ? 'all' : bucket} ${protocol} ${timeoutMs}`
     let queue = this.#queues.get(id)
     if (queue === undefined) {
-      queue = { id, calls: [], round: { inFlightCount: 0, peakCount: 0 }, activeMs: 0, sinceMs: 0, expectedCount: 0 }
+      queue = { id, calls: [], rule: new BatchingRule(this.#batching) }
       this.#queues.set(id, queue)
     }
     return queue
   }
 
-  #beginCalls(queue: Queue, count: number): Round {
-    const { round } = queue
-    round.inFlightCount += count
-    round.peakCount = Math.max(round.peakCount, round.inFlightCount)
-    queue.activeMs = this.#node.turn.nowMs
-    return round
+  #delete(queue: Queue): void {
+    this.#busy.delete(queue)
+    this.#queues.delete(queue.id)
   }
 
-  #endCalls(queue: Queue, round: Round, count: number): void {
-    round.inFlightCount -= count
-    if (round !== queue.round || round.inFlightCount > 0) return
-    if (queue.calls.length === 0 && round.peakCount < CONCURRENCY_MIN) return void this.#queues.delete(queue.id)
-    queue.expectedCount = round.peakCount + queue.calls.length
-    queue.activeMs = this.#node.turn.nowMs
-    this.#busy.add(queue)
-    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, Math.max(queue.activeMs, this.#dueMs(queue)))
+  #finish(queue: Queue, batch: number, count: number): void {
+    const { rule } = queue
+    if (batch !== rule.batch) return
+    rule.finish(count, this.#node.turn.nowMs)
+    if (this.#busy.has(queue)) this.nextDeadlineMs = Math.min(this.nextDeadlineMs, rule.nextDeadlineMs)
+    else if (rule.inFlightCount === 0) this.#queues.delete(queue.id)
   }
 
   #send(queue: Queue, calls: readonly Call[]): void {
     const { gateway, turn } = this.#node
-    const { round } = queue
+    const { batch } = queue.rule
     const decode = this.#createDecoder(calls[0]!.program.bucket)
     gateway.sendBatch(
       { members: calls.map(({ request }) => request), build: () => ({ op: 'program', program: buildBatch(calls) }) },
       (response) => {
-        this.#endCalls(queue, round, calls.length)
+        this.#finish(queue, batch, calls.length)
         this.#distribute(calls, decode(response))
       },
       turn.nowMs

@@ -124,7 +124,7 @@ export class RequestQueues implements RequestQueueOwner {
     }
     const submitsWrites =
       !this.commitDelay.holds(writesWaiting, this.#commit.flushingSinceMs, nowMs) && writesWaiting > 0
-    if (submitsWrites) this.commitDelay.begin(writesWaiting)
+    if (submitsWrites) this.commitDelay.begin()
     for (const queue of this.#busy) {
       const hasWrites = submitsWrites && queue.writesWaiting > 0
       if (hasWrites || queue.readsWaiting > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date

@@ -1,0 +1,111 @@
+/**
+ * The share of the clients that a batch waits for, and of a batch's responses after which it counts as finished. It is
+ * below 1 because some requests are slow, and some clients send no further one.
+ */
+const MOST = 0.9
+
+export interface BatchingOptions {
+  /** Requests wait only if there are at least this many clients. With fewer, waiting costs more than a batch saves. */
+  readonly clientCountMin: number
+  /** This many waiting requests are sent at once. */
+  readonly batchSizeMax: number
+  /** How long the clients of a finished batch get to send their next requests, in ms. */
+  readonly returnMsMax: number
+}
+
+/**
+ * Decides when waiting requests are sent as one batch. The caller keeps the requests.
+ *
+ * Clients that get their responses together tend to send their next requests together. So the rule estimates the number
+ * of clients: those that wait, and those of the newest batch that have not returned yet. The next batch is due once 90 %
+ * of them wait, or once the others have had `returnMsMax` to return and no request is arriving any more.
+ */
+export class BatchingRule {
+  readonly #options: BatchingOptions
+  #waitingCount = 0
+  #deadlineMs = Infinity
+  #batch = 0
+  #batchSize = 0
+  #inFlightCount = 0
+  /** The clients of the newest batch that have their response, and have not sent another request. */
+  #returningCount = 0
+  #finishedAtMs = Infinity
+  /** Whether a request has arrived or finished since the last call of `isDue`. */
+  #hasProgress = false
+
+  constructor(options: BatchingOptions) {
+    this.#options = options
+  }
+
+  /** The number of the newest batch, from 1. */
+  get batch(): number {
+    return this.#batch
+  }
+
+  /** How many requests of the newest batch have no response yet. */
+  get inFlightCount(): number {
+    return this.#inFlightCount
+  }
+
+  /** When the newest batch got its latest response, once most have arrived. Infinity until then. */
+  get finishedAtMs(): number {
+    return this.#finishedAtMs
+  }
+
+  /** When `isDue` must be called again, or Infinity if no request waits. A time in the past means in the next turn. */
+  get nextDeadlineMs(): number {
+    if (this.#waitingCount === 0) return Infinity
+    return Math.min(this.#deadlineMs, this.#finishedAtMs + this.#options.returnMsMax)
+  }
+
+  /** Sets the number of waiting requests. The first of them waits for at most `waitMsMax`. */
+  setWaiting(count: number, waitMsMax: number, nowMs: number): void {
+    if (this.#waitingCount === 0) this.#deadlineMs = nowMs + waitMsMax
+    if (count > this.#waitingCount) {
+      this.#returningCount = Math.max(0, this.#returningCount - (count - this.#waitingCount))
+      this.#hasProgress = true
+    }
+    this.#waitingCount = count
+  }
+
+  /** Whether requests wait, and should be sent now. To be called once in every turn. */
+  isDue(nowMs: number): boolean {
+    const hasProgress = this.#hasProgress
+    this.#hasProgress = false
+    const count = this.#waitingCount
+    if (count === 0) return false
+    const { clientCountMin, batchSizeMax, returnMsMax } = this.#options
+    const clientCount = count + this.#inFlightCount + this.#returningCount
+    if (clientCount < clientCountMin || count >= Math.min(MOST * clientCount, batchSizeMax)) return true
+    return nowMs >= this.#deadlineMs || (!hasProgress && nowMs >= this.#finishedAtMs + returnMsMax)
+  }
+
+  /** Starts a batch of all waiting requests. The clients of earlier batches no longer count. */
+  begin(): void {
+    this.#batch++
+    this.#batchSize = this.#inFlightCount = this.#waitingCount
+    this.#waitingCount = this.#returningCount = 0
+    this.#finishedAtMs = Infinity
+  }
+
+  /**
+   * Lets a new request skip the wait if there are too few clients. It then counts as part of the newest batch.
+   * @returns false if the request has to wait
+   */
+  tryBypass(): boolean {
+    const returningCount = Math.max(0, this.#returningCount - 1)
+    if (this.#waitingCount > 0 || 1 + this.#inFlightCount + returningCount >= this.#options.clientCountMin) return false
+    this.#returningCount = returningCount
+    this.#batchSize = ++this.#inFlightCount
+    this.#finishedAtMs = Infinity
+    return true
+  }
+
+  /** Counts the responses to `count` requests of the newest batch. */
+  finish(count: number, nowMs: number): void {
+    this.#inFlightCount -= count
+    this.#returningCount += count
+    this.#hasProgress = true
+    if (this.#batchSize - this.#inFlightCount >= MOST * this.#batchSize) this.#finishedAtMs = nowMs
+  }
+}
