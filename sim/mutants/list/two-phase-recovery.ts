@@ -80,9 +80,9 @@ export const twoPhaseRecoveryMutants: readonly Mutant[] = [
     about: 'A record in a locked bucket is not repaired, although the commit needs it.',
     liveness: true,
     file: 'src/node/repair/record-repairer.ts',
-    find: 'if (nowMs >= job.dueMs) due.push(job)',
+    find: 'if (nowMs >= job.retry.untilMs) due.push(job)',
     replace:
-      'if (nowMs >= job.dueMs && !this.#node.replicas.queueAt(job.bucket)?.machine.isLocked(job.bucket)) due.push(job)'
+      'if (nowMs >= job.retry.untilMs && !this.#node.replicas.queueAt(job.bucket)?.machine.isLocked(job.bucket)) due.push(job)'
   },
   {
     ...KEPT,

@@ -3,7 +3,7 @@ import { sha256 } from 'multiformats/hashes/sha2'
 import * as raw from 'multiformats/codecs/raw'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
-import { isPeerId, messageOf, toPeerId } from '../../base/index.js'
+import { exponentialDelays, isPeerId, messageOf, toPeerId } from '../../base/index.js'
 import type { Logger, PeerId } from '../../base/index.js'
 import type { TransportInput } from '../../ports/index.js'
 import { addressesOfPeer, toMultiaddr } from './addresses.js'
@@ -160,7 +160,7 @@ export class DhtDiscovery {
     const { lookupSpacingMs, discoverySpacingMs, discoveryIntervalMs } = this.#host.limits
     const backsOff = this.#providedAtMs === undefined && this.#host.node.getPeers().length > FEW_PEERS_MAX
     const spacingMs = backsOff
-      ? Math.min(discoverySpacingMs * 2 ** this.#roundCount, discoveryIntervalMs)
+      ? exponentialDelays(discoverySpacingMs, discoveryIntervalMs)(this.#roundCount + 1)
       : lookupSpacingMs
     clearTimeout(this.#roundTimer)
     this.#roundTimer = setTimeout(

@@ -1,4 +1,4 @@
-import { DecodeError, SYSTEM_PARTITION, toLogIndex } from '../../base/index.js'
+import { Backoff, DecodeError, exponentialDelays, SYSTEM_PARTITION, toLogIndex } from '../../base/index.js'
 import type { LogIndex, MemberId, PartitionId, PeerId } from '../../base/index.js'
 import { partitionById } from '../../core/cluster-map/index.js'
 import { computeChecksum, encodeWithChecksum, logKey } from '../../core/disk-format/index.js'
@@ -20,9 +20,9 @@ interface Attempt {
   readonly first: LogIndex
   /** The Raft log entries that each queried member has sent so far, starting at the index `first`. */
   readonly logs: Map<MemberId, ReceivedLog>
-  readonly waitMs: number
-  /** The time of the next attempt. Infinity while the restored record is being written. */
-  dueMs: number
+  readonly retry: Backoff
+  /** Whether the restored record is being written. No further attempt follows then. */
+  isRestored: boolean
 }
 
 /**
@@ -50,16 +50,17 @@ export class LogRepairer {
       const first = replica.damagedBoot?.wanted?.first
       if (first === undefined || map === undefined || nowMs < replica.ledAtMs + RETRY_MS.min) continue
       const before = this.#attempts.get(replica)
-      if (nowMs < (before?.dueMs ?? 0)) continue
+      if (before !== undefined && (before.isRestored || nowMs < before.retry.untilMs)) continue
       const { partition } = replica
       const placed = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
       const { voters = [] } = replica.damagedBoot?.salvage?.boot.group.configuration ?? {}
       const members = [...new Set([...(placed ?? []), ...voters])].filter(
         (member) => member !== cluster.selfMember && health.isPresent(member)
       )
-      const waitMs = Math.min(RETRY_MS.max, Math.max(RETRY_MS.min, 2 * (before?.waitMs ?? 0)))
+      const retry = before?.retry ?? new Backoff(exponentialDelays(RETRY_MS.min, RETRY_MS.max))
+      retry.recordFailure(nowMs)
       const logs = new Map(members.map((member) => [member, { entries: [], isIntact: true }]))
-      this.#attempts.set(replica, { first, logs, waitMs, dueMs: nowMs + waitMs })
+      this.#attempts.set(replica, { first, logs, retry, isRestored: false })
       for (const member of members) this.#request(member, partition, first)
     }
   }
@@ -122,7 +123,7 @@ export class LogRepairer {
     const received = attempt?.logs.get(member)
     const remains = damagedBoot?.wanted?.damage?.remains
     const [next] = entries
-    if (!damagedBoot || !remains || !attempt || !received || !next || attempt.dueMs === Infinity) return
+    if (!damagedBoot || !remains || !attempt || !received || !next || attempt.isRestored) return
     const known = received.entries
     if (next.index !== attempt.first + known.length || next.term < (known.at(-1)?.term ?? 0)) return
     for (const entry of entries) known.push(entry)
@@ -136,7 +137,7 @@ export class LogRepairer {
         this.#request(member, partition, toLogIndex(attempt.first + known.length))
       return
     }
-    attempt.dueMs = Infinity
+    attempt.isRestored = true
     commit.put(key, record)
     commit.afterUrgentFlush(() => {
       if (replicas.get(partition) !== replica || replica.damagedBoot !== damagedBoot) return

@@ -1,4 +1,4 @@
-import { MIB, firstIdOf } from '../../base/index.js'
+import { Backoff, exponentialDelays, MIB, firstIdOf } from '../../base/index.js'
 import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
 import { memberById, partitionAt } from '../../core/cluster-map/index.js'
 import { describeKey, splitValueRecord, isHole, LARGE_VALUE_BYTES, parseDataKey } from '../../core/disk-format/index.js'
@@ -50,10 +50,10 @@ const REPLY_BYTES = 2 * MIB
  */
 const RETRY_MS = { min: 1000, max: 30_000 }
 /**
- * The initial delay in ms before a damaged record is requested again, if all members have responded without a good
+ * The shorter delay in ms before a damaged record is requested again, if all members have responded without a good
  * copy, but one of them may soon have one.
  */
-const UNDECIDED_RETRY_MS = 50
+const undecidedDelayMs = exponentialDelays(100, RETRY_MS.max)
 /**
  * How long a read waits for the repair of a damaged record, in ms. `present` is for reads of the current state, by
  * requests and replicas. `frozen` is for reads of a point-in-time view.
@@ -104,9 +104,8 @@ interface Job extends RecordName {
   damage: PresentDamage | undefined
   stage: 'requesting' | 'needs-stand-in' | 'writing'
   readonly beganMs: number
-  dueMs: number
+  readonly retry: Backoff
   attempt: Attempt | undefined
-  attemptCount: number
   /**
    * The copies of the damaged record that were sent by members that are ahead of this replica in the Raft log. Each
    * copy is evaluated once this replica has caught up with its sender.
@@ -218,9 +217,8 @@ export class RecordRepairer implements RecordRepairs {
       damage: undefined,
       stage: 'requesting',
       beganMs: this.#node.turn.nowMs,
-      dueMs: 0,
+      retry: new Backoff(exponentialDelays(RETRY_MS.min, RETRY_MS.max)),
       attempt: undefined,
-      attemptCount: 0,
       ahead: new Map()
     }
     this.#jobs.set(text, job)
@@ -232,8 +230,8 @@ export class RecordRepairer implements RecordRepairs {
     job.waiters.push({ remains, done, untilMs: undefined })
     // Retry the repair at once if the replica has stopped applying its log since the last attempt: the other members'
     // responses are evaluated differently for a stopped replica (`classifyResponse`).
-    if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.dueMs = 0
-    job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + RETRY_MS.min)
+    if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.retry.endBy(0)
+    job.retry.endBy((job.attempt?.atMs ?? 0) + RETRY_MS.min)
     this.#wake()
   }
 
@@ -257,15 +255,15 @@ export class RecordRepairer implements RecordRepairs {
         this.#evaluate(job, member, response, job.attempt)
       }
       if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) continue
-      if (nowMs >= job.dueMs) due.push(job)
+      if (nowMs >= job.retry.untilMs) due.push(job)
       else if (job.attempt !== undefined && job.attempt.silent.size > 0 && nowMs < job.attempt.atMs + RETRY_MS.min)
         awaitedBytes += sizeOf(job)
     }
     if (awaitedBytes < AWAITED_BYTES_MAX) this.#begin(due, nowMs)
     this.#createPlaceholders()
     let nextMs = Infinity
-    for (const { stage, dueMs, waiters, ahead } of this.#jobs.values()) {
-      if (stage === 'requesting') nextMs = Math.min(nextMs, ahead.size > 0 ? 0 : dueMs)
+    for (const { stage, retry, waiters, ahead } of this.#jobs.values()) {
+      if (stage === 'requesting') nextMs = Math.min(nextMs, ahead.size > 0 ? 0 : Math.max(0, retry.untilMs))
       for (const { untilMs = 0 } of waiters) nextMs = Math.min(nextMs, untilMs)
     }
     this.nextDeadlineMs = Math.max(nextMs, this.#stepAtMs)
@@ -376,7 +374,7 @@ export class RecordRepairer implements RecordRepairs {
   }
 
   #expedite(job: Job): void {
-    job.dueMs = 0
+    job.retry.endBy(0)
     this.#wake()
   }
 
@@ -398,7 +396,7 @@ export class RecordRepairer implements RecordRepairs {
     const present = members.filter((member) => health.isPresent(member))
     // The first attempt requests the record from only one member, which is nearly always enough. But if the damage
     // keeps this replica from applying its log, all members are queried, because it cannot wait for a second attempt.
-    const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
+    const isFirst = job.retry.failureCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
     const queried = isFirst ? [present[id % present.length]!] : present
     const silent = new Set(isFirst ? queried : members)
     job.attempt = {
@@ -410,7 +408,7 @@ export class RecordRepairer implements RecordRepairs {
       hole: undefined,
       unmatched: []
     }
-    job.dueMs = nowMs + Math.min(RETRY_MS.max, RETRY_MS.min * 2 ** job.attemptCount++)
+    job.retry.recordFailure(nowMs)
     this.#conclude(job)
     return queried.map((member) => cluster.peerOf(member)!)
   }
@@ -524,7 +522,7 @@ export class RecordRepairer implements RecordRepairs {
     const needsHole =
       job.blocksReplay && isOverdue && isHeadless && damage.sinceIndex === undefined && !canResync(damage.replica.group)
     if (attempt.undecided.size > 0 && !needsHole) {
-      job.dueMs = Math.min(job.dueMs, attempt.atMs + UNDECIDED_RETRY_MS * 2 ** job.attemptCount)
+      job.retry.endBy(attempt.atMs + undecidedDelayMs(job.retry.failureCount))
       this.#wake()
       // If the replica has stopped, fail the readers that wait for the record's current value now. A stopped replica
       // cannot catch up with the other members, so waiting is useless.

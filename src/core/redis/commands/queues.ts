@@ -1,4 +1,5 @@
 /** The commands behind the library's job queues. Redis has none of them. Durations are in ms. */
+import { exponentialDelays } from '../../../base/index.js'
 import { TIME_MS_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
@@ -103,7 +104,7 @@ function fail(queue: JobQueue, [id = '', token = '', message = '']: Args): Reply
   if (!queue.isHeld(id, token)) return 0
   const { failures = 0, ...old } = queue.readState(id)
   const state = { ...old, failures: failures + 1, token: undefined, error: message.slice(0, STATE_TEXT_BYTES_MAX) }
-  const delayMs = Math.max(old.backoff, Math.min(BACKOFF_MS_MAX, old.backoff * 2 ** Math.min(failures, 32)))
+  const delayMs = Math.max(old.backoff, exponentialDelays(old.backoff, BACKOFF_MS_MAX)(failures + 1))
   queue.active.delete(id)
   if (state.failures >= state.attempts) queue.put(queue.failed, queue.timeMs, [[id, state]])
   else queue.put(queue.waiting, queue.timeMs + delayMs, [[id, state]])
