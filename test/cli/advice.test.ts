@@ -153,7 +153,7 @@ suite('advice below the table of members', ({ test }) => {
       'a is not ready: admitted: why',
       'the disk of a is nearly full: free some space, or delete keys'
     ])
-    expect.equal(advice(members('alive'), {}), [], 'an older node')
+    expect.equal(advice(members('alive'), {}), [], 'an empty status')
   })
 
   test('does not advise to start a revoked node, or a new one without an invite', () => {

@@ -239,7 +239,7 @@ suite('a data command', ({ test }) => {
 
   test('that watches prints the position only with the last change of a transaction, so that resuming from it skips none', async () => {
     const changes = ['a', 'b'].map((key) => ({ key, kind: 'delete', revision: 9 }))
-    await withFakeNodes(1, [reply(200, `id: 9\ndata: ${JSON.stringify({ changes })}\n\n`)], async ([url = '']) => {
+    await withFakeNodes(1, [reply(200, `id: 1 0 9\ndata: ${JSON.stringify({ changes })}\n\n`)], async ([url = '']) => {
       const { out } = await runInProcess(['watch', '--json', '--limit=1', '--url', url])
       expect.is(out, jsonLine(changes[0]) + jsonLine({ ...changes[1], position: '9' }))
     })

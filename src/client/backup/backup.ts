@@ -12,7 +12,6 @@ import type { Cluster, HeldExport, Survey } from './cluster.js'
 import { BackupError } from './errors.js'
 import { discard, isAt, publish, syncName, resolveTarget, withSpaceAdvice } from './backup-file-manager.js'
 import type { BackupFileManager } from './backup-file-manager.js'
-import { FORMAT_VERSION } from './format.js'
 import type { Header, SectionClose } from './format.js'
 import { changesBetween, KeyDigest } from './key-streams.js'
 import { isLost, isSameKey, keyName, LostKeyList } from './lost-keys.js'
@@ -233,7 +232,7 @@ async function readIntactPart(
 
 /**
  * Finds the sections (one per partition) that an interrupted backup has written completely, so that a resumed backup
- * can keep them. Undefined if there are none, or if the file has an older format.
+ * can keep them. Undefined if there are none.
  */
 async function findKept(
   { header, observer }: Job,
@@ -245,7 +244,7 @@ async function findKept(
   const { header: old, sections, lastSectionEnd, lost } = reader
   lost.truncate(reader.sectionsLostCount)
   const last = sections.at(-1)
-  if (old === undefined || last === undefined || reader.format !== FORMAT_VERSION) return undefined
+  if (old === undefined || last === undefined) return undefined
   if (old.clusterId !== header.clusterId || old.base?.checksum !== header.base?.checksum) {
     throw new BackupError(
       `${name} was begun ${old.clusterId === header.clusterId ? 'with another --base' : 'with another cluster'}; leave --resume out to begin again`
@@ -263,7 +262,7 @@ async function checkIndependent(
   { first, last, coordinatedWrites }: HeldExport,
   surveyed: Survey
 ): Promise<void> {
-  if (coordinatedWrites === true)
+  if (coordinatedWrites)
     throw new InconsistentBackupError('the cluster has begun to use transactions across partitions')
   // A single partition runs transactions on any keys by itself, which leaves no mark.
   if (first > 0 && last === BUCKET_COUNT - 1 && (await hasBeenOnePartition(cluster, surveyed)))

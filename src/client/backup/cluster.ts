@@ -44,10 +44,10 @@ export interface HeldExport extends SectionBegin {
   readonly id: string
   readonly clusterId: string
   readonly keys: number
-  /** The member that holds it. Older releases omit this and the next field. */
-  readonly member?: number
+  /** The member that holds it. */
+  readonly member: number
   /** Whether it may have parts of transactions across partitions, whose other parts lie in other exports. */
-  readonly coordinatedWrites?: boolean
+  readonly coordinatedWrites: boolean
   /** How far the partition's logged time is ahead of `timeMs`. 0 unless the members' wall clocks were set back. */
   readonly aheadMs: number
   /**
@@ -100,7 +100,7 @@ export async function openAllExports(cluster: Cluster, clusterId: string, signal
 }
 
 function throwWithAdvice(cause: unknown): never {
-  if (!(cause instanceof GoKeyDbError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout')) throw cause
+  if (!(cause instanceof GoKeyDbError) || cause.code !== 'read_timeout') throw cause
   throw new BackupError(`${cause.message}; "gokeydb check" tells what is wrong with the cluster`, { cause })
 }
 
@@ -200,7 +200,7 @@ export async function survey(cluster: Cluster): Promise<Survey> {
     clusterId = exported.clusterId
     timeMs = Math.min(timeMs, exported.timeMs)
     keyCount += exported.keys
-    hasCoordinatedWrites ||= exported.coordinatedWrites === true
+    hasCoordinatedWrites ||= exported.coordinatedWrites
     if (first === 0) firstPartition = exported.partition
     if (first === MIDDLE_BUCKET && exported.partition !== firstPartition) middlePartition = exported.partition
     first = exported.last + 1

@@ -8,7 +8,7 @@ import { BUCKET_COUNT } from '../../base/index.js'
 import { isObject, parseObject } from '../http/index.js'
 
 export const MAGIC = Buffer.from('GOKEYDB-BACKUP\n')
-/** The version of the backup format that is written. Format 1 is the same without collections, and is still read. */
+/** The version of the backup format. */
 export const FORMAT_VERSION = 2
 /** The first bytes of a backup file: the magic bytes and the format version. The first block's checksum covers them. */
 export const PREAMBLE = Buffer.concat([MAGIC, Buffer.of(FORMAT_VERSION)])

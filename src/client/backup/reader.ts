@@ -110,8 +110,6 @@ export class BackupReader {
    */
   sectionsLostCount = 0
   lastSectionEnd = START
-  /** The version of the file's format, once its header is read. */
-  format = FORMAT_VERSION
   readonly #input: Input
   readonly #wasChecked: boolean
   #mark = START
@@ -184,12 +182,10 @@ export class BackupReader {
   async #readPreamble(): Promise<void> {
     const { name } = this.#input
     const bytes = await this.#read(0, PREAMBLE.length)
-    const wrongAt = bytes.findIndex((byte, at) =>
-      at === MAGIC.length ? byte < 1 || byte > FORMAT_VERSION : byte !== PREAMBLE[at]
-    )
+    const wrongAt = bytes.findIndex((byte, at) => byte !== PREAMBLE[at])
     if (wrongAt === MAGIC.length) {
       throw new BackupError(
-        `${name} is damaged at byte ${wrongAt}, or needs a newer GoKeyDB: it has format ${bytes[wrongAt]}, and this version reads formats 1 to ${FORMAT_VERSION}`
+        `${name} is damaged at byte ${wrongAt}, or needs a newer GoKeyDB: it has format ${bytes[wrongAt]}, and this version reads format ${FORMAT_VERSION}`
       )
     }
     if (wrongAt !== -1)
@@ -197,7 +193,6 @@ export class BackupReader {
         `${name} is not a GoKeyDB backup, or is damaged at byte ${wrongAt}; if it is compressed or encrypted, undo that first`
       )
     if (bytes.length < PREAMBLE.length) throw this.#truncationError(bytes.length)
-    this.format = bytes.readUInt8(MAGIC.length)
     this.#mark = { ...START, checksum: bytes }
   }
 

@@ -7,9 +7,6 @@ import type { EventSource } from './watch-stream.js'
 
 /** The most streams of one client: half of a browser's connections to a host. */
 const STREAM_COUNT_MAX = 3
-/** The errors of a node or a cluster that is too old for shared streams, and for how many ms that is remembered. */
-const UNSUPPORTED_CODES: readonly string[] = ['route_unknown', 'not_implemented']
-const UNSUPPORTED_MS = 60_000
 
 /** Puts the watches of one client on shared connections (`DESIGN.md`, "Watches"). */
 export class WatchMultiplexer {
@@ -18,7 +15,6 @@ export class WatchMultiplexer {
   #streams: WatchStream[] = []
   /** The stream that takes new watches. */
   #current: WatchStream | undefined
-  #unsupportedUntilMs = -Infinity
 
   constructor(nodes: NodePool, source: EventSource) {
     this.#nodes = nodes
@@ -28,18 +24,19 @@ export class WatchMultiplexer {
   /**
    * Implements `Backend.watch`.
    * @param query the parameters of `GET /v1/watch`
-   * @param watchAlone opens the watch on a connection of its own
+   * @param watchAlone opens the watch on a connection of its own, if `query` is too long for a shared one
    */
   async *watch(
     query: string,
     signal: AbortSignal,
     watchAlone: () => AsyncIterable<StoreEvent>
   ): AsyncGenerator<StoreEvent, void> {
+    if (query.length > WATCH_QUERY_BYTES_MAX) return yield* watchAlone()
     const attempts = new RetryTracker('read', this.#nodes.timeoutMs)
     const older = this.#current?.node === undefined ? undefined : this.#current
     let mayRenewToken = this.#nodes.hasTokenFunction
     let failure: GoKeyDbError | undefined
-    while (query.length <= WATCH_QUERY_BYTES_MAX && nowMs() >= this.#unsupportedUntilMs) {
+    for (;;) {
       signal.throwIfAborted()
       const stream = this.#current !== undefined && this.#current.size > 0 ? this.#current : this.#connect()
       const isFirst = stream.size === 0
@@ -59,11 +56,6 @@ export class WatchMultiplexer {
         }
       } catch (error) {
         if (signal.aborted || !(error instanceof GoKeyDbError)) throw error
-        if (UNSUPPORTED_CODES.includes(error.code)) {
-          this.#unsupportedUntilMs = nowMs() + UNSUPPORTED_MS
-          if (hasBegun) return
-          break
-        }
         if (hasBegun || (isFirst && stream.node === undefined)) throw error
         // The stream's token may have expired, or been replaced by one with more permissions. A new stream decides.
         const isExpired = error.code === 'unauthorized' && stream.node !== undefined
@@ -81,7 +73,6 @@ export class WatchMultiplexer {
         stream.close(inbox, undefined)
       }
     }
-    yield* watchAlone()
   }
 
   #connect(): WatchStream {

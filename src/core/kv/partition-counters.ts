@@ -393,13 +393,8 @@ export class PartitionCounters {
     const databases = this.entries.databases.filter(({ bucket }) => bucket >= at)
     const buckets = this.entries.buckets.filter(({ bucket }) => bucket >= at).map((each) => ({ ...each }))
     const plainCount = plain.keyCounts.slice(at - this.first).reduce((sum, each) => sum + each, 0)
-    // Estimates the bytes of the buckets that are split off. If the partition has only plain keys (strings in database
-    // 0, which was never cleared), the formula must match that of older releases, because other replicas of this
-    // partition may still run such a release.
-    let sizeBytes =
-      this.#databases.size + this.#trees.size > 0
-        ? Math.floor(plainCount * plain.bytesPerKey)
-        : Math.floor(this.#sizeBytes * (plainCount / Math.max(1, this.#keyCount)))
+    // An estimate: the bytes of plain keys are not counted per bucket.
+    let sizeBytes = Math.round(plainCount * plain.bytesPerKey)
     for (const each of databases) {
       sizeBytes += each.sizeBytes + each.clearedBytes
       this.#clearedCount -= each.clearedCount

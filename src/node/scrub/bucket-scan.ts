@@ -265,7 +265,7 @@ function createBucketResults({ counts, revision }: KvMachine, { first, last }: B
   return readings
 }
 
-/** The state of two-phase commit as text. Empty without any, as in older releases. */
+/** The state of two-phase commit as text. */
 function describeTwoPhase({ lock, pendingCommits, hasCoordinatedWrites }: KvMachine['counts']): string {
   const writer = new Writer()
   if (hasCoordinatedWrites) writer.varint(0)

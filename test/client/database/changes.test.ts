@@ -6,6 +6,9 @@ import type { Reply } from '../http/fake-nodes.js'
 import { Client } from '../http/test-client.js'
 import { take } from './check.js'
 
+/** Too large for a shared stream, so each attempt is one request to `/v1/watch`, with its parameters in the body. */
+const LARGE_WATCH = { database: 0, keys: Array.from({ length: 40 }, (_, at) => Buffer.from(`${at}`.padEnd(1000, 'k'))) }
+
 const named = (name: string, position: string): string =>
   `event: ${name}\nid: ${position}\ndata: {"position":"${position}"}\n\n`
 const change = (key: string, revision: number, position?: string): string =>
@@ -28,7 +31,7 @@ async function watched(replies: readonly Reply[]): Promise<[string, string]> {
   let sinces = ''
   await withFakeNodes(2, [...replies, rejectWith(400, 'bad_request')], async (urls, received) => {
     try {
-      for await (const event of new Client({ urls }).watch({ database: 0 })) {
+      for await (const event of new Client({ urls }).watch(LARGE_WATCH)) {
         if (event.kind === 'changes' && event.changes.length === 0) continue
         told.push(
           event.kind === 'changes'
@@ -41,7 +44,7 @@ async function watched(replies: readonly Reply[]): Promise<[string, string]> {
     } catch (error) {
       expect.is((error as Error).message, 'bad_request')
     }
-    sinces = received.map(({ query }) => query.get('since') ?? '-').join(' ')
+    sinces = received.map(({ body }) => new URLSearchParams(body).get('since') ?? '-').join(' ')
   })
   return [told.join(' '), sinces]
 }
@@ -62,7 +65,7 @@ suite('a watch of the client', ({ test }) => {
     ]
     expect.equal(await watched(replies), ['mark a2', '- 1 2'])
     await withFakeNodes(1, [replies[0]!, rejectWith(401, 'unauthorized')], async (urls) => {
-      const watch = new Client({ urls }).watch({ database: 0 })
+      const watch = new Client({ urls }).watch(LARGE_WATCH)
       await watch.next()
       expect.is(await watch.next().catch((error: unknown) => (error as Error).message), 'unauthorized')
     })

@@ -37,7 +37,7 @@ export const UNREACHABLE_URL = 'http://127.0.0.1:1023'
 
 /**
  * Runs `use` with fake HTTP nodes that share one list of responses. Each request gets the next response, and the last
- * one is repeated. Like older nodes, they have no multiplexed watches.
+ * one is repeated.
  */
 export async function withFakeNodes(
   count: number,
@@ -53,7 +53,6 @@ export async function withFakeNodes(
           const server = createServer((request, response) => {
             void text(request).then((body) => {
               const { pathname: path, searchParams: query } = new URL(request.url ?? '', 'http://node')
-              if (path === '/v1/watches') return rejectWith(404, 'route_unknown')(response)
               if (path === '/livez') return void response.end() // probes depend on timing, so they take no reply
               received.push({ node, method: request.method ?? '', path, query, body })
               replies[Math.min(received.length, replies.length) - 1]?.(response)

@@ -62,8 +62,6 @@ function requestReply(words: Words, { host, keys, program: { database } }: Conte
 function correctListing(words: Words, listed: Words, scope: ListingScope, context: Context): Words {
   const { host, keys, program } = context
   const { mark, pattern, type, expiries } = scope
-  // If the node that listed the keys runs an older release, the listed buckets are unknown. Leave the list as it is.
-  if (program.database === 0 && scope.firstBucket === undefined) return listed
   const applied = host.journal?.keysSince(program.database, keys.generation, mark)
   if (applied === undefined) throw requestReply(words, context)
   const written = [...applied, ...keys.writtenKeys]
