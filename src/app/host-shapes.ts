@@ -164,7 +164,7 @@ function publishAll(
 }
 
 export const toFailure = (detail: KvErrorDetail): Failure => ({
-  code: detail.code,
+  code: detail.code === 'keys_apart' ? 'internal' : detail.code,
   outcome: outcomeByCode[detail.code],
   message: describeKvError(detail)
 })

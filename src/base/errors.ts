@@ -19,8 +19,8 @@ export type KvErrorDetail =
       readonly count: number
       readonly countMax: number
     }
-  /** A divisible transaction spans partitions, so its caller has to divide it. `keys` are two of them. */
-  | { readonly code: 'keys_apart'; readonly keys: readonly [string, string] }
+  /** A divisible transaction spans partitions, so its caller in the node has to divide it. No client gets this. */
+  | { readonly code: 'keys_apart' }
   | { readonly code: 'idempotency_key_reused' }
   /**
    * A write with an idempotency key may be older than the record that would recognize it. `timeMs` is its partition's
@@ -160,7 +160,7 @@ export function describeKvError(detail: KvErrorDetail): string {
     case 'batch_too_large':
       return `the batch has ${detail.count} ${detail.what}; at most ${detail.countMax} are allowed`
     case 'keys_apart':
-      return `the keys ${detail.keys.join(' and ')} are in different partitions; nothing was changed, send the operations one by one`
+      return 'the keys are in different partitions; nothing was changed, send the operations one by one'
     case 'idempotency_key_reused':
       return 'this idempotency key was used for another request in the last ten minutes; use a new key for each request'
     case 'untimely':

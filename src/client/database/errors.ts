@@ -5,7 +5,7 @@ import type { KvErrorCode } from '../../base/errors.js'
  * what to do about each.
  */
 export type ErrorCode =
-  | KvErrorCode
+  | Exclude<KvErrorCode, 'keys_apart'>
   | 'invalid_argument'
   | 'invalid_value'
   | 'aborted'

@@ -1,10 +1,10 @@
 import { toRevision } from '../../base/index.js'
-import type { Bucket, KvErrorDetail } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
 import { COORDINATOR_BUCKET, spansBuckets, transactionBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
-import { isTextKey, readableKey, validateTransaction } from '../../ports/index.js'
+import { isTextKey, validateTransaction } from '../../ports/index.js'
 import type { Failed, KvResponse, StoreOptions, TransactionResponse } from '../../ports/index.js'
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
@@ -69,7 +69,7 @@ export function transact(
   const isDivisible = options.isDivisible === true
   if ((isDivisible ? untagged.isSinglePartition : untagged.isOpen) || !spansBuckets(transaction, bucket, bucketOf))
     return send(node, transaction, bucket, options, callback)
-  if (isDivisible) return callback(failure(keysApart(transaction)))
+  if (isDivisible) return callback(failure({ code: 'keys_apart' }))
   openUntaggedGate(node, options, callback, (isOpen, remaining) => {
     if (isOpen) send(node, transaction, bucket, remaining, callback)
     else coordinate(node, transaction, remaining, callback)
@@ -92,7 +92,7 @@ function send(
     // A split has separated the keys. The session has recorded that, so no duplicate of this attempt can be applied.
     if (isKeysApart(result) && given.isDivisible !== true)
       coordinate(node, transaction, shortenTimeout(given, node.turn.nowMs - nowMs), callback)
-    else callback(toResponse(transaction, result, ageMsMax))
+    else callback(toResponse(result, ageMsMax))
   }
   if (isReadOnly(transaction)) {
     gateway.query(
@@ -124,7 +124,7 @@ function coordinate(
     COORDINATOR_BUCKET,
     { op: 'coordinate', request: { kind: 'transaction', transaction } },
     withTracer(node, options),
-    (done) => callback(done.kind === 'failed' ? done : toResponse(transaction, done.result, 0)),
+    (done) => callback(done.kind === 'failed' ? done : toResponse(done.result, 0)),
     node.turn.nowMs
   )
 }
@@ -134,8 +134,8 @@ const withTracer = (node: StoreContext, options: StoreOptions): RequestOptions =
 
 const isKeysApart = (result: StoreResult): boolean => result.kind === 'rejected' && result.reason === 'keys_apart'
 
-function toResponse(transaction: Transaction, result: StoreResult, ageMsMax: number): TransactionResponse {
-  if (isKeysApart(result)) return failure(keysApart(transaction))
+function toResponse(result: StoreResult, ageMsMax: number): TransactionResponse {
+  if (isKeysApart(result)) return failure({ code: 'keys_apart' })
   switch (result.kind) {
     case 'committed':
       return { kind: 'committed', revision: result.revision, results: result.results, ageMsMax }
@@ -173,14 +173,5 @@ export function failureOf(result: StoreResult): Failed {
         kind: 'failed',
         detail: { code: 'internal', reason: `a replica responded to a write with "${result.kind}"` }
       }
-  }
-}
-
-function keysApart({ checks, operations }: Transaction): KvErrorDetail {
-  const keys = [...checks, ...operations].map(({ key }) => key)
-  const first = keys[0]!
-  return {
-    code: 'keys_apart',
-    keys: [readableKey(first), readableKey(keys.find((key) => bucketOf(key) !== bucketOf(first)) ?? first)]
   }
 }

@@ -9,10 +9,11 @@ suite('the reference of errors', ({ test }) => {
     ([, code = '', status, meaning = '']) => ({ code, status: Number(status), meaning })
   )
 
-  test('has each code once, with its status, a meaning and what to do', () => {
+  test('has each public code once, with its status, a meaning and what to do', () => {
     expect.equal(
       rows.map(({ code, status }) => `${code} ${status}`).sort(),
       Object.entries(statusByCode)
+        .filter(([code]) => code !== 'keys_apart')
         .map((pair) => pair.join(' '))
         .sort()
     )

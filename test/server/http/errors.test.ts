@@ -14,7 +14,7 @@ const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail
   value_lost: { code: 'value_lost', key: '"a"' },
   export_gone: { code: 'export_gone', reason: 'it was released' },
   batch_too_large: { code: 'batch_too_large', what: 'operations', count: 129, countMax: 128 },
-  keys_apart: { code: 'keys_apart', keys: ['"a"', '"b"'] },
+  keys_apart: { code: 'keys_apart' },
   idempotency_key_reused: { code: 'idempotency_key_reused' },
   untimely: { code: 'untimely', timeMs: 1_893_456_000_000 },
   condition_failed: { code: 'condition_failed', check: 1, key: '"a"', revision: 8 },

@@ -250,7 +250,7 @@ suite('error statuses', ({ test }) => {
     const expected: Record<KvErrorCode, number> = {
       condition_failed: 412,
       operation_invalid: 409,
-      keys_apart: 400,
+      keys_apart: 500,
       batch_too_large: 413,
       idempotency_key_reused: 422,
       untimely: 503,

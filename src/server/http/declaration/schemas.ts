@@ -96,7 +96,7 @@ export const timeout = v.optional(
 export const database = integerBetween(0, DATABASE_MAX)
 
 export const errorDetailSchema = namedObject('ErrorDetail', {
-  code: picklist(...Object.keys(statusByCode)),
+  code: picklist(...Object.keys(statusByCode).filter((code) => code !== 'keys_apart')),
   message: string(),
   outcome: described(picklist('unchanged', 'unknown'), '`unknown`: the write may or may not take effect.')
 })

@@ -3,7 +3,6 @@ import { type KvErrorCode, type KvErrorDetail, describeKvError, outcomeByCode } 
 /** The HTTP status of each error. If a code is missing here, the program does not compile. */
 export const statusByCode = {
   bad_request: 400,
-  keys_apart: 400,
   unauthorized: 401,
   forbidden: 403,
   token_unknown: 404,
@@ -28,6 +27,7 @@ export const statusByCode = {
   origin_rejected: 403,
   host_unknown: 421,
   internal: 500,
+  keys_apart: 500,
   value_lost: 500,
   not_implemented: 501,
   no_quorum: 503,
