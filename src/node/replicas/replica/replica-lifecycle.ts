@@ -36,7 +36,7 @@ export type Phase =
     })
 
 /** The phases that may follow each phase. */
-const NEXT: Readonly<Record<Phase['kind'], ReadonlyArray<Phase['kind']>>> = {
+export const NEXT: Readonly<Record<Phase['kind'], ReadonlyArray<Phase['kind']>>> = {
   running: ['unreadable', 'repairing', 'held', 'blank', 'stopped', 'damaged'],
   unreadable: ['running', 'held', 'blank', 'stopped'],
   repairing: ['repaired', 'unreadable', 'held', 'blank', 'stopped'],
