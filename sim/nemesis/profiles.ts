@@ -344,6 +344,12 @@ const ROWS = [
     percent: 75
   },
   {
+    name: 'circuit-relay',
+    help: 'members relay connections around cuts, as in production; without it, a cut separates two nodes',
+    decorate: (_seed, base) => ({ ...base, circuitRelay: true }),
+    percent: 75
+  },
+  {
     name: 'segments',
     help: 'nodes run the production log in tiny segments, and some values are long; also with --scenario',
     decorate: onSegments,

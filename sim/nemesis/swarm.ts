@@ -83,9 +83,9 @@ export function combineProfiles(seed: string, names: readonly ProfileName[], opt
     assert(decorate !== undefined, `--${name} cannot be added to --${first.name}`)
     scenario = decorate(seed, scenario, options)
   }
-  // `retargetSteps` maps out-of-range partition ids to existing partitions. Skip it if the only added flag is
-  // `--segments`, which replaces the disk model with the production `SegmentLog`. A seed then produces the same steps
-  // with and without that flag, so the two runs can be compared.
-  if (others.some(({ name }) => name !== 'segments')) scenario = retargetSteps(scenario)
+  // `retargetSteps` maps out-of-range partition ids to existing partitions. Skip it if the added flags only replace the
+  // disk model or turn on the circuit relay. A seed then produces the same steps with and without those flags, so the
+  // runs can be compared.
+  if (others.some(({ name }) => name !== 'segments' && name !== 'circuit-relay')) scenario = retargetSteps(scenario)
   return { ...scenario, about: `${scenario.about} With ${others.map(({ name }) => `--${name}`).join(' ')}.` }
 }

@@ -33,6 +33,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   readonly events: EventQueue
   readonly limits: ChannelLimits
   readonly names = new NameServer()
+  /** Whether transports relay for each other (`Scenario.circuitRelay`). */
+  hasRelays = false
   /** Tests can replace this function to lose specific frames. */
   isLost: (from: PeerId, to: PeerId, channel: ChannelName) => boolean = () => false
   onSent: ((from: VirtualTransport, to: PeerId, channel: ChannelName, payload: Uint8Array) => void) | undefined
@@ -85,19 +87,17 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     return this.#unreachable.has(address)
   }
 
-  /**
-   * Whether transports relay for each other. True only in scenarios with NAT (`setHomes`). In other scenarios, a cut
-   * must really disconnect two nodes, so no relay may bypass it.
-   */
-  get hasRelays(): boolean {
+  /** Whether `setHomes` was called, even if all nodes are public now. */
+  get hasHomes(): boolean {
     return this.#homes !== undefined
   }
 
   /**
    * Puts each group of addresses behind a NAT router of its own, and makes all others public. Connections that neither
-   * side could dial now are reset.
+   * side could dial now are reset, and transports begin to relay for each other.
    */
   setHomes(homes: ReadonlyArray<readonly string[]>): void {
+    this.hasRelays = true
     this.#homes = new Map(homes.flatMap((addresses, home) => addresses.map((address) => [address, home] as const)))
     for (const endpoint of this.#endpoints.values())
       for (const end of endpoint.ends())

@@ -124,6 +124,7 @@ class ScenarioRun {
         })
     })
     const world = this.#world
+    world.network.hasRelays = scenario.circuitRelay === true
     for (const name of this.#names) {
       const node = world.add(
         name,

@@ -152,7 +152,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
       if (!(await settles(world, () => left() === '', CATCH_UP_MS)))
         context.violate('counted-out', `nothing is in progress, but there are still ${left()}`, name)
     }
-    if (world.network.hasRelays) await checkRelays(context)
+    if (world.network.hasHomes) await checkRelays(context)
     else if (hasZones(scenario)) await checkZones(context)
   } else await context.store?.verify(lost)
   if (clients.history.acknowledgedCount < expect.acknowledgedMin) {
@@ -466,9 +466,7 @@ function knowsOnlyLostMembers(world: World, { peer, address, driver }: VirtualNo
   if (map === undefined) return false
   const others = world.running().filter((other) => other.peer !== peer)
   const newer = others.filter((other) => (other.driver?.map()?.epoch ?? 0) > map.epoch)
-  const informants = network.hasRelays
-    ? newer.filter((other) => network.hasDirectRoute(address, other.address))
-    : others
+  const informants = network.hasHomes ? newer.filter((other) => network.hasDirectRoute(address, other.address)) : others
   return newer.length > 0 && !informants.some((other) => map.members.some((member) => member.peer === other.peer))
 }
 

@@ -72,6 +72,7 @@ export const setupFields: Fields<Setup> = {
   auto: defaulted('auto', yes, undefined),
   tuning: defaulted('tuning', partialForm(tuningFields), {}),
   addresses: defaulted('addresses', count(1, MULTIADDR_COUNT_MAX), 1),
+  circuitRelay: defaulted('circuit-relay', yes, undefined),
   network: defaulted('network', form(linkFields), calmLink),
   disk: defaulted('disk', diskSpeed, defaultDisk),
   segments: defaulted('segments', optional(segmentSetup), undefined),
@@ -124,7 +125,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
   mapping.finish(context)
   if (nodes === undefined || partitions === undefined || name === undefined || about === undefined) return undefined
   if (setup === undefined || duration === undefined || expect === undefined) return undefined
-  const { alike: starts, auto, longPauseUs, ...common } = setup.value
+  const { alike: starts, auto, circuitRelay, longPauseUs, ...common } = setup.value
   const scenario: Scenario = {
     name: name.value,
     about: about.value,
@@ -133,6 +134,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
     ...common,
     ...(starts === undefined ? {} : { alike: starts }),
     ...(auto === undefined ? {} : { auto }),
+    ...(circuitRelay === undefined ? {} : { circuitRelay }),
     ...(longPauseUs === undefined ? {} : { longPauseUs }),
     durationUs: duration.value,
     steps: read.map(({ step }) => step),

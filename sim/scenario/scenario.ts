@@ -37,6 +37,11 @@ export interface Scenario {
   readonly tuning: Partial<NodeTuning>
   /** How many addresses each node announces. Other nodes can only reach it at the last one. */
   readonly addresses: number
+  /**
+   * Set if members relay connections for each other, as they always do in production. Otherwise a cut really separates
+   * two nodes, which tests Raft under partial connectivity. The step `homes` turns the relay on too.
+   */
+  readonly circuitRelay?: true | undefined
   /** The behaviour of all links, unless a step changes it. */
   readonly network: LinkOptions
   readonly disk: DiskSpeed

@@ -28,6 +28,12 @@ suite("the simulator's profiles", ({ test }) => {
     }
   })
 
+  test("turn on the circuit relay in most of CI's seeds, but not in all", () => {
+    const jobs = parseJobs(CI_FLAGS)
+    const count = jobs.filter((job) => buildScenario(job).circuitRelay === true).length
+    expect.ok(count > 0.6 * jobs.length && count < 0.9 * jobs.length, `${count} of ${jobs.length}`)
+  })
+
   test('all run in CI, except the one that measures speed', () => {
     const used = new Set(parseJobs(CI_FLAGS).flatMap(({ profiles }) => profiles))
     expect.equal(

@@ -18,7 +18,7 @@ export class VirtualTransportWorld implements TransportWorld {
   readonly #transports = new Map<RecordingEndpoint, VirtualTransport>()
 
   constructor() {
-    this.#network.setHomes([]) // all nodes are public, and relay for each other
+    this.#network.hasRelays = true
   }
 
   async start(): Promise<RecordingEndpoint> {
