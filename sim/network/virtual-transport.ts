@@ -78,8 +78,9 @@ export interface TransportNetwork {
 
 /**
  * One process's access to the virtual network. It passes the same tests as the real transport
- * (`test/net/transport/conformance`). It differs in three ways that these tests do not cover: there is no pause after a
- * failed dial, `discover` finds no peers, and a stream is not reset if the peer does not read it.
+ * (`test/net/transport/conformance`). It differs in four ways that these tests do not cover: there is no pause after a
+ * failed dial, relays are tried only after a silent dial has timed out, `discover` finds no peers, and a stream is not
+ * reset if the peer does not read it.
  */
 export class VirtualTransport implements Transport, EndOwner {
   readonly self: PeerId
@@ -216,6 +217,7 @@ export class VirtualTransport implements Transport, EndOwner {
 
   setAddresses(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     this.peer(peer).addresses = multiaddrs.map((multiaddr) => multiaddr.split('/p2p/')[0] ?? '')
+    if (this.relayOf(peer) !== undefined) this.#dialDirectly(this.peer(peer))
   }
 
   dial(multiaddr: Multiaddr): void {
@@ -346,16 +348,20 @@ export class VirtualTransport implements Transport, EndOwner {
   seekDirectRoute(end: ConnectionEnd): void {
     this.events.after(DIRECT_EVERY_US, () => {
       if (!end.isOpen) return
-      this.#dial(
-        end.peer.addresses,
-        end.peer.id,
-        () => {},
-        (other) => {
-          this.#network.connect(this, other, false)
-        }
-      )
+      this.#dialDirectly(end.peer)
       this.seekDirectRoute(end)
     })
+  }
+
+  #dialDirectly({ addresses, id }: PeerState): void {
+    this.#dial(
+      addresses,
+      id,
+      () => {},
+      (other) => {
+        this.#network.connect(this, other, false)
+      }
+    )
   }
 
   /** Dials all addresses in parallel. The first one that leads to the expected peer is used. */

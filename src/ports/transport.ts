@@ -160,8 +160,8 @@ export interface Transport {
    * Every transport is a relay for the members that are connected to it directly. Relayed addresses are never
    * announced: if a dial for `send` fails at the peer's own addresses, the transport tries its relays in the order of
    * `peers`, and then `OTHER_RELAYS_MAX` other directly connected members, different ones each time. A member at which
-   * the peer has a reservation then relays the connection. A relayed peer is dialled directly now and then. Once either
-   * side succeeds, the direct connection replaces the relayed one, and nothing is reported.
+   * the peer has a reservation then relays the connection. A relayed peer is dialled directly now and then, and at each
+   * `setAddresses`. Once either side succeeds, the direct connection replaces the relayed one, and nothing is reported.
    */
   useRelays(peers: readonly PeerId[]): void
   /** The member through which a peer is connected. Undefined if it is connected directly, or not at all. */

@@ -28,6 +28,9 @@ interface PendingDial {
  */
 const HEAD_START_MS = 250
 
+/** A peer counts as silent if none of its addresses has accepted a TCP connection after this many ms. */
+const SILENT_AFTER_MS = 500
+
 /** The failure that is reported for a dial that is aborted because this node is stopping. */
 const STOPPING = { reason: 'this node is stopping', refused: false } as const
 
@@ -53,9 +56,10 @@ export class Dialer {
    * Connects to a peer at the first address that responds. If a dial to one of these addresses is already in progress
    * and may lead to the same peer, this call waits for that dial. If it did not wait, libp2p would open a second
    * connection, and might then close the first one although it still has unsent frames.
+   * @param onSilent called after `SILENT_AFTER_MS` without a TCP connection; the dial continues
    * @throws {DialError}
    */
-  async dial(addresses: Libp2pMultiaddr[]): Promise<Connection> {
+  async dial(addresses: Libp2pMultiaddr[], onSilent?: () => void): Promise<Connection> {
     const expectedPeer = addresses.map(peerOfMultiaddr).find((peer) => peer !== undefined)
     const texts = new Set(addresses.map(bareText))
     for (
@@ -70,7 +74,7 @@ export class Dialer {
       )
         return connection
     }
-    const dial: PendingDial = { expectedPeer, addresses: texts, connection: this.#enqueue(addresses) }
+    const dial: PendingDial = { expectedPeer, addresses: texts, connection: this.#enqueue(addresses, onSilent) }
     this.#pending.add(dial)
     try {
       return await dial.connection
@@ -98,29 +102,31 @@ export class Dialer {
     return undefined
   }
 
-  async #enqueue(addresses: Libp2pMultiaddr[]): Promise<Connection> {
+  async #enqueue(addresses: Libp2pMultiaddr[], onSilent?: () => void): Promise<Connection> {
     const { waitingCount } = this.#turns
     if (waitingCount >= this.#limits.dialsWaitingMax)
       throw new DialError({ reason: `${waitingCount} dials are waiting already`, refused: false })
     await new Promise<void>((resolve) => this.#turns.acquire(1, { resume: resolve }))
     try {
-      return await this.#run(addresses)
+      return await this.#run(addresses, onSilent)
     } finally {
       this.#turns.release(1)
     }
   }
 
-  async #run(addresses: Libp2pMultiaddr[]): Promise<Connection> {
+  async #run(addresses: Libp2pMultiaddr[], onSilent?: () => void): Promise<Connection> {
     if (this.#stopped) throw new DialError(STOPPING)
     const controller = new AbortController()
     this.#running.add(controller)
     this.#counters.dials++
     let timeoutMs = this.#limits.dialTimeoutMs
+    const silence = onSilent && setTimeout(onSilent, SILENT_AFTER_MS)
     try {
       // without its own signal, a dial may stay in libp2p's queue for ever (js-libp2p #3289)
       return await withLoopTimeout(timeoutMs, (timeout, restart) => {
         timeout.addEventListener('abort', () => controller.abort())
         return this.#connect(addresses, controller.signal, (address) => {
+          clearTimeout(silence)
           // A peer that accepts the connection is probably just slow, and repeated handshakes would keep it so.
           if (peerOfMultiaddr(address) !== undefined) restart((timeoutMs = this.#limits.handshakeTimeoutMs))
         })
@@ -134,6 +140,7 @@ export class Dialer {
         { cause: error }
       )
     } finally {
+      clearTimeout(silence)
       this.#running.delete(controller)
     }
   }

@@ -196,6 +196,8 @@ export class PeerLink implements ChannelHost {
   setAddresses(multiaddrs: readonly Multiaddr[]): void {
     const known = new Set(this.#addresses.map(String))
     this.#addresses = addressesOfPeer(this.peer, multiaddrs, this.limits.addressesPerPeerMax)
+    // The peer may be relayed only because its addresses were unknown or outdated.
+    if (this.relay !== undefined) this.dialDirectly().catch(() => {}) // failure is expected
     if (this.#addresses.every((address) => known.has(address.toString()))) return
     this.#backoff.reset()
     if (this.#redialTimer === undefined) return
@@ -425,7 +427,8 @@ export class PeerLink implements ChannelHost {
     this.#dialing = true
     try {
       if (this.#wasRelayed) await relays.dial(this)
-      if (!this.connected) await this.dialDirectly()
+      // Behind a broken link, the direct dial would take seconds to time out, while clients wait.
+      if (!this.connected) await this.dialDirectly(() => void relays.dial(this))
       if (!this.connected) throw new Error('the connection closed at once')
     } catch (error) {
       const { reason, refused } = toDialFailure(error)
@@ -442,13 +445,14 @@ export class PeerLink implements ChannelHost {
   }
 
   /** Dials the peer at its own addresses, also while it is relayed. @throws {Error} if that fails */
-  async dialDirectly(): Promise<void> {
+  async dialDirectly(onSilent?: () => void): Promise<void> {
     const known = this.#addresses.length > 0 ? this.#addresses : await this.#host.storedAddresses(this.peer)
     const addresses = known.filter((address) => this.mayDial(address))
     if (addresses.length === 0)
       throw new Error(known.length > 0 ? LOOPBACK_ELSEWHERE : 'no address of this peer is known')
     await this.#host.dialer.dial(
-      addresses.sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a)))
+      addresses.sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a))),
+      onSilent
     )
   }
 

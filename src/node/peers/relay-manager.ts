@@ -6,8 +6,11 @@ import type { PeerHealth } from './peer-health.js'
 
 /** How often the connections are checked, in ms. The transport does not report that a direct route has appeared. */
 const CHECK_EVERY_MS = 500
-/** A node keeps its relay reservations for this many ms after it last lacked a direct route to a member. */
-const RESERVED_MS = 30_000
+/**
+ * A node that reaches all members makes its reservations this many ms after its start. While nodes start, dials fail
+ * for temporary reasons, and should not lead to relayed connections.
+ */
+const RESERVE_AFTER_MS = 10_000
 /** How long to wait before trying other relays for an unreachable member, in ms. A dial fails sooner than that. */
 const ROTATE_EVERY_MS = 5000
 /**
@@ -39,8 +42,8 @@ export const spareRelays = (pairs: readonly RelayedPair[]): number =>
   pairs.reduce((lowest, { possibleRelays }) => Math.min(lowest, Math.max(0, possibleRelays.length - 1)), Infinity)
 
 /**
- * Chooses this node's relays, and knows which members depend on relays (`DESIGN.md`, "Relays"). It neither reserves nor
- * sends anything while this node reaches all members directly.
+ * Chooses this node's relays, and knows which members depend on relays (`DESIGN.md`, "Relays"). It sends no reports
+ * while this node reaches all members directly.
  */
 export class RelayManager {
   /** No timer is needed: `tick` is called at least once a second anyway. */
@@ -52,13 +55,14 @@ export class RelayManager {
   /** The newest report of each member that has relayed connections, including this node. */
   readonly #reports = new Map<MemberId, RouteReport & { readonly untilMs: number }>()
   #relays: readonly PeerId[] = []
-  #reservedUntilMs = -Infinity
+  #reserveFromMs: number
   #checkAtMs = 0
   #sent = { text: '', atMs: -Infinity }
 
   constructor(node: NodeContext, peers: PeerHealth) {
     this.#node = node
     this.#peers = peers
+    this.#reserveFromMs = node.turn.nowMs + RESERVE_AFTER_MS
   }
 
   /** The pairs of running members that need a relay, each once. */
@@ -111,10 +115,10 @@ export class RelayManager {
       }
     }
     this.#indirect = new Set(relayed.map(({ member }) => member))
-    if (isAnyOutOfReach || relayed.length > 0) this.#reservedUntilMs = nowMs + RESERVED_MS
+    if (isAnyOutOfReach || relayed.length > 0) this.#reserveFromMs = nowMs
     const report: RouteReport = { kind: 'route-report', direct, relayed }
     const turn = isAnyOutOfReach ? Math.floor(nowMs / ROTATE_EVERY_MS) : undefined
-    this.#reserve(nowMs < this.#reservedUntilMs ? this.#choose(report, turn) : [])
+    if (nowMs >= this.#reserveFromMs) this.#reserve(this.#choose(report, turn))
     this.#keep(selfMember, report, nowMs)
     this.#sendReport(report, nowMs)
   }
