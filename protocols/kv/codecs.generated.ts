@@ -3148,7 +3148,6 @@ export function writeWriteRequest(writer: Writer, message: WriteRequest): void {
   const begun7 = writer.begin(7, commandSizeGuess(message.command))
   writeCommand(writer, message.command)
   writer.end(begun7)
-  if (message.origin !== undefined) writer.string(8, message.origin)
   if (message.isTraced !== undefined) writer.bool(9, message.isTraced)
   if (message.client !== undefined) writer.uint(10, message.client)
   if (message.isBatched === true) writer.bool(11, message.isBatched)
@@ -3164,7 +3163,6 @@ export function readWriteRequest(reader: Reader): WriteRequest | undefined {
   let generation = 0 as Generation
   let floor = 0
   let command!: Command
-  let origin: PeerId | undefined
   let isTraced: true | undefined
   let client: number | undefined
   let isBatched: boolean | undefined
@@ -3199,9 +3197,6 @@ export function readWriteRequest(reader: Reader): WriteRequest | undefined {
         }
         break
       }
-      case 8:
-        origin = readPeerId(reader)
-        break
       case 9: {
         const item = reader.bool()
         if (item) {
@@ -3224,7 +3219,6 @@ export function readWriteRequest(reader: Reader): WriteRequest | undefined {
   requireFields('write request', seen, 0b11111110)
   if (!isKnown) return undefined
   const message: Mutable<WriteRequest> = { op: 'write', id, partition, epoch, timeoutMs, generation, floor, command }
-  if (origin !== undefined) message.origin = origin
   if (isTraced !== undefined) message.isTraced = isTraced
   if (client !== undefined) message.client = client
   if (isBatched !== undefined) message.isBatched = isBatched

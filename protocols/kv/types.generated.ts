@@ -484,19 +484,11 @@ export interface WriteRequest {
   /** version of the cluster map in which the sender looked up the partition */
   readonly epoch: Epoch
   readonly timeoutMs: number
-  /** how many times the origin node (see `origin` below) has started */
+  /** how many times the sender has started; it is the origin, the node that received the write from a client */
   readonly generation: Generation
   /** the origin never sends a command with a lower sequence number again */
   readonly floor: number
   readonly command: Command
-  /**
-   * The origin: the peer that received the write from a client.
-   * - absent: the sender is the origin, and expects the receiver to be the partition's master
-   * - the sender's id: the sender is the origin but cannot reach the master, so the receiver should relay the write to
-   * the master
-   * - another peer's id: that peer is the origin, and the sender is relaying its write
-   */
-  readonly origin?: PeerId | undefined
   /** requests `trace` in a StoreResponse; absent: false */
   readonly isTraced?: true
   /**

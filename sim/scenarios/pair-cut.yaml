@@ -1,10 +1,11 @@
 about: |-
   Given two nodes that can never reach each other, where one is the master of a partition and the other has a replica or none,
   when clients send requests to the other one,
-  then a third node forwards their writes, and serves their reads.
+  then they are served over a connection that a third node relays.
 nodes: 4
 replicas: 3
 partitions: 2
+circuit-relay: true
 clients: {rate: 40/s, retries: 0, timeout: 4s}
 steps:
   - {at: 1s, cut: [[node1], [node2]]}

@@ -263,7 +263,7 @@ export class NodeParts implements StoreContext {
     this.listings = new ListingScheduler(this.cluster)
     this.store = new StoreCallDispatcher(this, readOptimistically, () => this.pubsub.reportLoss())
     const { blocked } = this.store
-    this.receivedRequests = new PeerRequestHandler(this, this.calls, this.gateway, this.scanCursors, held, blocked)
+    this.receivedRequests = new PeerRequestHandler(this, this.scanCursors, held, blocked)
     this.claims = new ClaimConfirmer(this, this.calls, this.gateway, blocked)
     this.transactions = new TransactionService(this, held)
     this.snapshots = new SnapshotReceiver(this)

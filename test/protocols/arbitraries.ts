@@ -439,7 +439,6 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
         generation,
         floor: count,
         command: commandWith(program.map((each) => ({ op: 'program', program: each }))),
-        origin: peer,
         client: count,
         isBatched: fc.constant(true),
         isTraced: fc.constant(true as const)

@@ -18,12 +18,6 @@ import { hasIdempotencyKey } from '../replicas/state-machine/write-needs.js'
 import { isReadRequest } from '../../core/transactions/index.js'
 
 /**
- * How long a request waits for this node to find the partition's master, in ms. After that, it is forwarded through
- * another node. Longer than an election takes.
- */
-const DETOUR_AFTER_MS = 1000
-
-/**
  * A request whose client has disconnected is aborted at this age, in ms. Until then it may still be redirected, wait
  * behind large values, or run.
  */
@@ -171,15 +165,6 @@ export class ClientRequest implements PendingRead, PendingWrite {
    */
   wasSent = false
   lastReason = 'the partition has no master'
-  /** Whether the request was last sent to a node that should pass it on to the master. */
-  isDetour = false
-  /**
-   * The node that should relay the request on the next attempt, because this node cannot reach the master. Undefined
-   * for the usual routing.
-   */
-  via: PeerId | undefined
-  /** The time at which the request is sent through another node if no master has been found by then. */
-  detourAtMs: number
   /** The request's neighbours in a linked list of `DeadlineQueue`. See `Timed`. */
   earlier: ClientRequest | undefined
   later: ClientRequest | undefined
@@ -200,7 +185,6 @@ export class ClientRequest implements PendingRead, PendingWrite {
     this.timeoutMs = init.timeoutMs
     this.sequence = init.sequence
     this.callback = init.callback
-    this.detourAtMs = init.deadlineMs - init.timeoutMs + DETOUR_AFTER_MS
   }
 
   get peer(): PeerId {

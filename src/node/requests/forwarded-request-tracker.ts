@@ -244,9 +244,9 @@ export class ForwardedRequestTracker {
    * anyway.
    */
   #stays(request: ClientRequest): boolean {
-    const { target, write, bucket, partition, consistency, isDetour } = request
+    const { target, write, bucket, partition, consistency } = request
     const { cluster, replicas, health } = this.#node
-    if (target === undefined || isDetour || !cluster.isAccepted(target)) return false
+    if (target === undefined || !cluster.isAccepted(target)) return false
     // A responsive peer that keeps a write or blocking command pending must be the master, so resending would not help.
     if ((write !== undefined || request.isWait) && this.#repliedMs.has(target)) return true
     // A scan or a program may just be slow. Its receiver rejects it if its replica falls behind.

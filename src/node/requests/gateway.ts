@@ -49,10 +49,6 @@ const OVERLOAD_RETRY_DELAY_MS = 100
  * naming each other as the master. Other redirects are followed immediately.
  */
 const REDIRECTS_AT_ONCE_MAX = 4
-/** Milliseconds between two attempts to reach a master through another node. */
-const DETOUR_EVERY_MS = 1000
-/** At most this many peers are remembered as unreachable. No cluster has that many members. */
-const UNREACHED_MAX = 1024
 /** Milliseconds between two checks for requests that were forwarded to a node that is no longer the master. */
 const CHECK_EVERY_MS = 100
 
@@ -84,17 +80,6 @@ export class Gateway implements RequestOwner {
   readonly #shares: ResourceBudget
   /** For each partition without a replica here, the peer that last served a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
-  /**
-   * If the replica on this node knows no master, a request first waits in case an election is in progress, and is then
-   * sent through another replica (a detour). This map has, for each such partition, the peer of the last successful
-   * detour. Later requests go to that peer without waiting.
-   */
-  readonly #detours = new Map<PartitionId, PeerId>()
-  /**
-   * Peers that could not be reached when a request was last sent to them, and that have not connected since that
-   * attempt.
-   */
-  readonly #unreached = new Set<PeerId>()
   /** Requests that have to be routed in the next iteration of the node's main loop. */
   #idle: ClientRequest[] = []
   readonly #unrouted: UnroutedRequestQueue<ClientRequest>
@@ -498,14 +483,13 @@ export class Gateway implements RequestOwner {
       queue.replica.group.isMember &&
       !(request.consistency === 'local' && queue.isNew(nowMs))
     ) {
-      if (this.#detours.size > 0 && queue.replica.master !== undefined) this.#detours.delete(request.partition)
       if (request.write === undefined) {
         if (request.consistency === 'local' && !request.needsMaster) {
           request.stage = 'local'
           queue.readLocal(request, nowMs)
           return true
         }
-        if (queue.replica.master === undefined) return this.#tryDetour(request, nowMs)
+        if (queue.replica.master === undefined) return false
         const needsMaster =
           ((request.isWait || request.needsMaster) && !queue.replica.isMaster) || queue.sendsReadsToMaster(nowMs)
         const elsewhere = needsMaster ? this.#node.cluster.peerOf(queue.replica.master) : undefined
@@ -522,29 +506,10 @@ export class Gateway implements RequestOwner {
       }
       const master = queue.replica.master
       const peer = master === undefined ? undefined : this.#node.cluster.peerOf(master)
-      if (peer === undefined || peer === this.self) return this.#tryDetour(request, nowMs)
-      return this.#forward(request, peer, nowMs)
+      return peer !== undefined && peer !== this.self && this.#forward(request, peer, nowMs)
     }
-    const { via } = request
-    const peer = via ?? this.#pick(request)
-    if (peer === undefined || !this.#forward(request, peer, nowMs, via !== undefined)) return false
-    request.via = undefined
-    return true
-  }
-
-  /**
-   * Called if the replica on this node knows no master to send the request to. Other replicas may still know a master
-   * that this node cannot reach. So a request that has waited longer than an election takes is sent through another
-   * replica. Once that has worked, later requests do not wait.
-   * @returns whether the request was sent
-   */
-  #tryDetour(request: ClientRequest, nowMs: number): boolean {
-    const known = this.#detours.get(request.partition)
-    if (known === undefined && nowMs < request.detourAtMs) return false
-    const peers = this.#locations.peersOf(request.partition).filter((peer) => this.#node.transport.isConnected(peer))
-    const peer = known ?? peers[request.attempts % Math.max(1, peers.length)]
-    if (peer === undefined) return false
-    return this.#forward(request, peer, nowMs, true)
+    const peer = this.#pick(request)
+    return peer !== undefined && this.#forward(request, peer, nowMs)
   }
 
   /**
@@ -570,17 +535,15 @@ export class Gateway implements RequestOwner {
 
   /**
    * Forwards a client's request to another node.
-   * @param isDetour whether this node cannot find the master, so that the peer should pass a write on to it
    * @returns false if the request has to wait because too many bytes are in flight to the peer
    */
-  #forward(request: ClientRequest, peer: PeerId, nowMs: number, isDetour = false): boolean {
+  #forward(request: ClientRequest, peer: PeerId, nowMs: number): boolean {
     if (!this.#forwarded.admits(request, peer)) {
       request.isHeldBack = true
       request.lastReason = 'other large values were still being sent to the master'
       return false
     }
     request.stage = 'forwarded'
-    request.isDetour = isDetour
     request.attempts++
     request.wasSent = this.#node.transport.isConnected(peer)
     this.#forwarded.add(request, this.nextId(), peer, nowMs)
@@ -597,12 +560,11 @@ export class Gateway implements RequestOwner {
    * V8 takes 4 µs to copy a shared object with `...` and add fields to the copy.
    */
   #messageFor(request: ClientRequest, nowMs: number): KvRequestMessage {
-    const { id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, isDetour, client } = request
+    const { id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, client } = request
     const { epoch } = this.#node.cluster
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs))
     if (query !== undefined) return { id, partition, epoch, timeoutMs, op: 'query', bucket, query, consistency }
     if (write === undefined) return { id, partition, epoch, timeoutMs, op: 'get', key, consistency }
-    const origin = isDetour ? this.self : undefined
     const message = {
       id,
       partition,
@@ -612,8 +574,7 @@ export class Gateway implements RequestOwner {
       generation: this.generation,
       floor: this.floor,
       command: createCommand(sequence, write, request.beganMs),
-      isBatched: request.isBatched,
-      origin
+      isBatched: request.isBatched
     } as const
     return client === undefined ? message : { ...message, client }
   }
@@ -646,9 +607,7 @@ export class Gateway implements RequestOwner {
   #abandon(request: ClientRequest, reason: string): void {
     this.#forwarded.delete(request)
     if (!request.isWrite) this.#forwarded.cancel(request) // a write's retry finds the result in its session
-    if (!request.wasSent && request.target !== undefined) this.#markUnreached(request.target)
     request.uncertain = true
-    if (request.isDetour) this.#detours.delete(request.partition)
     this.#retry(request, reason)
   }
 
@@ -666,11 +625,6 @@ export class Gateway implements RequestOwner {
     this.#idle.push(request)
   }
 
-  #markUnreached(peer: PeerId): void {
-    if (this.#unreached.size >= UNREACHED_MAX) this.#unreached.clear()
-    this.#unreached.add(peer)
-  }
-
   /** Handles a peer's response to a forwarded request. */
   response(from: PeerId, response: KvResponseMessage): void {
     const request = this.#forwarded.get(response.id)
@@ -678,8 +632,6 @@ export class Gateway implements RequestOwner {
     if (request === undefined || request.target !== from || !matchesRequest(response, request)) return
     this.#forwarded.delete(request)
     if (response.kind !== 'failed') remember(this.#hints, request.partition, from)
-    if (request.isDetour && response.kind === 'failed') this.#detours.delete(request.partition)
-    else if (request.isDetour) remember(this.#detours, request.partition, from)
     if (request.tracer !== undefined) request.tracer.remote = response.trace
     this.onSettled(request, response)
   }
@@ -702,10 +654,7 @@ export class Gateway implements RequestOwner {
       case 'not_master':
       case 'misrouted': {
         const peer = master === undefined ? undefined : this.#node.cluster.peerOf(master)
-        if (peer !== undefined && this.#unreached.has(peer) && isWrite && !request.isDetour) {
-          request.via = request.target
-          this.#retry(request, reason)
-        } else if (peer !== undefined && peer !== request.target && peer !== this.self) {
+        if (peer !== undefined && peer !== request.target && peer !== this.self) {
           remember(this.#hints, request.partition, peer)
           request.attempts = 0
           this.#retry(
@@ -715,9 +664,6 @@ export class Gateway implements RequestOwner {
           )
         } else {
           this.#hints.delete(request.partition)
-          // After a failed detour (relaying through another node), the next detour waits `DETOUR_EVERY_MS`. If this
-          // node's replica hears of a master during that wait, the request is sent directly to that master.
-          if (request.isDetour) request.detourAtMs = this.#nowMs + DETOUR_EVERY_MS
           this.#retry(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }
         return
@@ -793,8 +739,7 @@ export class Gateway implements RequestOwner {
 
   /** A connection was lost: requests that were sent over it are routed again. */
   onDisconnected(peer: PeerId): void {
-    for (const peers of [this.#hints, this.#detours])
-      for (const [partition, each] of peers) if (each === peer) peers.delete(partition)
+    for (const [partition, each] of this.#hints) if (each === peer) this.#hints.delete(partition)
     for (const request of this.#forwarded.all()) {
       if (request.target === peer) this.#abandon(request, 'the connection to the replica was lost')
     }
@@ -802,13 +747,11 @@ export class Gateway implements RequestOwner {
 
   /** A peer has connected. The requests that the transport had queued for it now count as sent. */
   onConnected(peer: PeerId): void {
-    this.#unreached.delete(peer)
     for (const request of this.#forwarded.all()) if (request.target === peer) request.wasSent = true
   }
 
   /** A dial failed, so the requests that waited for this connection were never sent. */
   onDialFailed(peer: PeerId): void {
-    if (!this.#node.transport.isConnected(peer)) this.#markUnreached(peer)
     for (const request of this.#forwarded.all()) {
       if (request.target !== peer || request.wasSent) continue
       this.#forwarded.delete(request)

@@ -1,15 +1,12 @@
-import { assert, toEpoch } from '../../base/index.js'
+import { assert } from '../../base/index.js'
 import type { Bucket, PeerId } from '../../base/index.js'
 import { transactionBucket, writeBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { HeldQuery, KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
-import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
-import { PeerRequestTable } from '../calls/peer-request-table.js'
 import { PeerRateLimiter } from '../connections/peer-rate-limiter.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { isProgram } from './client-request.js'
-import type { Gateway } from './gateway.js'
 import { buildTrace } from './request-tracer.js'
 import { PendingRequestIds } from './pending-request-ids.js'
 import { failed, NO_KEY } from '../replicas/proposals/pending-request.js'
@@ -48,44 +45,24 @@ export class PeerRequestHandler {
   /** How many forwarded requests may wait at once; further ones are rejected. */
   readonly requestsMax: number
   /**
-   * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin and
-   * its sequence number. So the write is applied only once, even if it reaches the master several times and through
-   * several nodes.
-   */
-  readonly #relayed: PeerRequestTable
-  /**
    * Limits how often misrouted requests make this node send its cluster map. This rate limiter is separate, so that
    * misrouted requests do not use up a peer's allowance for other requests.
    */
   readonly #mapComparisons: PeerRateLimiter
   readonly #waiting = new PendingRequestIds()
 
-  constructor(
-    node: ClusterContext,
-    calls: RpcDispatcher,
-    gateway: Gateway,
-    places: CursorLookup,
-    held: ExportSource,
-    claims: ClaimSource
-  ) {
+  constructor(node: ClusterContext, places: CursorLookup, held: ExportSource, claims: ClaimSource) {
     this.#node = node
     this.#scanCursors = places
     this.#held = held
     this.#claims = claims
     this.requestsMax = REMOTE_REQUESTS_FACTOR * node.options.tuning.requestsMax
-    this.#relayed = new PeerRequestTable(calls, gateway, Infinity)
     this.#mapComparisons = new PeerRateLimiter(node.cluster)
   }
 
-  /** Aborts relayed writes that the master has not responded to in time. They might still be applied later. */
-  expire(nowMs: number): void {
-    this.#relayed.tick(nowMs)
-  }
-
-  /** Cancels the peer's programs, and aborts the writes that were relayed to it. Those might still be applied later. */
-  onDisconnected(lost: PeerId, nowMs: number): void {
+  /** Cancels the peer's programs. */
+  onDisconnected(lost: PeerId): void {
     this.#waiting.cancel(lost)
-    this.#relayed.tick(nowMs, ({ peer }) => peer === lost)
   }
 
   /** Number of forwarded requests that have no response yet. */
@@ -154,25 +131,10 @@ export class PeerRequestHandler {
         settle(failed('stopping', 'this node is stopping', queue.replica.master))
         return
       }
-      const { generation, floor, command, epoch, client, origin = from } = request
-      // A non-member could forge a write in another node's name and give it a high generation. The partition would then
-      // reject that node's real writes, because their generation is lower.
-      if (origin !== from && !this.#node.cluster.isMember(from)) {
-        settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
-        return
-      }
-      // A sender that cannot reach the master wants this node to relay the request there. It signals that by putting
-      // its own id in `request.origin`, instead of leaving that field unset.
-      if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== undefined) {
-        const master = this.#node.cluster.peerOf(queue.replica.master)
-        if (master !== undefined) {
-          this.#relay(request, master, deadlineMs, settle)
-          return
-        }
-      }
+      const { generation, floor, command, epoch, client } = request
       const work: PendingWrite = {
         bucket,
-        peer: origin,
+        peer: from,
         generation,
         sequence: command.sequence,
         floor,
@@ -199,27 +161,12 @@ export class PeerRequestHandler {
     else queue.read(work)
   }
 
-  #relay(request: KvRequestMessage, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
-    // Relay the write with the older of the two nodes' map epochs. The sender's permission to write was checked against
-    // this node's map, which may not show yet that the sender was revoked.
-    const epoch = toEpoch(Math.min(request.epoch, this.#node.cluster.epoch))
-    const attempt = (id: number): void => {
-      this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id, epoch } })
-    }
-    const abort = (): void =>
-      settle(failed('mastership_lost', 'the master did not respond to the node that forwarded the write'))
-    this.#relayed.open({ peer: master, deadlineMs, attempt, abort, settle }, this.#node.turn.nowMs)
-  }
-
-  /**
-   * Builds the response to a traced request, with this replica's trace. A relayed write keeps the master's trace
-   * instead.
-   */
+  /** Builds the response to a traced request, with this replica's trace. */
   #withTrace(request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
     const response = toResponse(request.id, result)
     const bucket = requestBucket(request)
     const replica = bucket === undefined ? undefined : this.#node.replicas.queueAt(bucket)?.replica
-    if (replica === undefined || response.trace !== undefined) return response
+    if (replica === undefined) return response
     return { ...response, trace: buildTrace(replica, request.op === 'write', this.#node.turn.nowMs - arrivedMs) }
   }
 }

@@ -22,8 +22,6 @@ export interface Unrouted {
   readonly bytes: number
   /** The request is not routed before this time. */
   readonly retryAtMs: number
-  /** From this time on, the request may be sent through another node. */
-  readonly detourAtMs: number
   /**
    * Whether the request is only waiting until other large values have been sent. Its partition has a master, so this
    * wait is no reason to reject new requests for that partition.
@@ -38,10 +36,7 @@ export class UnroutedRequestQueue<Request extends Unrouted> {
   #bytes = 0
   #partitions = new Set<PartitionId>()
   #checkAtMs = -Infinity
-  /**
-   * The earliest time at which a waiting request is due for a retry (`retryAtMs`) or for forwarding through another
-   * node (`detourAtMs`). Infinity if there is none.
-   */
+  /** The earliest time at which a waiting request is due for a retry (`retryAtMs`). Infinity if there is none. */
   #dueMs = Infinity
 
   /** @param bytesMax the limit on the size of the values in all waiting requests (`NodeTuning.unroutedBytesMax`) */
@@ -61,9 +56,7 @@ export class UnroutedRequestQueue<Request extends Unrouted> {
     this.#requests.push(request)
     this.#bytes += request.bytes
     if (!request.isHeldBack) this.#partitions.add(request.partition)
-    const { retryAtMs, detourAtMs } = request
-    if (retryAtMs > nowMs) this.#dueMs = Math.min(this.#dueMs, retryAtMs)
-    else if (detourAtMs > nowMs) this.#dueMs = Math.min(this.#dueMs, detourAtMs)
+    if (request.retryAtMs > nowMs) this.#dueMs = Math.min(this.#dueMs, request.retryAtMs)
   }
 
   /**

@@ -1,14 +1,12 @@
-import { silentLogger, toEpoch, toGeneration, toPartitionId } from '../../../src/base/index.js'
+import { silentLogger } from '../../../src/base/index.js'
 import { recordRanges } from '../../../src/core/disk-format/index.js'
 import type { KvResponse, NodeTuning } from '../../../src/ports/index.js'
-import { encodeKvFrames } from '../../../protocols/kv/index.js'
 import { describeLeaks } from '../../../sim/run/verify.js'
-import { peerOf } from '../../../sim/world/identities.js'
 import { giveInvite } from '../../../sim/world/invites.js'
 import { NEXT_CLUSTER_VERSION, World } from '../../../sim/world/world.js'
 import type { VirtualNode } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { connect, invite, revoke } from '../closed-world.js'
+import { invite, revoke } from '../closed-world.js'
 
 const isReady = ({ driver }: VirtualNode): boolean => driver?.readiness().ready === true
 
@@ -131,31 +129,15 @@ suite('members without replicas', ({ test }) => {
     expect.match(two.fatal ?? '', /cancelled/)
   })
 
-  test('cannot write after a revocation through a slave that has not heard of it, whatever epoch they claim', async () => {
+  test('reach a master through a relay, although all members with replicas reach each other', async () => {
     const { world } = await cluster('abc', {}, 1)
-    await world.set('a', 'k', 'v')
-    const slave = world.node('c')
-    expect.is(
-      slave.driver?.partitions().some(({ role }) => role === 'master'),
-      false
-    )
-    const thief = await connect(world, 'c', peerOf('thief'), { hasNoReplicas: true })
-    await started(world, 'stolen')
-    for (const name of 'ab') world.network.cut(world.node(name).address, slave.address)
-    expect.is(await revoke(world, 'a', 'stolen'), 'done')
-    const request = {
-      id: 1,
-      partition: toPartitionId(0),
-      epoch: toEpoch(1e6),
-      timeoutMs: 1000,
-      op: 'write',
-      origin: peerOf('thief'),
-      generation: toGeneration(1),
-      floor: 1,
-      command: { sequence: 1, write: { op: 'delete', key: Buffer.from('k') } }
-    } as const
-    for (const frame of encodeKvFrames([{ kind: 'request', request }])) thief.send('kv', frame)
-    await world.run(500)
-    expect.is((await world.get('a', 'k')).kind, 'value')
+    world.network.hasRelays = true
+    await world.run(10_000)
+    const node = await started(world, 'guest')
+    const master = world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'master')!
+    world.network.cut(node.address, master.address)
+    await write(world, node)
+    expect.is(await write(world, node), 'set')
+    expect.ok(node.transport?.relayOf(master.peer) !== undefined)
   })
 })

@@ -104,25 +104,6 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     expect.is(master(), before)
   })
 
-  test('cannot write in the name of a member, whose own writes would then count as those of an earlier process', async () => {
-    const { world, nonMember } = await visited('origin')
-    nonMember.greet()
-    await world.run(1000)
-    const request: KvRequestMessage = {
-      id: 1,
-      partition: toPartitionId(0),
-      epoch: toEpoch(1),
-      timeoutMs: 1000,
-      op: 'write',
-      origin: world.node('a').peer,
-      generation: toGeneration(1e6),
-      floor: 1,
-      command: { sequence: 1, write: { op: 'delete', key: Buffer.from('k') } }
-    }
-    for (const frame of encodeKvFrames([{ kind: 'request', request }])) nonMember.send('kv', frame)
-    await expectUnharmed(world)
-  })
-
   test('cannot give the node another map, either in full or as changes', async () => {
     const { world, nonMember } = await visited('map')
     nonMember.greet()

@@ -12,7 +12,6 @@ import { bucketOf } from '../../../src/core/placement/index.js'
 import type { KvResponse, Transport } from '../../../src/ports/index.js'
 import { Gateway } from '../../../src/node/requests/gateway.js'
 import { Outbox } from '../../../src/node/connections/outbox.js'
-import type { RequestQueue } from '../../../src/node/replicas/proposals/request-queue.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { decodeKvFrame } from '../../../protocols/kv/index.js'
 import type { KvRequestMessage, KvResponseMessage } from '../../../protocols/kv/index.js'
@@ -41,8 +40,7 @@ class GatewayFixture {
   isAccepted = false
   readonly #outbox: Outbox
 
-  /** @param queue the requests that wait for the replica on this node; undefined if this node has no replica */
-  constructor(generation: number, queue?: RequestQueue) {
+  constructor(generation: number) {
     const sent = (frame: Uint8Array): void => {
       for (const message of decodeKvFrame(frame)) if (message.kind === 'request') this.requests.push(message.request)
     }
@@ -67,7 +65,7 @@ class GatewayFixture {
           peerOf: (member) => (member === masterId ? MASTER : OTHER),
           isAccepted: () => this.isAccepted
         },
-        replicas: { queueAt: () => queue },
+        replicas: { queueAt: () => undefined },
         options: { peer: SELF, tuning: { requestsMax: 10, unroutedBytesMax: Infinity } },
         boot: { generation: toGeneration(generation) }
       }),
@@ -292,75 +290,5 @@ suite('a gateway', ({ test }) => {
       return fixture.requests.length
     })
     expect.equal(counts, [1, 2])
-  })
-
-  test('forwards a write through a slave if the gateway cannot reach the master that the slave names', () => {
-    const fixture = new GatewayFixture(1)
-    const { gateway, requests, targets } = fixture
-    const { request, responses } = fixture.set()
-    const reject = ({ id }: KvRequestMessage): void => {
-      gateway.response(OTHER, { kind: 'failed', id, code: 'not_master', master: masterId, reason: '' })
-    }
-    reject(request)
-    fixture.route()
-    gateway.onDialFailed(MASTER)
-    fixture.route(30)
-    reject(requests.at(-1)!)
-    fixture.route(30)
-    expect.equal(targets, [OTHER, MASTER, OTHER, OTHER])
-    expect.equal(
-      requests.map((each) => (each.op === 'write' ? [each.origin, each.command.sequence] : [])),
-      [
-        [undefined, 1],
-        [undefined, 1],
-        [undefined, 1],
-        [SELF, 1]
-      ]
-    )
-    gateway.response(OTHER, {
-      kind: 'result',
-      id: requests.at(-1)!.id,
-      result: { kind: 'set', revision: toRevision(7) }
-    })
-    expect.equal(
-      responses.map(({ kind }) => kind),
-      ['set']
-    )
-  })
-
-  test('sends a write to a new master as soon as the replica here knows it, even if another node has just declined to forward the write', () => {
-    const replica = {
-      serves: true,
-      group: { isMember: true },
-      isMaster: false,
-      master: undefined as typeof masterId | undefined
-    }
-    const fixture = new GatewayFixture(1, { replica } as unknown as RequestQueue)
-    const { gateway, requests, targets } = fixture
-    const set = (nowMs: number): void => {
-      gateway.write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 5000 }, () => {}, nowMs)
-    }
-    set(0)
-    fixture.route(1000)
-    gateway.response(OTHER, {
-      kind: 'result',
-      id: requests.at(-1)!.id,
-      result: { kind: 'set', revision: toRevision(7) }
-    })
-    set(1000)
-    fixture.route(1000)
-    expect.equal(targets, [OTHER, OTHER])
-    gateway.response(OTHER, {
-      kind: 'failed',
-      id: requests.at(-1)!.id,
-      code: 'not_master',
-      master: undefined,
-      reason: 'an election is in progress'
-    })
-    fixture.route(1030)
-    expect.equal(targets, [OTHER, OTHER])
-    replica.master = masterId
-    fixture.route(1060)
-    expect.equal(targets, [OTHER, OTHER, MASTER])
   })
 })
