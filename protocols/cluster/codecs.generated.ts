@@ -8,7 +8,6 @@ import {
   CLIENT_TEXT_SIZE_BYTES_MAX,
   CLUSTER_NAME_SIZE_BYTES_MAX,
   CONFIGURATION_SIZE_BYTES_MAX,
-  FORWARD_MEMBER_COUNT_MAX,
   GROUP_MEMBER_COUNT_MAX,
   GROUP_VOTER_COUNT_MAX,
   INVITE_COUNT_MAX,
@@ -84,7 +83,6 @@ import type {
   FileSettings,
   FindingKind,
   FindingState,
-  Forward,
   ForwardableMessage,
   FreeSpace,
   GroupPlacement,
@@ -6523,6 +6521,194 @@ export function readRouteReport(reader: Reader): RouteReport {
 
 export const routeReportCodec = messageCodec('route report', writeRouteReport, readRouteReport)
 
+export function writeBootstrapPromise(writer: Writer, message: BootstrapPromise): void {
+  writer.string(1, message.proposer)
+  writer.uint(2, message.round)
+}
+
+export function readBootstrapPromise(reader: Reader): BootstrapPromise {
+  let seen = 0
+  let proposer!: PeerId
+  let round = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        proposer = readPeerId(reader)
+        break
+      case 2:
+        round = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('bootstrap promise', seen, 0b110)
+  const message: BootstrapPromise = { proposer, round }
+  return message
+}
+
+export const bootstrapPromiseCodec = messageCodec('bootstrap promise', writeBootstrapPromise, readBootstrapPromise)
+
+export function writeBootstrapNeighbour(writer: Writer, message: BootstrapNeighbour): void {
+  writer.string(1, message.peer)
+  assert(message.multiaddrs.length <= MULTIADDR_COUNT_MAX, 'too many multiaddrs in bootstrap neighbour')
+  for (const item of message.multiaddrs) {
+    assert(Buffer.byteLength(item) <= 256, 'multiaddr out of range')
+    assert(FORMATS.Multiaddr.test(item), 'malformed multiaddr')
+    writer.string(2, item)
+  }
+}
+
+export function readBootstrapNeighbour(reader: Reader): BootstrapNeighbour {
+  let seen = 0
+  let peer!: PeerId
+  const multiaddrs: Multiaddr[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        peer = readPeerId(reader)
+        break
+      case 2: {
+        if (multiaddrs.length === MULTIADDR_COUNT_MAX)
+          throw new DecodeError(`too many multiaddrs in bootstrap neighbour: more than ${MULTIADDR_COUNT_MAX}`)
+        const item = reader.string(256) as Multiaddr
+        if (!FORMATS.Multiaddr.test(item)) throw new DecodeError(`malformed multiaddr`)
+        multiaddrs.push(item)
+        continue
+      }
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('bootstrap neighbour', seen, 0b10)
+  const message: BootstrapNeighbour = { peer, multiaddrs }
+  return message
+}
+
+export const bootstrapNeighbourCodec = messageCodec(
+  'bootstrap neighbour',
+  writeBootstrapNeighbour,
+  readBootstrapNeighbour
+)
+
+export function writeBootstrapStatus(writer: Writer, message: BootstrapStatus): void {
+  writeTruncatedString(writer, 1, message.configuration, 1024)
+  writeTruncatedString(writer, 2, message.blocker, 1024)
+  writer.uint(3, message.round)
+  if (message.proposal !== undefined) {
+    const begun4 = writer.begin(4)
+    writeClusterMap(writer, message.proposal)
+    writer.end(begun4)
+  }
+  if (message.promised !== undefined) {
+    assert(Buffer.byteLength(message.promised) <= 32, 'cluster id out of range')
+    assert(FORMATS.ClusterId.test(message.promised), 'malformed cluster id')
+    writer.string(5, message.promised)
+  }
+  assert(message.promises.length <= BOOTSTRAP_PROMISE_COUNT_MAX, 'too many promises in bootstrap status')
+  for (const item of message.promises) {
+    const begun6 = writer.begin(6)
+    writeBootstrapPromise(writer, item)
+    writer.end(begun6)
+  }
+  writer.bool(7, message.isStranded)
+  writer.bool(8, message.isCandidate)
+  if (message.favourite !== undefined) writer.string(9, message.favourite)
+  assert(message.neighbours.length <= BOOTSTRAP_NEIGHBOUR_COUNT_MAX, 'too many neighbours in bootstrap status')
+  for (const item of message.neighbours) {
+    const begun10 = writer.begin(10)
+    writeBootstrapNeighbour(writer, item)
+    writer.end(begun10)
+  }
+}
+
+export function readBootstrapStatus(reader: Reader): BootstrapStatus | undefined {
+  let seen = 0
+  let isKnown = true
+  let configuration!: string
+  let blocker!: string
+  let round = 0
+  let proposal: ClusterMap | undefined
+  let promised: ClusterId | undefined
+  const promises: BootstrapPromise[] = []
+  let isStranded = false
+  let isCandidate = false
+  let favourite: PeerId | undefined
+  const neighbours: BootstrapNeighbour[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        configuration = reader.string(1024)
+        break
+      case 2:
+        blocker = reader.string(1024)
+        break
+      case 3:
+        round = reader.uint()
+        break
+      case 4: {
+        const item = readClusterMap(reader.message())
+        if (item === undefined) isKnown = false
+        else {
+          proposal = item
+        }
+        break
+      }
+      case 5: {
+        const item = reader.string(32) as ClusterId
+        if (!FORMATS.ClusterId.test(item)) throw new DecodeError(`malformed cluster id`)
+        promised = item
+        break
+      }
+      case 6:
+        if (promises.length === BOOTSTRAP_PROMISE_COUNT_MAX)
+          throw new DecodeError(`too many promises in bootstrap status: more than ${BOOTSTRAP_PROMISE_COUNT_MAX}`)
+        promises.push(readBootstrapPromise(reader.message()))
+        continue
+      case 7:
+        isStranded = reader.bool()
+        break
+      case 8:
+        isCandidate = reader.bool()
+        break
+      case 9:
+        favourite = readPeerId(reader)
+        break
+      case 10:
+        if (neighbours.length === BOOTSTRAP_NEIGHBOUR_COUNT_MAX)
+          throw new DecodeError(`too many neighbours in bootstrap status: more than ${BOOTSTRAP_NEIGHBOUR_COUNT_MAX}`)
+        neighbours.push(readBootstrapNeighbour(reader.message()))
+        continue
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('bootstrap status', seen, 0b110001110)
+  if (!isKnown) return undefined
+  const message: BootstrapStatus = {
+    kind: 'bootstrap-status',
+    configuration,
+    blocker,
+    round,
+    proposal,
+    promised,
+    promises,
+    isStranded,
+    isCandidate,
+    favourite,
+    neighbours
+  }
+  return message
+}
+
+export const bootstrapStatusCodec = messageCodec('bootstrap status', writeBootstrapStatus, readBootstrapStatus)
+
 export function writeSighting(writer: Writer, message: Sighting): void {
   writer.string(1, message.peer)
   assert(Buffer.byteLength(message.clusterId) <= 32, 'cluster id out of range')
@@ -6634,6 +6820,624 @@ export function readSightings(reader: Reader): Sightings {
 }
 
 export const sightingsCodec = messageCodec('sightings', writeSightings, readSightings)
+
+const fieldByClusterMessageKind = {
+  hello: 1,
+  reject: 2,
+  'bootstrap-propose': 3,
+  'bootstrap-accept': 4,
+  'map-request': 5,
+  map: 6,
+  'admit-request': 7,
+  'placement-report': 8,
+  'change-request': 9,
+  'change-reply': 10,
+  'plan-request': 11,
+  'plan-reply': 12,
+  'map-changes': 13,
+  welcome: 14,
+  'duplicate-identity': 15,
+  mark: 16,
+  'replicas-request': 18,
+  'replicas-reply': 19,
+  'survey-request': 20,
+  'survey-reply': 21,
+  'settings-request': 22,
+  'settings-reply': 23,
+  'cluster-version-request': 24,
+  'cluster-version-reply': 25,
+  'activity-request': 26,
+  'activity-reply': 27,
+  'stop-request': 28,
+  'stop-reply': 29,
+  'compare-wanted': 60,
+  'compare-vote': 61,
+  'compare-verdict': 62,
+  'scrub-request': 63,
+  'scrub-reply': 64,
+  'watched-request': 70,
+  'watched-reply': 71,
+  'clients-request': 72,
+  'clients-reply': 73,
+  'epoch-request': 74,
+  'epoch-reply': 75,
+  'kill-request': 90,
+  'kill-reply': 91,
+  'watch-update': 80,
+  'route-report': 40,
+  'bootstrap-status': 30,
+  sightings: 41
+}
+const clusterMessageDecoders: FrameCodec<ClusterMessage>['decoders'] = [
+  undefined,
+  readHello,
+  (reader) => {
+    const body = readRejection(reader)
+    return body && { kind: 'reject', ...body }
+  },
+  readBootstrapPropose,
+  readBootstrapAccept,
+  readMapRequest,
+  (reader) => {
+    const body = readClusterMap(reader)
+    return body && { kind: 'map', map: body }
+  },
+  readAdmitRequest,
+  readPlacementReport,
+  readChangeRequest,
+  readChangeReply,
+  readPlanRequest,
+  readPlanReply,
+  readMapChanges,
+  readWelcome,
+  readDuplicateIdentity,
+  readMark,
+  undefined,
+  readReplicasRequest,
+  readReplicasReply,
+  readSurveyRequest,
+  readSurveyReply,
+  readSettingsRequest,
+  readSettingsReply,
+  readClusterVersionRequest,
+  readClusterVersionReply,
+  readActivityRequest,
+  readActivityReply,
+  readStopRequest,
+  readStopReply,
+  readBootstrapStatus,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readRouteReport,
+  readSightings,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readCompareWanted,
+  readCompareVote,
+  readCompareVerdict,
+  readScrubRequest,
+  readScrubReply,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readWatchedRequest,
+  readWatchedReply,
+  readClientsRequest,
+  readClientsReply,
+  readEpochRequest,
+  readEpochReply,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readWatchUpdate,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  undefined,
+  readKillRequest,
+  readKillReply
+]
+
+export function writeClusterMessage(writer: Writer, message: ClusterMessage): void {
+  switch (message.kind) {
+    case 'hello': {
+      const begun1 = writer.begin(1)
+      writeHello(writer, message)
+      writer.end(begun1)
+      break
+    }
+    case 'reject': {
+      const begun2 = writer.begin(2)
+      writeRejection(writer, message)
+      writer.end(begun2)
+      break
+    }
+    case 'bootstrap-propose': {
+      const begun3 = writer.begin(3)
+      writeBootstrapPropose(writer, message)
+      writer.end(begun3)
+      break
+    }
+    case 'bootstrap-accept': {
+      const begun4 = writer.begin(4)
+      writeBootstrapAccept(writer, message)
+      writer.end(begun4)
+      break
+    }
+    case 'map-request': {
+      const begun5 = writer.begin(5)
+      writeMapRequest(writer, message)
+      writer.end(begun5)
+      break
+    }
+    case 'map': {
+      const begun6 = writer.begin(6)
+      writeClusterMap(writer, message.map)
+      writer.end(begun6)
+      break
+    }
+    case 'admit-request': {
+      const begun7 = writer.begin(7)
+      writeAdmitRequest(writer, message)
+      writer.end(begun7)
+      break
+    }
+    case 'placement-report': {
+      const begun8 = writer.begin(8)
+      writePlacementReport(writer, message)
+      writer.end(begun8)
+      break
+    }
+    case 'change-request': {
+      const begun9 = writer.begin(9)
+      writeChangeRequest(writer, message)
+      writer.end(begun9)
+      break
+    }
+    case 'change-reply': {
+      const begun10 = writer.begin(10)
+      writeChangeReply(writer, message)
+      writer.end(begun10)
+      break
+    }
+    case 'plan-request': {
+      const begun11 = writer.begin(11)
+      writePlanRequest(writer, message)
+      writer.end(begun11)
+      break
+    }
+    case 'plan-reply': {
+      const begun12 = writer.begin(12)
+      writePlanReply(writer, message)
+      writer.end(begun12)
+      break
+    }
+    case 'map-changes': {
+      const begun13 = writer.begin(13)
+      writeMapChanges(writer, message)
+      writer.end(begun13)
+      break
+    }
+    case 'welcome': {
+      const begun14 = writer.begin(14)
+      writeWelcome(writer, message)
+      writer.end(begun14)
+      break
+    }
+    case 'duplicate-identity': {
+      const begun15 = writer.begin(15)
+      writeDuplicateIdentity(writer, message)
+      writer.end(begun15)
+      break
+    }
+    case 'mark': {
+      const begun16 = writer.begin(16)
+      writeMark(writer, message)
+      writer.end(begun16)
+      break
+    }
+    case 'replicas-request': {
+      const begun18 = writer.begin(18)
+      writeReplicasRequest(writer, message)
+      writer.end(begun18)
+      break
+    }
+    case 'replicas-reply': {
+      const begun19 = writer.begin(19)
+      writeReplicasReply(writer, message)
+      writer.end(begun19)
+      break
+    }
+    case 'survey-request': {
+      const begun20 = writer.begin(20)
+      writeSurveyRequest(writer, message)
+      writer.end(begun20)
+      break
+    }
+    case 'survey-reply': {
+      const begun21 = writer.begin(21)
+      writeSurveyReply(writer, message)
+      writer.end(begun21)
+      break
+    }
+    case 'settings-request': {
+      const begun22 = writer.begin(22)
+      writeSettingsRequest(writer, message)
+      writer.end(begun22)
+      break
+    }
+    case 'settings-reply': {
+      const begun23 = writer.begin(23)
+      writeSettingsReply(writer, message)
+      writer.end(begun23)
+      break
+    }
+    case 'cluster-version-request': {
+      const begun24 = writer.begin(24)
+      writeClusterVersionRequest(writer, message)
+      writer.end(begun24)
+      break
+    }
+    case 'cluster-version-reply': {
+      const begun25 = writer.begin(25)
+      writeClusterVersionReply(writer, message)
+      writer.end(begun25)
+      break
+    }
+    case 'activity-request': {
+      const begun26 = writer.begin(26)
+      writeActivityRequest(writer, message)
+      writer.end(begun26)
+      break
+    }
+    case 'activity-reply': {
+      const begun27 = writer.begin(27)
+      writeActivityReply(writer, message)
+      writer.end(begun27)
+      break
+    }
+    case 'stop-request': {
+      const begun28 = writer.begin(28)
+      writeStopRequest(writer, message)
+      writer.end(begun28)
+      break
+    }
+    case 'stop-reply': {
+      const begun29 = writer.begin(29)
+      writeStopReply(writer, message)
+      writer.end(begun29)
+      break
+    }
+    case 'compare-wanted': {
+      const begun60 = writer.begin(60)
+      writeCompareWanted(writer, message)
+      writer.end(begun60)
+      break
+    }
+    case 'compare-vote': {
+      const begun61 = writer.begin(61)
+      writeCompareVote(writer, message)
+      writer.end(begun61)
+      break
+    }
+    case 'compare-verdict': {
+      const begun62 = writer.begin(62)
+      writeCompareVerdict(writer, message)
+      writer.end(begun62)
+      break
+    }
+    case 'scrub-request': {
+      const begun63 = writer.begin(63)
+      writeScrubRequest(writer, message)
+      writer.end(begun63)
+      break
+    }
+    case 'scrub-reply': {
+      const begun64 = writer.begin(64)
+      writeScrubReply(writer, message)
+      writer.end(begun64)
+      break
+    }
+    case 'watched-request': {
+      const begun70 = writer.begin(70)
+      writeWatchedRequest(writer, message)
+      writer.end(begun70)
+      break
+    }
+    case 'watched-reply': {
+      const begun71 = writer.begin(71)
+      writeWatchedReply(writer, message)
+      writer.end(begun71)
+      break
+    }
+    case 'clients-request': {
+      const begun72 = writer.begin(72)
+      writeClientsRequest(writer, message)
+      writer.end(begun72)
+      break
+    }
+    case 'clients-reply': {
+      const begun73 = writer.begin(73)
+      writeClientsReply(writer, message)
+      writer.end(begun73)
+      break
+    }
+    case 'epoch-request': {
+      const begun74 = writer.begin(74)
+      writeEpochRequest(writer, message)
+      writer.end(begun74)
+      break
+    }
+    case 'epoch-reply': {
+      const begun75 = writer.begin(75)
+      writeEpochReply(writer, message)
+      writer.end(begun75)
+      break
+    }
+    case 'kill-request': {
+      const begun90 = writer.begin(90)
+      writeKillRequest(writer, message)
+      writer.end(begun90)
+      break
+    }
+    case 'kill-reply': {
+      const begun91 = writer.begin(91)
+      writeKillReply(writer, message)
+      writer.end(begun91)
+      break
+    }
+    case 'watch-update': {
+      const begun80 = writer.begin(80)
+      writeWatchUpdate(writer, message)
+      writer.end(begun80)
+      break
+    }
+    case 'route-report': {
+      const begun40 = writer.begin(40)
+      writeRouteReport(writer, message)
+      writer.end(begun40)
+      break
+    }
+    case 'bootstrap-status': {
+      const begun30 = writer.begin(30)
+      writeBootstrapStatus(writer, message)
+      writer.end(begun30)
+      break
+    }
+    case 'sightings': {
+      const begun41 = writer.begin(41)
+      writeSightings(writer, message)
+      writer.end(begun41)
+      break
+    }
+  }
+}
+
+export const readClusterMessage = (reader: Reader): ClusterMessage | undefined =>
+  decodeOneof(clusterMessageDecoders, reader)
+
+export const clusterMessageCodec = {
+  ...messageCodec('cluster message', writeClusterMessage, readClusterMessage),
+  kinds: {
+    kindField: (message: ClusterMessage): number => fieldByClusterMessageKind[message.kind],
+    write(writer: Writer, message: ClusterMessage): void {
+      switch (message.kind) {
+        case 'hello': {
+          writeHello(writer, message)
+          break
+        }
+        case 'reject': {
+          writeRejection(writer, message)
+          break
+        }
+        case 'bootstrap-propose': {
+          writeBootstrapPropose(writer, message)
+          break
+        }
+        case 'bootstrap-accept': {
+          writeBootstrapAccept(writer, message)
+          break
+        }
+        case 'map-request': {
+          writeMapRequest(writer, message)
+          break
+        }
+        case 'map': {
+          writeClusterMap(writer, message.map)
+          break
+        }
+        case 'admit-request': {
+          writeAdmitRequest(writer, message)
+          break
+        }
+        case 'placement-report': {
+          writePlacementReport(writer, message)
+          break
+        }
+        case 'change-request': {
+          writeChangeRequest(writer, message)
+          break
+        }
+        case 'change-reply': {
+          writeChangeReply(writer, message)
+          break
+        }
+        case 'plan-request': {
+          writePlanRequest(writer, message)
+          break
+        }
+        case 'plan-reply': {
+          writePlanReply(writer, message)
+          break
+        }
+        case 'map-changes': {
+          writeMapChanges(writer, message)
+          break
+        }
+        case 'welcome': {
+          writeWelcome(writer, message)
+          break
+        }
+        case 'duplicate-identity': {
+          writeDuplicateIdentity(writer, message)
+          break
+        }
+        case 'mark': {
+          writeMark(writer, message)
+          break
+        }
+        case 'replicas-request': {
+          writeReplicasRequest(writer, message)
+          break
+        }
+        case 'replicas-reply': {
+          writeReplicasReply(writer, message)
+          break
+        }
+        case 'survey-request': {
+          writeSurveyRequest(writer, message)
+          break
+        }
+        case 'survey-reply': {
+          writeSurveyReply(writer, message)
+          break
+        }
+        case 'settings-request': {
+          writeSettingsRequest(writer, message)
+          break
+        }
+        case 'settings-reply': {
+          writeSettingsReply(writer, message)
+          break
+        }
+        case 'cluster-version-request': {
+          writeClusterVersionRequest(writer, message)
+          break
+        }
+        case 'cluster-version-reply': {
+          writeClusterVersionReply(writer, message)
+          break
+        }
+        case 'activity-request': {
+          writeActivityRequest(writer, message)
+          break
+        }
+        case 'activity-reply': {
+          writeActivityReply(writer, message)
+          break
+        }
+        case 'stop-request': {
+          writeStopRequest(writer, message)
+          break
+        }
+        case 'stop-reply': {
+          writeStopReply(writer, message)
+          break
+        }
+        case 'compare-wanted': {
+          writeCompareWanted(writer, message)
+          break
+        }
+        case 'compare-vote': {
+          writeCompareVote(writer, message)
+          break
+        }
+        case 'compare-verdict': {
+          writeCompareVerdict(writer, message)
+          break
+        }
+        case 'scrub-request': {
+          writeScrubRequest(writer, message)
+          break
+        }
+        case 'scrub-reply': {
+          writeScrubReply(writer, message)
+          break
+        }
+        case 'watched-request': {
+          writeWatchedRequest(writer, message)
+          break
+        }
+        case 'watched-reply': {
+          writeWatchedReply(writer, message)
+          break
+        }
+        case 'clients-request': {
+          writeClientsRequest(writer, message)
+          break
+        }
+        case 'clients-reply': {
+          writeClientsReply(writer, message)
+          break
+        }
+        case 'epoch-request': {
+          writeEpochRequest(writer, message)
+          break
+        }
+        case 'epoch-reply': {
+          writeEpochReply(writer, message)
+          break
+        }
+        case 'kill-request': {
+          writeKillRequest(writer, message)
+          break
+        }
+        case 'kill-reply': {
+          writeKillReply(writer, message)
+          break
+        }
+        case 'watch-update': {
+          writeWatchUpdate(writer, message)
+          break
+        }
+        case 'route-report': {
+          writeRouteReport(writer, message)
+          break
+        }
+        case 'bootstrap-status': {
+          writeBootstrapStatus(writer, message)
+          break
+        }
+        case 'sightings': {
+          writeSightings(writer, message)
+          break
+        }
+      }
+    },
+    decoders: clusterMessageDecoders
+  }
+}
 
 const fieldByForwardableMessageKind = {
   'placement-report': 8,
@@ -7112,884 +7916,6 @@ export const forwardableMessageCodec = {
       }
     },
     decoders: forwardableMessageDecoders
-  }
-}
-
-export function writeForward(writer: Writer, message: Forward): void {
-  assert(message.to.length >= 1, 'too few to in forward')
-  assert(message.to.length <= FORWARD_MEMBER_COUNT_MAX, 'too many to in forward')
-  const begun1 = writer.begin(1)
-  for (const item of message.to) {
-    assert(item >= 1 && item <= 4294967295, 'member id out of range')
-    writer.varint(item)
-  }
-  writer.end(begun1)
-  assert(message.from >= 1 && message.from <= 4294967295, 'member id out of range')
-  writer.uint(2, message.from)
-  forwardableMessageCodec.write(writer, 3, message.message)
-}
-
-export function readForward(reader: Reader): Forward | undefined {
-  let seen = 0
-  let isKnown = true
-  const to: MemberId[] = []
-  let from = 0 as MemberId
-  let messageField!: ForwardableMessage
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    switch (field) {
-      case 1: {
-        for (const list = reader.message(); list.remaining > 0;) {
-          if (to.length === FORWARD_MEMBER_COUNT_MAX)
-            throw new DecodeError(`too many to in forward: more than ${FORWARD_MEMBER_COUNT_MAX}`)
-          const item = list.varint() as MemberId
-          if (!(item >= 1 && item <= 4294967295)) throw new DecodeError(`member id out of range: ${item}`)
-          to.push(item)
-        }
-        break
-      }
-      case 2: {
-        const item = reader.uint() as MemberId
-        if (!(item >= 1 && item <= 4294967295)) throw new DecodeError(`member id out of range: ${item}`)
-        from = item
-        break
-      }
-      case 3: {
-        const item = forwardableMessageCodec.read(reader)
-        if (item === undefined) isKnown = false
-        else {
-          messageField = item
-        }
-        break
-      }
-      default:
-        reader.skip()
-        continue
-    }
-    seen = markSeen(seen, field)
-  }
-  requireFields('forward', seen, 0b1110)
-  if (to.length < 1) throw new DecodeError(`too few to in forward`)
-  if (!isKnown) return undefined
-  const message: Forward = { kind: 'forward', to, from, message: messageField }
-  return message
-}
-
-export const forwardCodec = messageCodec('forward', writeForward, readForward)
-
-export function writeBootstrapPromise(writer: Writer, message: BootstrapPromise): void {
-  writer.string(1, message.proposer)
-  writer.uint(2, message.round)
-}
-
-export function readBootstrapPromise(reader: Reader): BootstrapPromise {
-  let seen = 0
-  let proposer!: PeerId
-  let round = 0
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    switch (field) {
-      case 1:
-        proposer = readPeerId(reader)
-        break
-      case 2:
-        round = reader.uint()
-        break
-      default:
-        reader.skip()
-        continue
-    }
-    seen = markSeen(seen, field)
-  }
-  requireFields('bootstrap promise', seen, 0b110)
-  const message: BootstrapPromise = { proposer, round }
-  return message
-}
-
-export const bootstrapPromiseCodec = messageCodec('bootstrap promise', writeBootstrapPromise, readBootstrapPromise)
-
-export function writeBootstrapNeighbour(writer: Writer, message: BootstrapNeighbour): void {
-  writer.string(1, message.peer)
-  assert(message.multiaddrs.length <= MULTIADDR_COUNT_MAX, 'too many multiaddrs in bootstrap neighbour')
-  for (const item of message.multiaddrs) {
-    assert(Buffer.byteLength(item) <= 256, 'multiaddr out of range')
-    assert(FORMATS.Multiaddr.test(item), 'malformed multiaddr')
-    writer.string(2, item)
-  }
-}
-
-export function readBootstrapNeighbour(reader: Reader): BootstrapNeighbour {
-  let seen = 0
-  let peer!: PeerId
-  const multiaddrs: Multiaddr[] = []
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    switch (field) {
-      case 1:
-        peer = readPeerId(reader)
-        break
-      case 2: {
-        if (multiaddrs.length === MULTIADDR_COUNT_MAX)
-          throw new DecodeError(`too many multiaddrs in bootstrap neighbour: more than ${MULTIADDR_COUNT_MAX}`)
-        const item = reader.string(256) as Multiaddr
-        if (!FORMATS.Multiaddr.test(item)) throw new DecodeError(`malformed multiaddr`)
-        multiaddrs.push(item)
-        continue
-      }
-      default:
-        reader.skip()
-        continue
-    }
-    seen = markSeen(seen, field)
-  }
-  requireFields('bootstrap neighbour', seen, 0b10)
-  const message: BootstrapNeighbour = { peer, multiaddrs }
-  return message
-}
-
-export const bootstrapNeighbourCodec = messageCodec(
-  'bootstrap neighbour',
-  writeBootstrapNeighbour,
-  readBootstrapNeighbour
-)
-
-export function writeBootstrapStatus(writer: Writer, message: BootstrapStatus): void {
-  writeTruncatedString(writer, 1, message.configuration, 1024)
-  writeTruncatedString(writer, 2, message.blocker, 1024)
-  writer.uint(3, message.round)
-  if (message.proposal !== undefined) {
-    const begun4 = writer.begin(4)
-    writeClusterMap(writer, message.proposal)
-    writer.end(begun4)
-  }
-  if (message.promised !== undefined) {
-    assert(Buffer.byteLength(message.promised) <= 32, 'cluster id out of range')
-    assert(FORMATS.ClusterId.test(message.promised), 'malformed cluster id')
-    writer.string(5, message.promised)
-  }
-  assert(message.promises.length <= BOOTSTRAP_PROMISE_COUNT_MAX, 'too many promises in bootstrap status')
-  for (const item of message.promises) {
-    const begun6 = writer.begin(6)
-    writeBootstrapPromise(writer, item)
-    writer.end(begun6)
-  }
-  writer.bool(7, message.isStranded)
-  writer.bool(8, message.isCandidate)
-  if (message.favourite !== undefined) writer.string(9, message.favourite)
-  assert(message.neighbours.length <= BOOTSTRAP_NEIGHBOUR_COUNT_MAX, 'too many neighbours in bootstrap status')
-  for (const item of message.neighbours) {
-    const begun10 = writer.begin(10)
-    writeBootstrapNeighbour(writer, item)
-    writer.end(begun10)
-  }
-}
-
-export function readBootstrapStatus(reader: Reader): BootstrapStatus | undefined {
-  let seen = 0
-  let isKnown = true
-  let configuration!: string
-  let blocker!: string
-  let round = 0
-  let proposal: ClusterMap | undefined
-  let promised: ClusterId | undefined
-  const promises: BootstrapPromise[] = []
-  let isStranded = false
-  let isCandidate = false
-  let favourite: PeerId | undefined
-  const neighbours: BootstrapNeighbour[] = []
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    switch (field) {
-      case 1:
-        configuration = reader.string(1024)
-        break
-      case 2:
-        blocker = reader.string(1024)
-        break
-      case 3:
-        round = reader.uint()
-        break
-      case 4: {
-        const item = readClusterMap(reader.message())
-        if (item === undefined) isKnown = false
-        else {
-          proposal = item
-        }
-        break
-      }
-      case 5: {
-        const item = reader.string(32) as ClusterId
-        if (!FORMATS.ClusterId.test(item)) throw new DecodeError(`malformed cluster id`)
-        promised = item
-        break
-      }
-      case 6:
-        if (promises.length === BOOTSTRAP_PROMISE_COUNT_MAX)
-          throw new DecodeError(`too many promises in bootstrap status: more than ${BOOTSTRAP_PROMISE_COUNT_MAX}`)
-        promises.push(readBootstrapPromise(reader.message()))
-        continue
-      case 7:
-        isStranded = reader.bool()
-        break
-      case 8:
-        isCandidate = reader.bool()
-        break
-      case 9:
-        favourite = readPeerId(reader)
-        break
-      case 10:
-        if (neighbours.length === BOOTSTRAP_NEIGHBOUR_COUNT_MAX)
-          throw new DecodeError(`too many neighbours in bootstrap status: more than ${BOOTSTRAP_NEIGHBOUR_COUNT_MAX}`)
-        neighbours.push(readBootstrapNeighbour(reader.message()))
-        continue
-      default:
-        reader.skip()
-        continue
-    }
-    seen = markSeen(seen, field)
-  }
-  requireFields('bootstrap status', seen, 0b110001110)
-  if (!isKnown) return undefined
-  const message: BootstrapStatus = {
-    kind: 'bootstrap-status',
-    configuration,
-    blocker,
-    round,
-    proposal,
-    promised,
-    promises,
-    isStranded,
-    isCandidate,
-    favourite,
-    neighbours
-  }
-  return message
-}
-
-export const bootstrapStatusCodec = messageCodec('bootstrap status', writeBootstrapStatus, readBootstrapStatus)
-
-const fieldByClusterMessageKind = {
-  hello: 1,
-  reject: 2,
-  'bootstrap-propose': 3,
-  'bootstrap-accept': 4,
-  'map-request': 5,
-  map: 6,
-  'admit-request': 7,
-  'placement-report': 8,
-  'change-request': 9,
-  'change-reply': 10,
-  'plan-request': 11,
-  'plan-reply': 12,
-  'map-changes': 13,
-  welcome: 14,
-  'duplicate-identity': 15,
-  mark: 16,
-  forward: 17,
-  'replicas-request': 18,
-  'replicas-reply': 19,
-  'survey-request': 20,
-  'survey-reply': 21,
-  'settings-request': 22,
-  'settings-reply': 23,
-  'cluster-version-request': 24,
-  'cluster-version-reply': 25,
-  'activity-request': 26,
-  'activity-reply': 27,
-  'stop-request': 28,
-  'stop-reply': 29,
-  'compare-wanted': 60,
-  'compare-vote': 61,
-  'compare-verdict': 62,
-  'scrub-request': 63,
-  'scrub-reply': 64,
-  'watched-request': 70,
-  'watched-reply': 71,
-  'clients-request': 72,
-  'clients-reply': 73,
-  'epoch-request': 74,
-  'epoch-reply': 75,
-  'kill-request': 90,
-  'kill-reply': 91,
-  'watch-update': 80,
-  'route-report': 40,
-  'bootstrap-status': 30,
-  sightings: 41
-}
-const clusterMessageDecoders: FrameCodec<ClusterMessage>['decoders'] = [
-  undefined,
-  readHello,
-  (reader) => {
-    const body = readRejection(reader)
-    return body && { kind: 'reject', ...body }
-  },
-  readBootstrapPropose,
-  readBootstrapAccept,
-  readMapRequest,
-  (reader) => {
-    const body = readClusterMap(reader)
-    return body && { kind: 'map', map: body }
-  },
-  readAdmitRequest,
-  readPlacementReport,
-  readChangeRequest,
-  readChangeReply,
-  readPlanRequest,
-  readPlanReply,
-  readMapChanges,
-  readWelcome,
-  readDuplicateIdentity,
-  readMark,
-  readForward,
-  readReplicasRequest,
-  readReplicasReply,
-  readSurveyRequest,
-  readSurveyReply,
-  readSettingsRequest,
-  readSettingsReply,
-  readClusterVersionRequest,
-  readClusterVersionReply,
-  readActivityRequest,
-  readActivityReply,
-  readStopRequest,
-  readStopReply,
-  readBootstrapStatus,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  readRouteReport,
-  readSightings,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  readCompareWanted,
-  readCompareVote,
-  readCompareVerdict,
-  readScrubRequest,
-  readScrubReply,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  readWatchedRequest,
-  readWatchedReply,
-  readClientsRequest,
-  readClientsReply,
-  readEpochRequest,
-  readEpochReply,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  readWatchUpdate,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  undefined,
-  readKillRequest,
-  readKillReply
-]
-
-export function writeClusterMessage(writer: Writer, message: ClusterMessage): void {
-  switch (message.kind) {
-    case 'hello': {
-      const begun1 = writer.begin(1)
-      writeHello(writer, message)
-      writer.end(begun1)
-      break
-    }
-    case 'reject': {
-      const begun2 = writer.begin(2)
-      writeRejection(writer, message)
-      writer.end(begun2)
-      break
-    }
-    case 'bootstrap-propose': {
-      const begun3 = writer.begin(3)
-      writeBootstrapPropose(writer, message)
-      writer.end(begun3)
-      break
-    }
-    case 'bootstrap-accept': {
-      const begun4 = writer.begin(4)
-      writeBootstrapAccept(writer, message)
-      writer.end(begun4)
-      break
-    }
-    case 'map-request': {
-      const begun5 = writer.begin(5)
-      writeMapRequest(writer, message)
-      writer.end(begun5)
-      break
-    }
-    case 'map': {
-      const begun6 = writer.begin(6)
-      writeClusterMap(writer, message.map)
-      writer.end(begun6)
-      break
-    }
-    case 'admit-request': {
-      const begun7 = writer.begin(7)
-      writeAdmitRequest(writer, message)
-      writer.end(begun7)
-      break
-    }
-    case 'placement-report': {
-      const begun8 = writer.begin(8)
-      writePlacementReport(writer, message)
-      writer.end(begun8)
-      break
-    }
-    case 'change-request': {
-      const begun9 = writer.begin(9)
-      writeChangeRequest(writer, message)
-      writer.end(begun9)
-      break
-    }
-    case 'change-reply': {
-      const begun10 = writer.begin(10)
-      writeChangeReply(writer, message)
-      writer.end(begun10)
-      break
-    }
-    case 'plan-request': {
-      const begun11 = writer.begin(11)
-      writePlanRequest(writer, message)
-      writer.end(begun11)
-      break
-    }
-    case 'plan-reply': {
-      const begun12 = writer.begin(12)
-      writePlanReply(writer, message)
-      writer.end(begun12)
-      break
-    }
-    case 'map-changes': {
-      const begun13 = writer.begin(13)
-      writeMapChanges(writer, message)
-      writer.end(begun13)
-      break
-    }
-    case 'welcome': {
-      const begun14 = writer.begin(14)
-      writeWelcome(writer, message)
-      writer.end(begun14)
-      break
-    }
-    case 'duplicate-identity': {
-      const begun15 = writer.begin(15)
-      writeDuplicateIdentity(writer, message)
-      writer.end(begun15)
-      break
-    }
-    case 'mark': {
-      const begun16 = writer.begin(16)
-      writeMark(writer, message)
-      writer.end(begun16)
-      break
-    }
-    case 'forward': {
-      const begun17 = writer.begin(17)
-      writeForward(writer, message)
-      writer.end(begun17)
-      break
-    }
-    case 'replicas-request': {
-      const begun18 = writer.begin(18)
-      writeReplicasRequest(writer, message)
-      writer.end(begun18)
-      break
-    }
-    case 'replicas-reply': {
-      const begun19 = writer.begin(19)
-      writeReplicasReply(writer, message)
-      writer.end(begun19)
-      break
-    }
-    case 'survey-request': {
-      const begun20 = writer.begin(20)
-      writeSurveyRequest(writer, message)
-      writer.end(begun20)
-      break
-    }
-    case 'survey-reply': {
-      const begun21 = writer.begin(21)
-      writeSurveyReply(writer, message)
-      writer.end(begun21)
-      break
-    }
-    case 'settings-request': {
-      const begun22 = writer.begin(22)
-      writeSettingsRequest(writer, message)
-      writer.end(begun22)
-      break
-    }
-    case 'settings-reply': {
-      const begun23 = writer.begin(23)
-      writeSettingsReply(writer, message)
-      writer.end(begun23)
-      break
-    }
-    case 'cluster-version-request': {
-      const begun24 = writer.begin(24)
-      writeClusterVersionRequest(writer, message)
-      writer.end(begun24)
-      break
-    }
-    case 'cluster-version-reply': {
-      const begun25 = writer.begin(25)
-      writeClusterVersionReply(writer, message)
-      writer.end(begun25)
-      break
-    }
-    case 'activity-request': {
-      const begun26 = writer.begin(26)
-      writeActivityRequest(writer, message)
-      writer.end(begun26)
-      break
-    }
-    case 'activity-reply': {
-      const begun27 = writer.begin(27)
-      writeActivityReply(writer, message)
-      writer.end(begun27)
-      break
-    }
-    case 'stop-request': {
-      const begun28 = writer.begin(28)
-      writeStopRequest(writer, message)
-      writer.end(begun28)
-      break
-    }
-    case 'stop-reply': {
-      const begun29 = writer.begin(29)
-      writeStopReply(writer, message)
-      writer.end(begun29)
-      break
-    }
-    case 'compare-wanted': {
-      const begun60 = writer.begin(60)
-      writeCompareWanted(writer, message)
-      writer.end(begun60)
-      break
-    }
-    case 'compare-vote': {
-      const begun61 = writer.begin(61)
-      writeCompareVote(writer, message)
-      writer.end(begun61)
-      break
-    }
-    case 'compare-verdict': {
-      const begun62 = writer.begin(62)
-      writeCompareVerdict(writer, message)
-      writer.end(begun62)
-      break
-    }
-    case 'scrub-request': {
-      const begun63 = writer.begin(63)
-      writeScrubRequest(writer, message)
-      writer.end(begun63)
-      break
-    }
-    case 'scrub-reply': {
-      const begun64 = writer.begin(64)
-      writeScrubReply(writer, message)
-      writer.end(begun64)
-      break
-    }
-    case 'watched-request': {
-      const begun70 = writer.begin(70)
-      writeWatchedRequest(writer, message)
-      writer.end(begun70)
-      break
-    }
-    case 'watched-reply': {
-      const begun71 = writer.begin(71)
-      writeWatchedReply(writer, message)
-      writer.end(begun71)
-      break
-    }
-    case 'clients-request': {
-      const begun72 = writer.begin(72)
-      writeClientsRequest(writer, message)
-      writer.end(begun72)
-      break
-    }
-    case 'clients-reply': {
-      const begun73 = writer.begin(73)
-      writeClientsReply(writer, message)
-      writer.end(begun73)
-      break
-    }
-    case 'epoch-request': {
-      const begun74 = writer.begin(74)
-      writeEpochRequest(writer, message)
-      writer.end(begun74)
-      break
-    }
-    case 'epoch-reply': {
-      const begun75 = writer.begin(75)
-      writeEpochReply(writer, message)
-      writer.end(begun75)
-      break
-    }
-    case 'kill-request': {
-      const begun90 = writer.begin(90)
-      writeKillRequest(writer, message)
-      writer.end(begun90)
-      break
-    }
-    case 'kill-reply': {
-      const begun91 = writer.begin(91)
-      writeKillReply(writer, message)
-      writer.end(begun91)
-      break
-    }
-    case 'watch-update': {
-      const begun80 = writer.begin(80)
-      writeWatchUpdate(writer, message)
-      writer.end(begun80)
-      break
-    }
-    case 'route-report': {
-      const begun40 = writer.begin(40)
-      writeRouteReport(writer, message)
-      writer.end(begun40)
-      break
-    }
-    case 'bootstrap-status': {
-      const begun30 = writer.begin(30)
-      writeBootstrapStatus(writer, message)
-      writer.end(begun30)
-      break
-    }
-    case 'sightings': {
-      const begun41 = writer.begin(41)
-      writeSightings(writer, message)
-      writer.end(begun41)
-      break
-    }
-  }
-}
-
-export const readClusterMessage = (reader: Reader): ClusterMessage | undefined =>
-  decodeOneof(clusterMessageDecoders, reader)
-
-export const clusterMessageCodec = {
-  ...messageCodec('cluster message', writeClusterMessage, readClusterMessage),
-  kinds: {
-    kindField: (message: ClusterMessage): number => fieldByClusterMessageKind[message.kind],
-    write(writer: Writer, message: ClusterMessage): void {
-      switch (message.kind) {
-        case 'hello': {
-          writeHello(writer, message)
-          break
-        }
-        case 'reject': {
-          writeRejection(writer, message)
-          break
-        }
-        case 'bootstrap-propose': {
-          writeBootstrapPropose(writer, message)
-          break
-        }
-        case 'bootstrap-accept': {
-          writeBootstrapAccept(writer, message)
-          break
-        }
-        case 'map-request': {
-          writeMapRequest(writer, message)
-          break
-        }
-        case 'map': {
-          writeClusterMap(writer, message.map)
-          break
-        }
-        case 'admit-request': {
-          writeAdmitRequest(writer, message)
-          break
-        }
-        case 'placement-report': {
-          writePlacementReport(writer, message)
-          break
-        }
-        case 'change-request': {
-          writeChangeRequest(writer, message)
-          break
-        }
-        case 'change-reply': {
-          writeChangeReply(writer, message)
-          break
-        }
-        case 'plan-request': {
-          writePlanRequest(writer, message)
-          break
-        }
-        case 'plan-reply': {
-          writePlanReply(writer, message)
-          break
-        }
-        case 'map-changes': {
-          writeMapChanges(writer, message)
-          break
-        }
-        case 'welcome': {
-          writeWelcome(writer, message)
-          break
-        }
-        case 'duplicate-identity': {
-          writeDuplicateIdentity(writer, message)
-          break
-        }
-        case 'mark': {
-          writeMark(writer, message)
-          break
-        }
-        case 'forward': {
-          writeForward(writer, message)
-          break
-        }
-        case 'replicas-request': {
-          writeReplicasRequest(writer, message)
-          break
-        }
-        case 'replicas-reply': {
-          writeReplicasReply(writer, message)
-          break
-        }
-        case 'survey-request': {
-          writeSurveyRequest(writer, message)
-          break
-        }
-        case 'survey-reply': {
-          writeSurveyReply(writer, message)
-          break
-        }
-        case 'settings-request': {
-          writeSettingsRequest(writer, message)
-          break
-        }
-        case 'settings-reply': {
-          writeSettingsReply(writer, message)
-          break
-        }
-        case 'cluster-version-request': {
-          writeClusterVersionRequest(writer, message)
-          break
-        }
-        case 'cluster-version-reply': {
-          writeClusterVersionReply(writer, message)
-          break
-        }
-        case 'activity-request': {
-          writeActivityRequest(writer, message)
-          break
-        }
-        case 'activity-reply': {
-          writeActivityReply(writer, message)
-          break
-        }
-        case 'stop-request': {
-          writeStopRequest(writer, message)
-          break
-        }
-        case 'stop-reply': {
-          writeStopReply(writer, message)
-          break
-        }
-        case 'compare-wanted': {
-          writeCompareWanted(writer, message)
-          break
-        }
-        case 'compare-vote': {
-          writeCompareVote(writer, message)
-          break
-        }
-        case 'compare-verdict': {
-          writeCompareVerdict(writer, message)
-          break
-        }
-        case 'scrub-request': {
-          writeScrubRequest(writer, message)
-          break
-        }
-        case 'scrub-reply': {
-          writeScrubReply(writer, message)
-          break
-        }
-        case 'watched-request': {
-          writeWatchedRequest(writer, message)
-          break
-        }
-        case 'watched-reply': {
-          writeWatchedReply(writer, message)
-          break
-        }
-        case 'clients-request': {
-          writeClientsRequest(writer, message)
-          break
-        }
-        case 'clients-reply': {
-          writeClientsReply(writer, message)
-          break
-        }
-        case 'epoch-request': {
-          writeEpochRequest(writer, message)
-          break
-        }
-        case 'epoch-reply': {
-          writeEpochReply(writer, message)
-          break
-        }
-        case 'kill-request': {
-          writeKillRequest(writer, message)
-          break
-        }
-        case 'kill-reply': {
-          writeKillReply(writer, message)
-          break
-        }
-        case 'watch-update': {
-          writeWatchUpdate(writer, message)
-          break
-        }
-        case 'route-report': {
-          writeRouteReport(writer, message)
-          break
-        }
-        case 'bootstrap-status': {
-          writeBootstrapStatus(writer, message)
-          break
-        }
-        case 'sightings': {
-          writeSightings(writer, message)
-          break
-        }
-      }
-    },
-    decoders: clusterMessageDecoders
   }
 }
 

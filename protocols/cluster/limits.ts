@@ -52,12 +52,6 @@ export const MAP_PARTITION_COUNT_MAX = PARTITION_COUNT_MAX
 export const PLACEMENTS_PER_REPORT_MAX = MAP_PARTITION_COUNT_MAX + 1
 
 /**
- * The most members to which one message is forwarded. The longest recipient lists are those of a master's reports on
- * where its partition's replicas are.
- */
-export const FORWARD_MEMBER_COUNT_MAX = 32
-
-/**
  * Replica groups listed in a configuration file (`master_slaves`). With more groups than partitions, some would have no
  * partition.
  */

@@ -1,14 +1,8 @@
-import type { ChangeReply, Forward, ForwardableMessage, MapCommand, SettingRequest } from './types.generated.js'
+import type { ChangeReply, MapCommand, SettingRequest } from './types.generated.js'
 
 export type * from './types.generated.js'
 
 export type ChangeOutcome = ChangeReply['outcome']
-
-/**
- * Messages between nodes about the placement of replicas, about members that leave, and for the reports that operators
- * request.
- */
-export type RebalancingMessage = ForwardableMessage | Forward
 
 /** The payload of a `map` log entry, which changes the cluster map. */
 export interface MapEntry {

@@ -1548,72 +1548,6 @@ export interface RouteReport {
   readonly relayed: readonly RelayedMember[]
 }
 
-/** A node of another cluster, as its handshake described it. */
-export interface Sighting {
-  readonly peer: PeerId
-  readonly clusterId: ClusterId
-  readonly name: NodeName
-  readonly multiaddrs: readonly Multiaddr[]
-  readonly memberCount: number
-  /** The time since a member was last connected to it. */
-  readonly agoMs: number
-  readonly runningCount: number
-}
-
-/** The nodes of other clusters with this cluster's name that the sender or another member has seen recently. */
-export interface Sightings {
-  readonly kind: 'sightings'
-  readonly sightings: readonly Sighting[]
-}
-
-/** Some kinds of `ClusterMessage`. */
-export type ForwardableMessage =
-  | PlacementReport
-  | ChangeRequest
-  | ChangeReply
-  | PlanRequest
-  | PlanReply
-  | ReplicasRequest
-  | ReplicasReply
-  | SurveyRequest
-  | SurveyReply
-  | SettingsRequest
-  | SettingsReply
-  | ClusterVersionRequest
-  | ClusterVersionReply
-  | ActivityRequest
-  | ActivityReply
-  | StopRequest
-  | StopReply
-  | CompareWanted
-  | CompareVote
-  | CompareVerdict
-  | ScrubRequest
-  | ScrubReply
-  | WatchedRequest
-  | WatchedReply
-  | ClientsRequest
-  | ClientsReply
-  | EpochRequest
-  | EpochReply
-  | KillRequest
-  | KillReply
-  | WatchUpdate
-  | RouteReport
-  | Sightings
-
-/**
- * Carries `message` to the members `to`, which `from` cannot connect to. A third member acts as a relay, and passes it
- * on once to each of them.
- */
-export interface Forward {
-  readonly kind: 'forward'
-  readonly to: readonly MemberId[]
-  /** The member that wrote the message. If it is not the sender, the receiver does not forward the message again. */
-  readonly from: MemberId
-  readonly message: ForwardableMessage
-}
-
 /**
  * A node's promise to count towards the cluster that `proposer` proposes in `round`, and towards no other until that
  * proposal is withdrawn.
@@ -1656,7 +1590,25 @@ export interface BootstrapStatus {
   readonly neighbours: readonly BootstrapNeighbour[]
 }
 
-/** One message of the cluster protocol. The kinds in `ForwardableMessage` may be relayed by another member. */
+/** A node of another cluster, as its handshake described it. */
+export interface Sighting {
+  readonly peer: PeerId
+  readonly clusterId: ClusterId
+  readonly name: NodeName
+  readonly multiaddrs: readonly Multiaddr[]
+  readonly memberCount: number
+  /** The time since a member was last connected to it. */
+  readonly agoMs: number
+  readonly runningCount: number
+}
+
+/** The nodes of other clusters with this cluster's name that the sender or another member has seen recently. */
+export interface Sightings {
+  readonly kind: 'sightings'
+  readonly sightings: readonly Sighting[]
+}
+
+/** One message of the cluster protocol. The kinds in `ForwardableMessage` go to the handlers of `RpcDispatcher`. */
 export type ClusterMessage =
   | Hello
   | ({ readonly kind: 'reject' } & Rejection)
@@ -1674,7 +1626,6 @@ export type ClusterMessage =
   | Welcome
   | DuplicateIdentity
   | Mark
-  | Forward
   | ReplicasRequest
   | ReplicasReply
   | SurveyRequest
@@ -1703,6 +1654,42 @@ export type ClusterMessage =
   | WatchUpdate
   | RouteReport
   | BootstrapStatus
+  | Sightings
+
+/** Some kinds of `ClusterMessage`. */
+export type ForwardableMessage =
+  | PlacementReport
+  | ChangeRequest
+  | ChangeReply
+  | PlanRequest
+  | PlanReply
+  | ReplicasRequest
+  | ReplicasReply
+  | SurveyRequest
+  | SurveyReply
+  | SettingsRequest
+  | SettingsReply
+  | ClusterVersionRequest
+  | ClusterVersionReply
+  | ActivityRequest
+  | ActivityReply
+  | StopRequest
+  | StopReply
+  | CompareWanted
+  | CompareVote
+  | CompareVerdict
+  | ScrubRequest
+  | ScrubReply
+  | WatchedRequest
+  | WatchedReply
+  | ClientsRequest
+  | ClientsReply
+  | EpochRequest
+  | EpochReply
+  | KillRequest
+  | KillReply
+  | WatchUpdate
+  | RouteReport
   | Sightings
 
 /**

@@ -304,8 +304,6 @@ function describeCluster(message: ClusterMessage): string {
       return `mark ${message.mark.position} of ${message.peer}`
     case 'duplicate-identity':
       return `doubled by a process at ${message.multiaddr}`
-    case 'forward':
-      return `for ${message.to.join(' ')} from ${message.from}: ${describeCluster(message.message)}`
     case 'plan-reply':
       return `plan-reply #${message.id} ${message.plan.state} from ${message.plan.from} to ${message.plan.to}, now ${message.plan.now}`
     default:

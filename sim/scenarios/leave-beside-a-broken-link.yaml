@@ -1,11 +1,12 @@
 about: |-
   Given five nodes, where one node is master of some partitions but can never reach the coordinator,
   when a member leaves, so that each partition needs three of the remaining four, and then a plan is requested through that node,
-  then both succeed: each partition gets replicas on nodes that its master can reach, and other nodes forward that node's requests.
+  then both succeed: another member relays between the two.
 nodes: 5
 replicas: 3
 partitions: 8
 tuning: {replace-after: 1s}
+circuit-relay: true
 clients: 10/s
 steps:
   - {at: 3s, cut-one-way: {from: [node1], to: [node2]}}

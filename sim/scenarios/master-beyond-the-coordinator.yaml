@@ -1,11 +1,12 @@
 about: |-
   Given six nodes, where the master of some partitions never reaches the coordinator,
   when a member leaves, and a plan starts after that,
-  then both complete: other nodes forward that master's reports.
+  then both complete: that master's reports arrive over a relayed connection.
 nodes: 6
 replicas: 3
 partitions: 8
 tuning: {replace-after: 1s}
+circuit-relay: true
 clients: 10/s
 steps:
   - {at: 3s, cut-one-way: {from: [node1], to: [node2]}}

@@ -230,7 +230,7 @@ export class NodeParts implements StoreContext {
     this.health = new MemberHealth(options.peer, this.cluster, this.peerManager)
     this.routes = new RelayManager(this, this.peerManager)
     this.otherClusters = new DuplicateClusterDetector(this, this.peerManager)
-    this.calls = new RpcDispatcher(this, rebalancerRandom)
+    this.calls = new RpcDispatcher(this)
     this.calls.on('route-report', FROM_MEMBERS, (report, from, nowMs) => this.routes.recordReport(from, report, nowMs))
     this.calls.on('sightings', FROM_MEMBERS, ({ sightings }, _from, nowMs) =>
       this.otherClusters.recordSightings(sightings, nowMs)

@@ -1,7 +1,6 @@
-import { Prng, silentLogger, toMemberId } from '../../src/base/index.js'
+import { silentLogger, toMemberId } from '../../src/base/index.js'
 import type { MemberId, PeerId } from '../../src/base/index.js'
 import { RpcDispatcher } from '../../src/node/calls/rpc-dispatcher.js'
-import type { MessageRelay } from '../../src/node/calls/message-relay.js'
 import type { ClusterContext } from '../../src/node/peers/cluster-context.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import { peerOf } from '../core/cluster-map/harness.js'
@@ -27,10 +26,10 @@ export const fakeContext = (parts: Fake<ClusterContext> = {}): ClusterContext =>
   })
 
 /**
- * A real `RpcDispatcher` that sends through `relay`. The members are `peerOf(1)` to `peerOf(9)`, and all other peers
+ * A real `RpcDispatcher` that sends through `sender`. The members are `peerOf(1)` to `peerOf(9)`, and all other peers
  * are trusted.
  */
-export function fakeCalls(relay: Partial<MessageRelay> = {}): RpcDispatcher {
+export function fakeCalls(sender: Partial<Pick<RpcDispatcher, 'send' | 'sendToVoters'>> = {}): RpcDispatcher {
   const memberOf = (peer: PeerId): MemberId | undefined =>
     [1, 2, 3, 4, 5, 6, 7, 8, 9].map(toMemberId).find((member) => peerOf(member) === peer)
   const cluster = {
@@ -38,7 +37,5 @@ export function fakeCalls(relay: Partial<MessageRelay> = {}): RpcDispatcher {
     isMember: (peer: PeerId) => memberOf(peer) !== undefined,
     entry: { isTrusted: () => true }
   }
-  const calls = new RpcDispatcher(fakeContext({ cluster }), new Prng('calls'))
-  Object.assign(calls.relay, relay)
-  return calls
+  return Object.assign(new RpcDispatcher(fakeContext({ cluster })), sender)
 }

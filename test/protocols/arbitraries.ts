@@ -1180,12 +1180,6 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   fc.record({ kind: fc.constant('admit-request' as const), name: nodeName }),
   forwardable,
   fc.record({
-    kind: fc.constant('forward' as const),
-    to: fc.uniqueArray(member, { minLength: 1, maxLength: 32 }),
-    from: member,
-    message: forwardable
-  }),
-  fc.record({
     kind: fc.constant('map-changes' as const),
     after: epoch,
     commands: fc.array(mapCommand, { maxLength: 6 })

@@ -545,12 +545,6 @@ export const clusterSamples: readonly ClusterMessage[] = [
       }
     ]
   },
-  {
-    kind: 'forward',
-    to: [toMemberId(2), toMemberId(300)],
-    from: toMemberId(1),
-    message: { kind: 'plan-request', id: 10, partitionCount: 8 }
-  },
   { kind: 'stop-request', id: 12, generation: toGeneration(3) },
   { kind: 'stop-reply', id: 12, atRisk: [toPartitionId(0), toPartitionId(5)], shouldWait: true },
   { kind: 'replicas-request', id: 11 },

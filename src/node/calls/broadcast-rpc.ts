@@ -3,7 +3,6 @@ import type { ClusterView } from '../context/cluster-view.js'
 import type { NodeContext } from '../context/node-context.js'
 import { buildMessage } from './rpc-dispatcher.js'
 import type { Access, RpcReply, RpcHandler, RpcRequest, RpcDispatcher, RpcName } from './rpc-dispatcher.js'
-import type { MessageRelay } from './message-relay.js'
 import type { Call, Schedule } from './pending-call-table.js'
 import { PendingCallTable } from './pending-call-table.js'
 
@@ -33,13 +32,13 @@ export interface Poll<Name extends RpcName> {
 /** Both sides of a scatter-gather RPC: polls many members at once, and responds to the polls of other nodes. */
 export class BroadcastRpc<Name extends RpcName> {
   readonly #cluster: ClusterView
-  readonly #relay: MessageRelay
+  readonly #calls: RpcDispatcher
   readonly #name: Name
   readonly #open: PendingCallTable<Call & { readonly poll: Poll<Name> }>
 
   constructor(node: NodeContext, calls: RpcDispatcher, name: Name, declared: Declaration<Name>) {
     this.#cluster = node.cluster
-    this.#relay = calls.relay
+    this.#calls = calls
     this.#name = name
     this.#open = new PendingCallTable(declared)
     calls.addTicks(this)
@@ -60,7 +59,7 @@ export class BroadcastRpc<Name extends RpcName> {
     const attempt = (id: number): void =>
       poll.attempt((member, request) => {
         const peer = this.#cluster.peerOf(member)
-        return peer !== undefined && this.#relay.send([peer], buildMessage(`${this.#name}-request`, id, request))
+        return peer !== undefined && this.#calls.send([peer], buildMessage(`${this.#name}-request`, id, request))
       })
     const id = this.#open.open({ deadlineMs: poll.deadlineMs, attempt, abort: (atMs) => poll.end(atMs), poll }, nowMs)
     if (poll.awaited.size === 0) this.#open.close(id)?.poll.end(nowMs)

@@ -1,7 +1,6 @@
 import type { PeerId, Prng } from '../../base/index.js'
 import { buildMessage } from './rpc-dispatcher.js'
 import type { Access, RpcReply, RpcHandler, RpcRequest, RpcDispatcher, RpcName } from './rpc-dispatcher.js'
-import type { MessageRelay } from './message-relay.js'
 import { createIdGenerator, PendingCallTable } from './pending-call-table.js'
 import type { Call, Schedule } from './pending-call-table.js'
 
@@ -32,13 +31,13 @@ interface Declaration<Name extends RpcName> extends Access {
 
 /** Both sides of an RPC to the coordinator: sends requests to it, and handles them if this node is the coordinator. */
 export class CoordinatorRpc<Name extends RpcName> {
-  readonly #relay: MessageRelay
+  readonly #calls: RpcDispatcher
   readonly #name: Name
   readonly #declared: Declaration<Name>
   readonly #open: PendingCallTable<Call & { readonly callback: (found: RpcReply<Name>) => void }>
 
   constructor(calls: RpcDispatcher, name: Name, random: Prng, declared: Declaration<Name>) {
-    this.#relay = calls.relay
+    this.#calls = calls
     this.#name = name
     this.#declared = declared
     this.#open = new PendingCallTable(coordinatorSchedule(random))
@@ -65,7 +64,7 @@ export class CoordinatorRpc<Name extends RpcName> {
     if (this.#open.count >= WAITING_MAX) return callback(undefined)
     const attempt = (id: number, atMs: number): void => {
       this.#declared.respond(request, undefined, (found) => this.#open.close(id)?.callback(found), atMs)
-      if (this.#open.get(id) !== undefined) this.#relay.sendToVoters(buildMessage(`${this.#name}-request`, id, request))
+      if (this.#open.get(id) !== undefined) this.#calls.sendToVoters(buildMessage(`${this.#name}-request`, id, request))
     }
     const abort = (atMs: number): void => {
       let last: RpcReply<Name> | undefined

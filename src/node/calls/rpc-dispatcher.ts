@@ -1,11 +1,10 @@
 import { assert } from '../../base/index.js'
-import type { MemberId, PeerId, Prng } from '../../base/index.js'
-import type { ClusterMessage, ForwardableMessage, RebalancingMessage } from '../../../protocols/cluster/index.js'
+import type { MemberId, PeerId } from '../../base/index.js'
+import type { ClusterMessage, ForwardableMessage } from '../../../protocols/cluster/index.js'
 import type { KvResponseMessage } from '../../../protocols/kv/index.js'
 import { COSTLY_KINDS } from '../cluster/cluster.js'
 import { PeerRateLimiter } from '../connections/peer-rate-limiter.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { MessageRelay } from './message-relay.js'
 
 type Kind = ForwardableMessage['kind']
 type MessageOf<Of extends string> = Extract<ForwardableMessage, { readonly kind: Of }>
@@ -55,17 +54,39 @@ interface Tickable {
  * (`DESIGN.md`, "Calls between nodes").
  */
 export class RpcDispatcher {
-  readonly relay: MessageRelay
   readonly limits: PeerRateLimiter
   readonly #node: ClusterContext
   readonly #handlers = new Map<string, Access & { readonly handle: Handler<never> }>()
   readonly #ticking: Tickable[] = []
   readonly #waiting: Array<{ onResponse(from: PeerId, response: KvResponseMessage): boolean }> = []
 
-  constructor(node: ClusterContext, random: Prng) {
+  constructor(node: ClusterContext) {
     this.#node = node
-    this.relay = new MessageRelay(node, random)
     this.limits = new PeerRateLimiter(node.cluster)
+  }
+
+  /**
+   * Sends a message to all running nodes among `peers` except this one. A member that is not connected is dialled, if
+   * need be through a relay. The message may be lost, so a sender that needs a response has to retry.
+   * @returns whether the message may reach at least one of them
+   */
+  send(peers: readonly PeerId[], message: ForwardableMessage): boolean {
+    const { outbox, cluster, health, options } = this.#node
+    let isSent = false
+    for (const peer of peers) {
+      const member = cluster.memberOf(peer)
+      const isRunning = cluster.isAccepted(peer) || (member !== undefined && health.isPresent(member))
+      if (peer === options.peer || !isRunning) continue
+      outbox.cluster(peer, message)
+      isSent = true
+    }
+    return isSent
+  }
+
+  /** Like `send`, to the voters of the system partition, whose master is the coordinator. */
+  sendToVoters(message: ForwardableMessage): boolean {
+    const { cluster } = this.#node
+    return this.send(cluster.map?.systemVoters.flatMap((voter) => cluster.peerOf(voter) ?? []) ?? [], message)
   }
 
   /** Registers the one handler of a kind of message. */
@@ -77,7 +98,7 @@ export class RpcDispatcher {
   onRequest<Name extends RpcName>(name: Name, access: Access, callback: RpcHandler<Name, PeerId>): void {
     this.#register(`${name}-request`, access, (request: RpcRequest<Name> & { readonly id: number }, from, nowMs) => {
       const reply = (responded: RpcReply<Name>): void => {
-        this.relay.send([from], buildMessage(`${name}-reply`, request.id, responded))
+        this.send([from], buildMessage(`${name}-reply`, request.id, responded))
       }
       callback(request, from, reply, nowMs)
     })
@@ -113,20 +134,17 @@ export class RpcDispatcher {
   }
 
   /** Applies the rate limit if the message is costly. @returns whether to handle the message */
-  allows(peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
-    const { kind } = message.kind === 'forward' ? message.message : message
+  allows(peer: PeerId, { kind }: ClusterMessage, nowMs: number): boolean {
     const cost = COSTLY_KINDS.has(kind) ? 'shared' : this.#handlers.get(kind)?.cost
     return cost === undefined || this.limits.allows(peer, nowMs, cost === 'own' ? kind : '')
   }
 
   /** Handles a message from a connected peer that belongs to this cluster. */
-  step(from: PeerId, message: RebalancingMessage, nowMs: number): void {
+  step(from: PeerId, message: ForwardableMessage, nowMs: number): void {
     const { cluster } = this.#node
-    const isOpenToTrusted = this.#handlers.get(message.kind)?.from === 'trusted'
-    if (isOpenToTrusted ? !cluster.entry.isTrusted(from) : !cluster.isMember(from)) return
-    // A forwarded message needs no second access check, because its original sender is always a member.
-    const own = message.kind === 'forward' ? this.relay.step(from, message) : { from, message }
-    if (own !== undefined) this.#handlers.get(own.message.kind)?.handle(own.message as never, own.from, nowMs)
+    const handler = this.#handlers.get(message.kind)
+    const isAllowed = handler?.from === 'trusted' ? cluster.entry.isTrusted(from) : cluster.isMember(from)
+    if (isAllowed) handler?.handle(message as never, from, nowMs)
   }
 
   /**

@@ -4,7 +4,6 @@ import type { ClusterMap, ClusterMessage } from '../../../protocols/cluster/inde
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { FROM_MEMBERS } from '../calls/rpc-dispatcher.js'
 import type { ClusterVersionTracker } from '../cluster/cluster-version-tracker.js'
-import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
 /** How often the coordinator checks whether the cluster version can rise, and repeats its requests, in ms. */
@@ -25,7 +24,7 @@ type ClusterVersionReply = Extract<ClusterMessage, { readonly kind: 'cluster-ver
  */
 export class ClusterVersionRaiser {
   readonly #node: ClusterContext
-  readonly #relay: MessageRelay
+  readonly #calls: RpcDispatcher
   readonly #clusterVersions: ClusterVersionTracker
   /**
    * Each member's last reply about cluster versions. A member's promise never to run a release below some version stays
@@ -36,7 +35,7 @@ export class ClusterVersionRaiser {
 
   constructor(node: ClusterContext, calls: RpcDispatcher) {
     this.#node = node
-    this.#relay = calls.relay
+    this.#calls = calls
     this.#clusterVersions = node.cluster.clusterVersions
     calls.on('cluster-version-request', FROM_MEMBERS, ({ promise }, from) => this.#request(from, promise))
     calls.on('cluster-version-reply', FROM_MEMBERS, (reply, from) => this.#reply(from, reply))
@@ -53,7 +52,7 @@ export class ClusterVersionRaiser {
   #request(from: PeerId, promise: number): void {
     const { commit } = this.#node
     const respond = (): void => {
-      this.#relay.send([from], {
+      this.#calls.send([from], {
         kind: 'cluster-version-reply',
         known: this.#clusterVersions.allowed,
         promised: this.#clusterVersions.promised
@@ -92,7 +91,7 @@ export class ClusterVersionRaiser {
         : { id, peer }
     )
     const request = (members: typeof lacking, promise: number): void => {
-      this.#relay.send(
+      this.#calls.send(
         members.slice(0, QUERIED_MAX).map(({ peer }) => peer),
         { kind: 'cluster-version-request', promise }
       )

@@ -10,7 +10,6 @@ import type {
 import type { CallOptions, Requester } from '../../ports/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { coordinatorSchedule, WAITING_MAX } from '../calls/coordinator-rpc.js'
-import type { MessageRelay } from '../calls/message-relay.js'
 import type { Call } from '../calls/pending-call-table.js'
 import { PendingCallTable } from '../calls/pending-call-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -130,7 +129,7 @@ const timedOut = ({ command, isSent }: Change): ChangeResult => ({
  */
 export class MapChangeProposer {
   readonly #node: ClusterContext
-  readonly #relay: MessageRelay
+  readonly #calls: RpcDispatcher
   readonly #review: ChangeReview
   readonly #pending: PendingCallTable<Call & { readonly callback: (response: ChangeResult) => void }>
   /**
@@ -143,7 +142,7 @@ export class MapChangeProposer {
 
   constructor(node: ClusterContext, calls: RpcDispatcher, review: ChangeReview, random: Prng) {
     this.#node = node
-    this.#relay = calls.relay
+    this.#calls = calls
     this.#review = review
     this.#pending = new PendingCallTable({
       ...coordinatorSchedule(random),
@@ -277,11 +276,11 @@ export class MapChangeProposer {
     // A recovery is sent to all members, because the map's Raft group may have no voter left.
     const isSent =
       change.command.kind === 'recover'
-        ? this.#relay.send(
+        ? this.#calls.send(
             (cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []),
             message
           )
-        : this.#relay.sendToVoters(message)
+        : this.#calls.sendToVoters(message)
     if (isSent) change.isSent = true
   }
 
@@ -368,7 +367,7 @@ export class MapChangeProposer {
   }
 
   #reply(peer: PeerId | undefined, id: number, outcome: ChangeOutcome): void {
-    if (peer !== undefined) this.#relay.send([peer], { kind: 'change-reply', id, outcome })
+    if (peer !== undefined) this.#calls.send([peer], { kind: 'change-reply', id, outcome })
     else if (outcome.kind !== 'not-coordinator') this.#pending.close(id)?.callback(outcome)
   }
 }

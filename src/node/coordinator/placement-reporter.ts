@@ -1,6 +1,6 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { ClusterMap, ReplicaFaults, GroupPlacement } from '../../../protocols/cluster/index.js'
-import type { MessageRelay } from '../calls/message-relay.js'
+import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { Coordinator } from './coordinator.js'
 import type { ReportedPlacement } from './master-report-store.js'
@@ -27,7 +27,7 @@ export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly Mem
  */
 export class PlacementReporter {
   readonly #cluster: ClusterView
-  readonly #relay: MessageRelay
+  readonly #calls: RpcDispatcher
   readonly #coordinator: Coordinator
   /**
    * Whether this node is one of those to which the partitions' masters send their replica placement reports. It is
@@ -38,9 +38,9 @@ export class PlacementReporter {
     isListener: false
   }
 
-  constructor(cluster: ClusterView, relay: MessageRelay, coordinator: Coordinator) {
+  constructor(cluster: ClusterView, calls: RpcDispatcher, coordinator: Coordinator) {
     this.#cluster = cluster
-    this.#relay = relay
+    this.#calls = calls
     this.#coordinator = coordinator
   }
 
@@ -56,7 +56,7 @@ export class PlacementReporter {
     const listeners = listenersOf(map)
     if (listeners.includes(self)) this.#coordinator.report(placements, self)
     const peers = listeners.flatMap((member) => this.#cluster.peerOf(member) ?? [])
-    this.#relay.send(peers, {
+    this.#calls.send(peers, {
       kind: 'placement-report',
       placements,
       ...(diskHangsMs === undefined ? {} : { diskHangsMs: Math.ceil(diskHangsMs) })
@@ -67,7 +67,7 @@ export class PlacementReporter {
   sendFaults(faults: ReplicaFaults): void {
     const { map } = this.#cluster
     const peers = (map === undefined ? [] : listenersOf(map)).flatMap((member) => this.#cluster.peerOf(member) ?? [])
-    this.#relay.send(peers, { kind: 'placement-report', placements: [], faults })
+    this.#calls.send(peers, { kind: 'placement-report', placements: [], faults })
   }
 
   /**

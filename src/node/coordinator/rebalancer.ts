@@ -77,7 +77,7 @@ export class Rebalancer {
     const coordinator = new Coordinator(node)
     this.#node = node
     this.#coordinator = coordinator
-    this.reports = new PlacementReporter(cluster, calls.relay, coordinator)
+    this.reports = new PlacementReporter(cluster, calls, coordinator)
     calls.on('placement-report', FROM_MEMBERS, ({ placements, diskHangsMs, faults }, from, nowMs) => {
       const member = cluster.memberOf(from)
       if (member === undefined) return

@@ -4,7 +4,6 @@ import { memberById, remainingMembers } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupReplica, MapCommand } from '../../../protocols/cluster/index.js'
 import type { GroupView } from '../../core/replication/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
-import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica/replica.js'
 import { RecoveryPlanner } from './recovery-planner.js'
@@ -52,7 +51,7 @@ interface ReplicaInventory {
  */
 export class QuorumRecovery {
   readonly #node: ClusterContext
-  readonly #relay: MessageRelay
+  readonly #calls: RpcDispatcher
   readonly #responses = new Map<MemberId, ReplicaInventory>()
   /** Identifies the requests of this process. Responses to requests from before a restart are ignored. */
   readonly #id: number
@@ -72,7 +71,7 @@ export class QuorumRecovery {
 
   constructor(node: ClusterContext, calls: RpcDispatcher, random: Prng) {
     this.#node = node
-    this.#relay = calls.relay
+    this.#calls = calls
     this.#id = random.uint32()
     calls.onRequest('replicas', { from: 'members', cost: 'shared' }, (_request, _from, reply) => reply(this.#own))
     calls.onReply('replicas', ({ id, epoch, replicas }, member, nowMs) => {
@@ -165,7 +164,7 @@ export class QuorumRecovery {
     )
     if (silent.length > 0 && nowMs >= this.#requestAtMs) {
       this.#requestAtMs = nowMs + REQUEST_EVERY_MS
-      this.#relay.send(silent, { kind: 'replicas-request', id: this.#id })
+      this.#calls.send(silent, { kind: 'replicas-request', id: this.#id })
     }
     return silent.length === 0
   }

@@ -209,7 +209,7 @@ export class ScrubPassRunner implements BucketScanOwner {
 
   #send(to: MemberId, message: ForwardableMessage): void {
     const peer = this.#node.cluster.peerOf(to)
-    if (peer !== undefined) this.#calls.relay.send([peer], message)
+    if (peer !== undefined) this.#calls.send([peer], message)
   }
 }
 

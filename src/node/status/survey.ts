@@ -13,10 +13,7 @@ import type { PlacementReporter } from '../coordinator/placement-reporter.js'
  * person at a terminal.
  */
 export const SURVEY_MS_MAX = 1000
-/**
- * How often silent members are queried again, in ms. A request is lost if it overtakes a handshake, or if a relaying
- * member cannot pass it on.
- */
+/** How often silent members are queried again, in ms. A request is lost if it overtakes a handshake, or a dial fails. */
 const RETRY_EVERY_MS = 250
 /**
  * The most connections that one survey opens in a cluster without a full mesh. Each costs 10 to 40 ms of CPU time,

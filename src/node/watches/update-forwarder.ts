@@ -1,6 +1,5 @@
 import type { KvErrorDetail, PeerId } from '../../base/index.js'
 import { STARTING } from '../../ports/index.js'
-import type { MessageRelay } from '../calls/message-relay.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
@@ -10,24 +9,28 @@ import type { ClusterContext } from '../peers/cluster-context.js'
  */
 export class WatchUpdateForwarder {
   readonly #node: ClusterContext
-  readonly #relay: MessageRelay
+  readonly #calls: RpcDispatcher
+  #indirectCount = 0
 
   /** @param receive gets the updates for this node (`NodePorts.onWatchUpdate`) */
   constructor(node: ClusterContext, calls: RpcDispatcher, receive?: (body: Uint8Array) => void) {
     this.#node = node
-    this.#relay = calls.relay
+    this.#calls = calls
     calls.on('watch-update', { from: 'trusted' }, (message) => {
       if (message.to === node.options.peer) receive?.(message.body)
-      else this.#relay.send([message.to], message)
+      else this.#calls.send([message.to], message)
     })
   }
 
   /** @returns an error if this node has no cluster yet */
   forward(to: PeerId, body: Uint8Array): KvErrorDetail | undefined {
-    if (this.#node.cluster.map === undefined) return STARTING
+    const { cluster } = this.#node
+    if (cluster.map === undefined) return STARTING
     const message = { kind: 'watch-update', to, body } as const
-    // A member without replicas cannot be dialled, but another member may be connected to it.
-    if (!this.#relay.send([to], message)) this.#relay.sendToHelper(message)
+    if (this.#calls.send([to], message)) return undefined
+    // A member without replicas cannot be dialled, but another member may be connected to it. Retries try each in turn.
+    const members = cluster.acceptedPeers.filter((peer) => cluster.isMember(peer))
+    if (members.length > 0) this.#calls.send([members[this.#indirectCount++ % members.length]!], message)
     return undefined
   }
 }

@@ -2,7 +2,6 @@ import {
   toBatchNumber,
   toClusterId,
   toEpoch,
-  toGeneration,
   toLogIndex,
   toNodeName,
   toPartitionId,
@@ -11,8 +10,6 @@ import {
 } from '../../../src/base/index.js'
 import { decodeClusterFrame, encodeClusterFrames } from '../../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../../protocols/cluster/index.js'
-import { encodeKvFrames } from '../../../protocols/kv/index.js'
-import type { KvRequestMessage } from '../../../protocols/kv/index.js'
 import { decodeMembershipFrame, encodeMembershipFrames } from '../../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../../protocols/membership/index.js'
 import { describeLeaks } from '../../../sim/run/verify.js'
@@ -71,7 +68,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     await expectUnharmed(world)
   })
 
-  test('cannot forward a message that no member has sent', async () => {
+  test('cannot report a placement', async () => {
     const world = await startGrownCluster('forward', 'abcd', 1)
     const map = mapOn(world, 'a')
     const [first, ...others] = map.partitions[0]?.replicas ?? []
@@ -94,12 +91,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
       mapEpoch: map.epoch,
       slice: undefined
     }
-    nonMember.say({
-      kind: 'forward',
-      to: [victim.id],
-      from: liar,
-      message: { kind: 'placement-report', placements: [placement] }
-    })
+    nonMember.say({ kind: 'placement-report', placements: [placement] })
     await world.run(1000)
     expect.is(master(), before)
   })
