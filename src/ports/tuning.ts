@@ -3,8 +3,8 @@ import { TIMEOUT_MS_MAX } from './node-api.js'
 
 /**
  * Declares one numeric setting in the section `tuning` of a configuration file. The types, the defaults, the parser,
- * the environment variable and `--help` are all derived from this declaration. A test compares `comment` with the text
- * in config.yaml. The key in the file is the setting's name in snake_case.
+ * the environment variable and `--help` are all derived from this declaration. config.yaml gives its unit and the
+ * effects of a higher and a lower value. The key in the file is the setting's name in snake_case.
  */
 export interface TuningRow {
   /** The main source file that reads the number. A test checks that it does. */
@@ -12,11 +12,6 @@ export interface TuningRow {
   readonly min: number
   readonly max: number
   readonly default: number
-  /**
-   * For users: unit, range, default, and the effects of a higher and a lower value. `{min}`, `{max}` and `{default}`
-   * stand for the row's numbers.
-   */
-  readonly comment: string
 }
 
 /**
@@ -25,146 +20,37 @@ export interface TuningRow {
  * members are remembered comes from serf. The reconnect interval is a third of serf's.
  */
 export const TUNING = {
-  heartbeatMs: {
-    usedIn: 'src/core/replication/leader-role.ts',
-    min: 10,
-    max: 10_000,
-    default: 100,
-    comment:
-      'Milliseconds between the heartbeats of a master, {min} to {max}, default {default}. Raising it saves a little traffic; lowering it allows a shorter election_timeout_ms.'
-  },
+  heartbeatMs: { usedIn: 'src/core/replication/leader-role.ts', min: 10, max: 10_000, default: 100 },
   // The default is ten heartbeats, so that a master with a busy event loop is not considered dead. Stalls of 30 ms were
   // measured, and longer ones on two cores.
-  electionTimeoutMs: {
-    usedIn: 'src/core/replication/follower-role.ts',
-    min: 50,
-    max: 120_000,
-    default: 1000,
-    comment:
-      'Milliseconds without a heartbeat after which slaves elect another master, {min} to {max}, default {default}, at least three times heartbeat_ms. The same for all nodes: while it differs, masters change again and again. Raising it avoids elections on slow disks and networks; lowering it shortens failovers.'
-  },
+  electionTimeoutMs: { usedIn: 'src/core/replication/follower-role.ts', min: 50, max: 120_000, default: 1000 },
   // By default, chrony speeds a clock up or slows it down by at most 8.3 % to correct it (`maxslewrate`). `max` is a
   // little more than twice that. Clocks whose speeds differ by more than `max` are broken.
-  clockDriftPercentMax: {
-    usedIn: 'src/core/replication/leases.ts',
-    min: 0,
-    max: 20,
-    default: 0,
-    comment:
-      "Percent by which one node's clock may run slower than another's, {min} to {max}, default {default}, which means that the drift is unknown. If it is set, a master serves reads without contacting its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after it starts."
-  },
-  probeIntervalMs: {
-    usedIn: 'src/core/membership/failure-detector.ts',
-    min: 200,
-    max: 10_000,
-    default: 1000,
-    comment:
-      'Milliseconds between the health probes that a node sends, {min} to {max}, default {default}. It must be more than (1.8 * probe_timeout_ms) + 90. Raising it saves traffic; lowering it finds dead nodes sooner.'
-  },
-  probeTimeoutMs: {
-    usedIn: 'src/core/membership/failure-detector.ts',
-    min: 10,
-    max: 5000,
-    default: 500,
-    comment:
-      "Milliseconds to wait for a probe's ack before probing indirectly through other nodes, {min} to {max}, default {default}. Raising it tolerates slow networks; lowering it finds dead nodes sooner."
-  },
-  syncIntervalMs: {
-    usedIn: 'src/core/membership/view-exchange.ts',
-    min: 200,
-    max: 3_600_000,
-    default: 30_000,
-    comment:
-      'Milliseconds between two exchanges of the full member list with another node, {min} to {max}, default {default}, at least probe_interval_ms. Raising it saves traffic; lowering it corrects missed updates sooner.'
-  },
-  reconnectIntervalMs: {
-    usedIn: 'src/core/membership/view-exchange.ts',
-    min: 200,
-    max: 3_600_000,
-    default: 10_000,
-    comment:
-      'Milliseconds between two attempts to reconnect to dead members, {min} to {max}, default {default}, at least probe_interval_ms. Raising it dials dead hosts less often; lowering it reunites the cluster sooner after a network cut.'
-  },
-  deadRememberedMs: {
-    usedIn: 'src/core/membership/local-view.ts',
-    min: 2000,
-    max: 2_592_000_000,
-    default: 86_400_000,
-    comment:
-      'Milliseconds that a dead member stays in the member list, {min} to {max}, default {default} (a day), at least ten times sync_interval_ms. Raising it shows the member for longer; lowering it removes it sooner. Reconnection attempts continue for ever.'
-  },
-  replaceAfterMs: {
-    usedIn: 'src/node/peers/availability-tracker.ts',
-    min: 1000,
-    max: 2_592_000_000,
-    default: 300_000,
-    comment:
-      'Milliseconds that a member must be unreachable before its replicas are placed on other nodes, {min} to {max}, default {default} (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores the replicas sooner.'
-  },
-  splitAfterMs: {
-    usedIn: 'src/node/coordinator/coordinator.ts',
-    min: 1000,
-    max: 2_592_000_000,
-    default: 300_000,
-    comment:
-      'Milliseconds that a member must be running before it counts towards an automatic split (`nodes: auto`), {min} to {max}, default {default} (five minutes). Raising it lets old and new nodes overlap for longer in a deploy; lowering it gives new nodes their data sooner.'
-  },
-  stopGraceMs: {
-    usedIn: 'src/node/coordinator/handover-poller.ts',
-    min: 0,
-    max: 86_400_000,
-    default: 25_000,
-    comment:
-      'Milliseconds that a stopping node waits for other members to take over replicas, if a partition would otherwise lose its quorum, {min} to {max}, default {default} (Kubernetes kills a process after 30000). Raising it lets more data move; lowering it ends such a stop sooner.'
-  },
-  timeoutMsDefault: {
-    usedIn: 'src/server/http/request/fields.ts',
-    min: 1,
-    max: TIMEOUT_MS_MAX,
-    default: 5000,
-    comment:
-      'Milliseconds that an HTTP request may take if it has no ?timeout= of its own, {min} to {max}, default {default}. Raising it lets requests wait for longer failovers; lowering it returns 503 and 504 sooner.'
-  },
-  requestsMax: {
-    usedIn: 'src/node/requests/gateway.ts',
-    min: 1,
-    max: 65_536,
-    default: 10_000,
-    comment:
-      'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are rejected with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
-  },
+  clockDriftPercentMax: { usedIn: 'src/core/replication/leases.ts', min: 0, max: 20, default: 0 },
+  probeIntervalMs: { usedIn: 'src/core/membership/failure-detector.ts', min: 200, max: 10_000, default: 1000 },
+  probeTimeoutMs: { usedIn: 'src/core/membership/failure-detector.ts', min: 10, max: 5000, default: 500 },
+  syncIntervalMs: { usedIn: 'src/core/membership/view-exchange.ts', min: 200, max: 3_600_000, default: 30_000 },
+  reconnectIntervalMs: { usedIn: 'src/core/membership/view-exchange.ts', min: 200, max: 3_600_000, default: 10_000 },
+  deadRememberedMs: { usedIn: 'src/core/membership/local-view.ts', min: 2000, max: 2_592_000_000, default: 86_400_000 },
+  replaceAfterMs: { usedIn: 'src/node/peers/availability-tracker.ts', min: 1000, max: 2_592_000_000, default: 300_000 },
+  splitAfterMs: { usedIn: 'src/node/coordinator/coordinator.ts', min: 1000, max: 2_592_000_000, default: 300_000 },
+  stopGraceMs: { usedIn: 'src/node/coordinator/handover-poller.ts', min: 0, max: 86_400_000, default: 25_000 },
+  timeoutMsDefault: { usedIn: 'src/server/http/request/fields.ts', min: 1, max: TIMEOUT_MS_MAX, default: 5000 },
+  requestsMax: { usedIn: 'src/node/requests/gateway.ts', min: 1, max: 65_536, default: 10_000 },
   logRetainBytes: {
     usedIn: 'src/node/replicas/replica/log-budget.ts',
     min: 8 * 1024 * 1024,
     max: 1024 ** 3,
-    default: 64 * 1024 * 1024,
-    comment:
-      'Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, {min} to {max}, default {default} (64 MiB). A slave that has missed more gets a snapshot of the whole partition. Raising it avoids such snapshot transfers; lowering it saves space, and shortens a start while a slave is behind.'
+    default: 64 * 1024 * 1024
   },
   historyBytes: {
     usedIn: 'src/node/watches/change-history.ts',
     min: 1024 * 1024,
     max: 4 * 1024 ** 3,
-    default: 256 * 1024 * 1024,
-    comment:
-      'Bytes of disk space for past changes, from which watches continue, {min} to {max}, default {default} (256 MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away for longer without a reset; lowering it saves space.'
+    default: 256 * 1024 * 1024
   },
-  scrubIntervalMs: {
-    usedIn: 'src/node/scrub/planner.ts',
-    min: 0,
-    max: 31_536_000_000,
-    default: 86_400_000,
-    comment:
-      'Milliseconds after which a node reads its data again to find damage, and compares it with the other replicas, {min} to {max}, default {default} (a day); 0 turns that off. Raising it saves reading; lowering it finds damage sooner.'
-  },
-  commandMsMax: {
-    usedIn: 'src/app/start-node.ts',
-    min: 100,
-    max: 120_000,
-    default: 10_000,
-    comment:
-      'Milliseconds that one Redis command, MULTI or script may run, {min} to {max}, default {default}; then it fails and changes nothing. The writes of its partition wait meanwhile. Raising it lets larger commands succeed; lowering it ends a runaway script sooner.'
-  }
+  scrubIntervalMs: { usedIn: 'src/node/scrub/planner.ts', min: 0, max: 31_536_000_000, default: 86_400_000 },
+  commandMsMax: { usedIn: 'src/app/start-node.ts', min: 100, max: 120_000, default: 10_000 }
 } as const satisfies Readonly<Record<string, TuningRow>>
 
 export type TuningName = keyof typeof TUNING

@@ -114,15 +114,4 @@ suite('the row of a setting', ({ test }) => {
     )
     expect.ok(uses('/** a */ wait(options.drainMs) /** b */', 'drainMs'))
   })
-
-  test('tells users the unit, range and default of a tuning number', () => {
-    for (const [name, { comment }] of Object.entries(TUNING)) {
-      expect.equal(
-        ['{min}', '{max}', '{default}'].filter((column) => !comment.includes(column)),
-        [],
-        name
-      )
-      expect.match(comment, name.includes('Ms') ? /milliseconds/i : /percent|requests|bytes/i)
-    }
-  })
 })

@@ -1,26 +1,39 @@
 import { readFileSync } from 'node:fs'
+import { DATABASE_MAX, EXPECTED_NODE_COUNT_MAX } from '../../protocols/index.js'
+import { PARTITION_COUNT_MAX } from '../../src/base/index.js'
 import { SETTINGS } from '../../src/config/index.js'
+import { MEMORY_MIN_TEXT, REPLICAS_MAX, SECRET_SIZE_MAX } from '../../src/config/schema.js'
+import { DRAIN_MINUTES_MAX } from '../../src/config/settings.js'
+import type { SettingKey } from '../../src/config/settings.js'
 import { snakeCase } from '../../src/config/tuning.js'
 import { defaultMembershipOptions } from '../../src/core/membership/index.js'
-import { TUNING } from '../../src/ports/index.js'
+import { TUNING, TIMEOUT_MS_MAX } from '../../src/ports/index.js'
 import { defaultGroupOptions } from '../../src/core/replication/index.js'
 import { expect, suite } from '../harness.js'
 
-interface Row {
-  readonly comment: string
-  readonly [column: string]: unknown
-}
-
-/**
- * The comment that config.yaml must have for a row of the settings table. `{name}` in the row's comment is replaced by
- * the value of `row[name]`.
- */
-const commentOf = (row: Row): string => row.comment.replace(/\{(\w+)\}/g, (_, column: string) => String(row[column]))
-
-const rows = new Map<string, Row>([
+const rows = new Map<string, object>([
   ...Object.entries(SETTINGS),
   ...Object.entries(TUNING).map(([name, row]) => [`tuning.${snakeCase(name)}`, row] as const)
 ])
+
+/** What the description of a key must say about limits, and about defaults that it does not give as the row does. */
+const PHRASES: Readonly<Partial<Record<SettingKey, readonly string[]>>> = {
+  'cluster.master_slaves': [`Up to ${REPLICAS_MAX} nodes`],
+  'cluster.replicas': [`1 to ${REPLICAS_MAX},`, `default ${SETTINGS['cluster.replicas'].default}.`],
+  'cluster.expect': [`1 to ${EXPECTED_NODE_COUNT_MAX}.`],
+  'cluster.nodes': [`1 to ${PARTITION_COUNT_MAX},`],
+  'cluster.secret_file': [`1 to ${SECRET_SIZE_MAX} characters`],
+  'storage.memory': [`at least ${MEMORY_MIN_TEXT},`],
+  'network.redis_database': [`0 to ${DATABASE_MAX},`, `default ${SETTINGS['network.redis_database'].default}.`],
+  'network.redis_timeout': [
+    `up to ${TIMEOUT_MS_MAX / 1000}s`,
+    `Default ${SETTINGS['network.redis_timeout'].default / 1000}s`
+  ],
+  'network.bind_ip': [
+    `Default ${SETTINGS['network.bind_ip'].default}, or ${SETTINGS['network.bind_ip'].defaultWithHosts} if`
+  ],
+  'network.drain': [`0 to ${DRAIN_MINUTES_MAX}m`, `Default ${SETTINGS['network.drain'].default / 1000}s`]
+}
 
 /** The description of each key in config.yaml: the comment beside it and the lines below, joined. */
 function describedKeys(text: string): ReadonlyMap<string, string> {
@@ -54,9 +67,20 @@ suite('the table of settings', ({ test }) => {
     expect.equal(keys.sort(), [...rows.keys()].sort())
   })
 
-  for (const [key, row] of rows) {
-    test(`describes ${key} as config.yaml does`, () => {
-      expect.is(described.get(key), commentOf(row))
+  for (const [key, row] of Object.entries(SETTINGS)) {
+    test(`has the limits and the default that config.yaml gives for ${key}`, () => {
+      const [text, phrases] = [described.get(key) ?? '', PHRASES[key as SettingKey]]
+      for (const phrase of phrases ?? []) expect.ok(text.includes(phrase), phrase)
+      if (phrases === undefined && 'default' in row) expect.match(text, new RegExp(`default ${row.default}[.,:]`, 'i'))
+    })
+  }
+
+  for (const [name, row] of Object.entries(TUNING)) {
+    test(`has the unit, range and default that config.yaml gives for tuning.${snakeCase(name)}`, () => {
+      const text = described.get(`tuning.${snakeCase(name)}`) ?? ''
+      expect.match(text, new RegExp(` ${row.min} to ${row.max}, default ${row.default}\\b`))
+      expect.match(text, name.includes('Ms') ? /milliseconds/i : /percent|requests|bytes/i)
+      if (name === 'clockDriftPercentMax') expect.match(text, `${row.max} is safe`)
     })
   }
 
