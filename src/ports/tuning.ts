@@ -231,7 +231,7 @@ export function mapTuning<Value>(valueOf: (row: TuningRow, name: TuningName) => 
 
 /**
  * Builds a node's complete tuning from the configuration's `tuning` section, the fixed values, and the memory budgets
- * if the node has a memory limit.
+ * if the node has a memory limit. A budget replaces the field of the same name.
  */
 export function buildNodeTuning(
   { electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning,
@@ -247,36 +247,10 @@ export function buildNodeTuning(
     electionTimeoutMsMax: 2 * electionTimeoutMs
   }
   if (budgets === undefined) return all
-  const {
-    valueCacheBytes,
-    logMemoryBytes,
-    logBytesMin,
-    logBytesMax,
-    uncommittedBytesMax,
-    inflightBytesMax,
-    unroutedBytesMax,
-    snapshotInstallsMax,
-    turnReadBytesMax
-  } = budgets
-  const { watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax } = budgets
+  const budgeted = Object.entries(budgets).filter(([name]) => name in all)
   // The memory budget replaces only the default `requestsMax`, not a value that the operator has set.
   const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax
-  return {
-    ...all,
-    valueCacheBytes,
-    logMemoryBytes,
-    logBytesMin,
-    logBytesMax,
-    uncommittedBytesMax,
-    inflightBytesMax,
-    unroutedBytesMax,
-    snapshotInstallsMax,
-    turnReadBytesMax,
-    watchQueuesBytesMax,
-    watchesBytesMax,
-    historyMemoryBytesMax,
-    requestsMax
-  }
+  return { ...all, ...Object.fromEntries(budgeted), requestsMax }
 }
 
 export const defaultTuning = buildNodeTuning(mapTuning((row) => row.default))
