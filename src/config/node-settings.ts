@@ -3,15 +3,14 @@ import { assert } from '../base/index.js'
 import type { Multiaddr, NodeName, PartitionSetting } from '../base/index.js'
 import type { ReplicaGroup } from '../ports/index.js'
 import { baseListen, effectiveBindIp, httpPortOf } from './addresses.js'
+import type { Located } from './document.js'
 import { readKeys } from './keys.js'
 import { dialableIp, formatTcpAddress, parseTcpAddress } from './multiaddr.js'
 import { commonSettings, storagePathOf } from './parse.js'
 import type { ClusterConfig, CommonSettings } from './parse.js'
 import { collectErrors, originOf } from './config-error.js'
 import type { ConfigError, Report } from './config-error.js'
-import { checkValue } from './reader.js'
 import type { KeyOverride } from './reader.js'
-import { LIST_ITEMS_MAX, multiaddrSchema, portSchema } from './schema.js'
 import { SETTINGS } from './settings.js'
 import { clusterSignature } from './signature.js'
 
@@ -55,47 +54,22 @@ export interface NodeSettings extends CommonSettings {
  * in the file, in contrast, is a base port: the first node gets it, and each further node gets the next port.
  */
 export interface NodeOverrides {
-  readonly httpPort?: number
-  readonly redisPort?: number
-  readonly listen?: readonly Multiaddr[]
-  readonly announce?: readonly Multiaddr[]
+  readonly httpPort?: number | undefined
+  readonly redisPort?: number | undefined
+  readonly listen?: readonly Multiaddr[] | undefined
+  readonly announce?: readonly Multiaddr[] | undefined
 }
 
-/** The values of the flags for `NodeOverrides`, as they were typed. */
-interface NodeFlags {
-  readonly port: string | undefined
-  readonly redisPort: string | undefined
-  readonly listen: readonly string[]
-  readonly announce: readonly string[]
-}
+const NO_FILE: Located = { kind: 'scalar', at: originOf('the environment and flags'), value: null }
 
 /** Checks a node's own `--port`, `--redis-port`, `--listen` and `--announce`. */
-export function readNodeOverrides(flags: NodeFlags, report: Report): NodeOverrides {
-  const readPort = (name: string, text: string | undefined): number | undefined =>
-    text === undefined
-      ? undefined
-      : checkValue(
-          { name, at: originOf(name), rank: 2, value: /^\d{1,9}$/.test(text) ? Number(text) : text },
-          portSchema,
-          report
-        )?.value
-  const httpPort = readPort('--port', flags.port)
-  const redisPort = readPort('--redis-port', flags.redisPort)
-  const addresses = (name: 'listen' | 'announce'): readonly Multiaddr[] =>
-    flags[name].flatMap((value, index) => {
-      if (index === LIST_ITEMS_MAX) report(originOf(`--${name}`), `is given more than ${LIST_ITEMS_MAX} times`)
-      const checked = checkValue(
-        { name: `--${name}`, at: originOf(`--${name}`), rank: 2, value },
-        multiaddrSchema(name),
-        report
-      )
-      return checked === undefined ? [] : [formatTcpAddress(checked.value)]
-    })
+export function readNodeOverrides(flags: readonly KeyOverride[], report: Report): NodeOverrides {
+  const keys = readKeys(NO_FILE, flags, report)
   return {
-    ...(httpPort === undefined ? {} : { httpPort }),
-    ...(redisPort === undefined ? {} : { redisPort }),
-    ...(flags.listen.length === 0 ? {} : { listen: addresses('listen') }),
-    ...(flags.announce.length === 0 ? {} : { announce: addresses('announce') })
+    httpPort: keys['network.port']?.value,
+    redisPort: keys['network.redis_port']?.value,
+    listen: keys['network.listen']?.value.map(({ value }) => formatTcpAddress(value)),
+    announce: keys['network.announce']?.value.map(({ value }) => formatTcpAddress(value))
   }
 }
 
@@ -128,7 +102,7 @@ export function standaloneSettings(
   | { readonly ok: true; readonly settings: NodeSettings }
   | { readonly ok: false; readonly errors: readonly ConfigError[] } {
   const { report, errors } = collectErrors()
-  const keys = readKeys({ kind: 'scalar', at: originOf('the environment and flags'), value: null }, overrides, report)
+  const keys = readKeys(NO_FILE, overrides, report)
   if (errors().length > 0) return { ok: false, errors: errors() }
   const bindIp = effectiveBindIp(keys)
   const expected = keys['cluster.expect']

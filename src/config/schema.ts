@@ -24,6 +24,24 @@ export function integerSchema(min: number, max: number): ValueSchema<number> {
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
 
+/**
+ * A schema for text that `parse` converts. If `parse` returns undefined, the error is `message`. If it returns a string,
+ * that string is the error.
+ */
+const parsedText = <Value extends object | number>(
+  message: string,
+  parse: (text: string) => Value | string | undefined
+): ValueSchema<Value> =>
+  v.pipe(
+    v.string(message),
+    v.rawTransform(({ dataset, addIssue, NEVER }) => {
+      const parsed = parse(dataset.value) ?? message
+      if (typeof parsed !== 'string') return parsed
+      addIssue({ message: parsed })
+      return NEVER
+    })
+  )
+
 /** Milliseconds per unit. */
 const DURATION_UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000 }
 
@@ -51,18 +69,12 @@ const MEMORY_MESSAGE = `must be a size of at least ${MEMORY_MIN_TEXT} with its u
  * A memory limit in bytes, or Infinity. `256m` and `256Mi` mean 256 MiB, as they do for Docker and Kubernetes; `256MB`
  * means 256 million bytes.
  */
-export const memorySchema: ValueSchema<number> = v.pipe(
-  v.string(MEMORY_MESSAGE),
-  v.rawTransform(({ dataset, addIssue, NEVER }) => {
-    if (dataset.value === 'unlimited') return Infinity
-    const [, count, prefix, suffix] =
-      /^(\d{1,9}(?:\.\d{1,3})?) ?([mg])(ib|i|b)?$/.exec(dataset.value.toLowerCase()) ?? []
-    const bytes = Math.floor(Number(count) * (suffix === 'b' ? 1000 : 1024) ** (prefix === 'g' ? 3 : 2))
-    if (bytes >= MEMORY_BYTES_MIN) return bytes
-    addIssue({ message: MEMORY_MESSAGE })
-    return NEVER
-  })
-)
+export const memorySchema = parsedText<number>(MEMORY_MESSAGE, (text) => {
+  if (text === 'unlimited') return Infinity
+  const [, count, prefix, suffix] = /^(\d{1,9}(?:\.\d{1,3})?) ?([mg])(ib|i|b)?$/.exec(text.toLowerCase()) ?? []
+  const bytes = Math.floor(Number(count) * (suffix === 'b' ? 1000 : 1024) ** (prefix === 'g' ? 3 : 2))
+  return bytes >= MEMORY_BYTES_MIN ? bytes : undefined
+})
 
 export const portSchema = integerSchema(0, 65535)
 
@@ -92,14 +104,9 @@ export const booleanSchema: ValueSchema<boolean> = v.boolean('must be true or fa
 
 const NAME_MESSAGE = 'must be a name of 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit'
 
-export const nodeNameSchema: ValueSchema<NodeName> = v.pipe(
-  v.string(NAME_MESSAGE),
-  v.check(isNodeName, NAME_MESSAGE),
-  v.transform(toNodeName)
-)
-
 /** The name of a cluster or a zone. */
 export const nameSchema: ValueSchema<string> = v.pipe(v.string(NAME_MESSAGE), v.check(isNodeName, NAME_MESSAGE))
+export const nodeNameSchema: ValueSchema<NodeName> = v.pipe(nameSchema, v.transform(toNodeName))
 
 const IP_MESSAGE = 'must be an IP address of this machine, or 0.0.0.0 for all of them'
 
@@ -111,21 +118,12 @@ export const bindIpSchema: ValueSchema<string> = v.pipe(
 const HOST_MESSAGE = 'must be an IP address, a host name without a port, or a multiaddr such as /ip4/10.0.0.4/tcp/9080'
 
 /** The machine that a node runs on: an address without a port, or a multiaddr with or without one. */
-export const hostSchema: ValueSchema<TcpAddress> = v.pipe(
-  v.string(HOST_MESSAGE),
-  v.rawTransform(({ dataset, addIssue, NEVER }) => {
-    const text = dataset.value
-    const parsed = text.startsWith('/') ? parseTcpAddress(text) : undefined
-    if (parsed?.ok === false) {
-      addIssue({ message: `${HOST_MESSAGE}; it ${parsed.reason}` })
-      return NEVER
-    }
-    const address = parsed?.address ?? hostAddress(text)
-    if (address !== undefined && address.port !== 0) return address
-    addIssue({ message: address === undefined ? HOST_MESSAGE : 'must name a port that others can dial, not 0' })
-    return NEVER
-  })
-)
+export const hostSchema = parsedText<TcpAddress>(HOST_MESSAGE, (text) => {
+  const parsed = text.startsWith('/') ? parseTcpAddress(text) : undefined
+  if (parsed?.ok === false) return `${HOST_MESSAGE}; it ${parsed.reason}`
+  const address = parsed?.address ?? hostAddress(text)
+  return address?.port === 0 ? 'must name a port that others can dial, not 0' : address
+})
 
 const CLIENT_ADDRESS_MESSAGE =
   'must be the HOST:PORT that clients connect to, such as db1.example.org:8080 or [::1]:8080'
@@ -133,16 +131,11 @@ const CLIENT_ADDRESS_MESSAGE =
 const CLIENT_ADDRESS_SIZE_MAX = 240
 
 /** Parses `HOST:PORT`. An IPv6 address has no brackets in `host`. */
-export const clientAddressSchema: ValueSchema<{ readonly host: string; readonly port: number }> = v.pipe(
-  v.string(CLIENT_ADDRESS_MESSAGE),
-  v.rawTransform(({ dataset: { value }, addIssue, NEVER }) => {
-    const parsed = value.startsWith('/') || value.length > CLIENT_ADDRESS_SIZE_MAX ? undefined : parsePeerAddress(value)
-    const { host = '', port = 0 } = parsed?.ok === true ? parsed.address : {}
-    if (port !== 0 && !isWildcard(host)) return { host, port }
-    addIssue({ message: CLIENT_ADDRESS_MESSAGE })
-    return NEVER
-  })
-)
+export const clientAddressSchema = parsedText(CLIENT_ADDRESS_MESSAGE, (text) => {
+  const parsed = text.startsWith('/') || text.length > CLIENT_ADDRESS_SIZE_MAX ? undefined : parsePeerAddress(text)
+  const { host = '', port = 0 } = parsed?.ok === true ? parsed.address : {}
+  return port !== 0 && !isWildcard(host) ? { host, port } : undefined
+})
 
 const ORIGIN_MESSAGE =
   'must be the origin of web pages, such as https://shop.example or http://localhost:3000, or "*" for all'
@@ -174,18 +167,12 @@ const EXAMPLES: Record<MultiaddrUse, string> = {
   announce: 'must be a multiaddr such as /ip4/203.0.113.7/tcp/9080 or /dns4/db.example.org/tcp/9080'
 }
 
-export function multiaddrSchema(use: MultiaddrUse): ValueSchema<TcpAddress> {
-  return v.pipe(
-    v.string(EXAMPLES[use]),
-    v.rawTransform(({ dataset, addIssue, NEVER }) => {
-      const parsed = (use === 'join' ? parsePeerAddress : parseTcpAddress)(dataset.value)
-      const reason = parsed.ok ? validateAddressUse(parsed.address, use) : parsed.reason
-      if (parsed.ok && reason === undefined) return parsed.address
-      addIssue({ message: `${EXAMPLES[use]}; it ${reason ?? ''}` })
-      return NEVER
-    })
-  )
-}
+export const multiaddrSchema = (use: MultiaddrUse): ValueSchema<TcpAddress> =>
+  parsedText<TcpAddress>(EXAMPLES[use], (text) => {
+    const parsed = (use === 'join' ? parsePeerAddress : parseTcpAddress)(text)
+    const reason = parsed.ok ? validateAddressUse(parsed.address, use) : parsed.reason
+    return parsed.ok && reason === undefined ? parsed.address : `${EXAMPLES[use]}; it ${reason}`
+  })
 
 /**
  * Why a well-formed address is not allowed for this `use` (listening, joining or announcing), or undefined if it is.

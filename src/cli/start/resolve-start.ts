@@ -211,22 +211,11 @@ function withFile(
   readFile: ReadFile,
   report: Report
 ): NodeSettings | undefined {
-  const own = (key: string): readonly string[] => flags.find((flag) => flag.key === key)?.texts ?? []
-  const overrides = readNodeOverrides(
-    {
-      port: own('network.port')[0],
-      redisPort: own('network.redis_port')[0],
-      listen: own('network.listen'),
-      announce: own('network.announce')
-    },
-    report
-  )
+  const own = flags.filter(({ key }) => SINGLE_NODE_KEYS.includes(key))
+  const overrides = readNodeOverrides(own, report)
   const text = readConfigFile(file, readFile, report)
   if (text === undefined) return undefined
-  const parsed = parseConfig(text, file, [
-    ...environment,
-    ...flags.filter(({ key }) => !SINGLE_NODE_KEYS.includes(key))
-  ])
+  const parsed = parseConfig(text, file, [...environment, ...flags.filter((flag) => !own.includes(flag))])
   if (!parsed.ok) reportAll(parsed.errors, report)
   const known = parsed.named === undefined ? undefined : findNode(node, parsed.named, file, report)
   if (node === undefined && parsed.named === undefined)
