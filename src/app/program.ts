@@ -2,7 +2,6 @@ import '../runtime/polyfill.js'
 import { readFileSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import {
-  DECISION_MS_MAX,
   drainMsOf,
   welcomeLines,
   onSupervisorGone,
@@ -32,7 +31,6 @@ import {
   setHeapGrowth,
   stderrStream
 } from '../runtime/index.js'
-import { createLeaveCheck } from './leaving-check.js'
 import { VERSION } from '../runtime/version.js'
 
 /** The exit code after a normal stop. The other exit codes follow (`docs/reference/command-line.md`, "Stop a node"). */
@@ -154,16 +152,7 @@ async function runNode(options: Options): Promise<number> {
       stopSignals.onDeparted()
     })
     const stopSignals = new ShutdownController(
-      {
-        leave: (decided) => {
-          node.api.changeMember(undefined, 'leave', { timeoutMs: DECISION_MS_MAX, whileRunning: true }, decided)
-        },
-        checkLeaving: createLeaveCheck(node),
-        drain: () => {
-          node.drain()
-        },
-        stop: () => node.stop()
-      },
+      node,
       {
         leaves: settings.leave,
         drainMs: drainMsOf(settings.drainMs, isAtTerminal()),

@@ -1,7 +1,7 @@
-import { toPeerId } from '../../src/base/index.js'
+import { toPeerId, describeCause } from '../../src/base/index.js'
 import type { KvErrorDetail, LogFields, Logger } from '../../src/base/index.js'
 import { drainMsOf, ShutdownController } from '../../src/cli/index.js'
-import { createLeaveCheck } from '../../src/app/leaving-check.js'
+import { leaveCluster } from '../../src/app/leave-cluster.js'
 import type { MapReport } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { FakeNode } from '../server/http/fake-node.js'
@@ -16,11 +16,9 @@ class FakeNodeProcess {
   readonly events: string[] = []
   /** The log lines that say why the shutdown began and how it ended. They are kept here instead of in `events`. */
   readonly reasons: string[] = []
-  decide: (failure: KvErrorDetail | undefined) => void = () => {}
   stopped: () => void = () => {}
-  /** Why the cluster does not let the node leave. */
-  error: string | undefined
   readonly stopSignals: ShutdownController
+  #endLeave: (failure: KvErrorDetail | undefined) => void = () => {}
   #nowMs = 0
   #timers: Array<{ readonly atMs: number; readonly body: () => void }> = []
 
@@ -34,12 +32,11 @@ class FakeNodeProcess {
     const log: Logger = { debug: note('debug'), info: note('info'), warn: note('warn'), error: note('error') }
     this.stopSignals = new ShutdownController(
       {
-        leave: (decided) => {
+        leave: () => {
           this.events.push('leave')
-          this.decide = decided
-        },
-        checkLeaving: (checked) => {
-          checked(this.error)
+          return new Promise((resolve) => {
+            this.#endLeave = resolve
+          })
         },
         drain: () => {
           this.events.push('drain')
@@ -65,6 +62,11 @@ class FakeNodeProcess {
         }
       }
     )
+  }
+
+  async endLeave(failure: KvErrorDetail | undefined): Promise<void> {
+    this.#endLeave(failure)
+    await Promise.resolve()
   }
 
   pass(ms: number): void {
@@ -156,45 +158,24 @@ suite('the shutdown of a node', ({ test }) => {
     expect.equal(it.events, ['stop', 'fail: stopping took longer than 35000 ms'])
   })
 
-  test('waits for a leaving node to transfer its data, longer than a stop may take', () => {
+  test('waits for a leaving node to transfer its data, longer than a stop may take', async () => {
     const it = new FakeNodeProcess(true)
     it.stopSignals.signal('SIGTERM')
-    it.decide(undefined)
     for (let seconds = 0; seconds < 600; seconds++) it.pass(1000)
     expect.equal(it.events, [LEAVES, 'leave'])
     it.stopSignals.onDeparted()
+    await it.endLeave(undefined)
     it.pass(2000)
     expect.equal(it.events, [LEAVES, 'leave', 'drain', 'stop'])
     it.pass(30 * MINUTE_MS)
     expect.equal(it.events.slice(4), ['fail: stopping took longer than 35000 ms'], 'the limits of leaving are over')
   })
 
-  test('is an ordinary stop if the cluster does not let the node leave', () => {
+  test('is an ordinary stop if the cluster does not let the node leave', async () => {
     const it = new FakeNodeProcess(true)
     it.stopSignals.signal('SIGTERM')
-    it.decide({ code: 'change_rejected', reason: 'too few' })
+    await it.endLeave({ code: 'change_rejected', reason: 'too few' })
     expect.equal(it.events, [LEAVES, 'leave', STAYS, 'stop'])
-  })
-
-  test('comes after half an hour, even if the node has not finished leaving', () => {
-    const it = new FakeNodeProcess(true)
-    it.stopSignals.signal('SIGTERM')
-    it.decide(undefined)
-    it.pass(30 * MINUTE_MS)
-    expect.equal(it.events.slice(2), [STAYS, 'stop'])
-  })
-
-  test('does not wait for other nodes that are being stopped as well', () => {
-    const it = new FakeNodeProcess(true)
-    it.stopSignals.signal('SIGTERM')
-    it.decide(undefined)
-    it.pass(1000)
-    expect.equal(it.events.slice(2), [])
-    it.error = 'nobody is there'
-    it.pass(1000)
-    expect.equal(it.events.slice(2), [STAYS, 'stop'])
-    it.pass(60 * MINUTE_MS)
-    expect.is(it.events.filter((event) => event === STAYS).length, 1)
   })
 
   test('does not request to leave again if the node has already left', () => {
@@ -207,33 +188,57 @@ suite('the shutdown of a node', ({ test }) => {
   })
 })
 
-suite('the check whether a node can still leave', ({ test }) => {
+suite('a node that leaves its cluster', ({ test }) => {
   const peer = toPeerId('12D3KooWEKXaUTP4JRH7S847L35CqBpPx2j8EMMmFKKHw6xVFWGz')
-  const node = new FakeNode()
-  const [member] = node.map_?.members ?? []
-  const errors: Array<string | undefined> = []
-  const check = createLeaveCheck({ api: node, peer })
-  const checkAs = (own: { readonly leaving: boolean } | undefined): string | undefined => {
-    node.map_ = {
-      ...node.map_,
-      members: own === undefined || member === undefined ? [] : [{ ...member, peer, ...own }]
-    } as MapReport
-    check((error) => {
-      errors.push(error)
-    })
-    return errors.pop()
+
+  /** What the node finds at one check. It is not in the cluster map if `leaving` is absent. */
+  interface Check {
+    readonly leaving?: boolean
+    readonly hasCoordinator?: false
+    readonly isLate?: true
   }
 
-  test('fails if the node was told to stay, or if the coordinator does not respond', () => {
-    expect.equal([{ leaving: false }, { leaving: true }].map(checkAs), [undefined, undefined])
-    expect.is(checkAs({ leaving: false }), 'it was told to stay')
-    node.mode = { kind: 'fails', detail: { code: 'not_ready', reason: 'no coordinator' } }
-    expect.is(checkAs({ leaving: true }), 'too few other nodes can be reached to take over its data')
+  /** Why the node has not left after these checks. It has left if it needs a further one. */
+  async function leaveWith(...checks: Check[]): Promise<string | undefined> {
+    const [node, departed] = [new FakeNode(), new AbortController()]
+    const [member] = node.map_!.members
+    const [plan, now] = [node.plan.bind(node), performance.now.bind(performance)]
+    node.plan = (options, respond) => {
+      if (checks.length === 0) departed.abort()
+      const { leaving, hasCoordinator = true, isLate } = checks.shift() ?? {}
+      node.map_ = { ...node.map_, members: leaving === undefined ? [] : [{ ...member, peer, leaving }] } as MapReport
+      if (isLate) performance.now = () => now() + 30 * MINUTE_MS
+      if (hasCoordinator) plan(options, respond)
+      else respond({ kind: 'failed', detail: { code: 'not_ready', reason: 'no coordinator' } })
+    }
+    try {
+      const failure = await leaveCluster({ api: node, peer }, departed.signal)
+      return failure && describeCause(failure).replace('this node has not left: ', '')
+    } finally {
+      Reflect.deleteProperty(performance, 'now')
+    }
+  }
+
+  test('fails if it was told to stay, but not while its cluster map is older than the decision', async () => {
+    const checks = [{ leaving: false }, { leaving: true }]
+    expect.equal(await Promise.all([leaveWith(...checks), leaveWith(...checks, { leaving: false })]), [
+      undefined,
+      'it was told to stay'
+    ])
   })
 
-  test('does not fail once the node has left, even while the new cluster map is still being written to its disk', () => {
-    expect.is(checkAs(undefined), undefined)
-    node.mode = { kind: 'at-once' }
-    expect.is(checkAs(undefined), undefined)
+  test('does not wait for other nodes that are being stopped as well', async () => {
+    expect.is(
+      await leaveWith({ leaving: true, hasCoordinator: false }),
+      'too few other nodes can be reached to take over its data'
+    )
+  })
+
+  test('gives up after half an hour', async () => {
+    expect.is(await leaveWith({ leaving: true, isLate: true }), 'it took over 30 minutes')
+  })
+
+  test('does not fail once it has left, even while the new cluster map is still being written to its disk', async () => {
+    expect.is(await leaveWith({ hasCoordinator: false }), undefined)
   })
 })

@@ -1,39 +1,17 @@
-import { describeKvError } from '../../base/index.js'
+import { describeCause } from '../../base/index.js'
 import type { KvErrorDetail, Logger } from '../../base/index.js'
 import { SETTINGS } from '../../config/index.js'
 import type { StopSignal } from './stop-signals.js'
 
 /** How long the node gets to stop beyond its grace period, in ms. After that the process exits in any case. */
 const STOP_MS_MAX = 10_000
-/**
- * How long a node waits for the cluster to decide whether it may leave (give up its membership), in ms. This is longer
- * than a failover, but well below the ten seconds after which process managers such as Docker kill a process. The
- * margin is needed if all nodes are stopped together: the cluster then never decides, and each node still needs time
- * for an ordinary stop.
- */
-export const DECISION_MS_MAX = 4000
-/**
- * How long a leaving node gets to transfer its data, in ms: enough for 36 GB at 20 MB/s. After that the node stops
- * without having left, and stays a member.
- */
-export const LEAVE_MS_MAX = 30 * 60_000
-
-/** How often a leaving node checks that the cluster still allows it to leave, in ms. */
-const CHECK_EVERY_MS = 1000
 
 /** What `ShutdownController` needs from the node. */
 export interface StoppableNode {
   /**
-   * Requests that this node leave the cluster; the request expires when this process ends. `onDecided` is called with
-   * the reason if the cluster rejects the request, and with undefined if it agrees. If the cluster agrees,
-   * `ShutdownController.onDeparted` must be called once the node no longer holds any data.
+   * Leaves the cluster. Resolves with why the node has not left, or with undefined after `ShutdownController.onDeparted`.
    */
-  leave(onDecided: (failure: KvErrorDetail | undefined) => void): void
-  /**
-   * Checks whether the cluster still lets this node leave. If not, `error` is a human-readable reason; otherwise it
-   * is undefined.
-   */
-  checkLeaving(onChecked: (error: string | undefined) => void): void
+  leave(): Promise<KvErrorDetail | undefined>
   /** From now on the node reports that it is not ready, but keeps serving. */
   drain(): void
   stop(): Promise<void>
@@ -114,7 +92,7 @@ export class ShutdownController {
     }
     this.#isSignalled = true
     this.#begin(signal)
-    if (this.#options.leaves && !this.#isDraining) this.#leave()
+    if (this.#options.leaves && !this.#isDraining) void this.#leave()
     else this.#stopAsMember()
   }
 
@@ -185,41 +163,18 @@ export class ShutdownController {
     )
   }
 
-  #leave(): void {
-    const { log, after } = this.#io
+  /**
+   * If the node cannot leave, it stops as a member. Its pending request to leave need not be cancelled, because that
+   * expires when the process ends.
+   */
+  async #leave(): Promise<void> {
+    const { log } = this.#io
     log.info(
       'this node is leaving its cluster and will then stop; a second signal ends the process at once, and the node then stays a member'
     )
-    this.#node.leave((failure) => {
-      if (failure === undefined) this.#watchLeaving()
-      else this.#stayMember(describeKvError(failure))
-    })
-    after(LEAVE_MS_MAX, () => {
-      this.#stayMember(`this node has not transferred all its data within ${LEAVE_MS_MAX / 60_000} minutes`)
-    })
-  }
-
-  /**
-   * Checks periodically whether the node can still leave. Leaving becomes impossible if, for example, the nodes that
-   * take over its data stop too.
-   */
-  #watchLeaving(): void {
-    this.#io.after(CHECK_EVERY_MS, () => {
-      if (this.#isDraining) return
-      this.#node.checkLeaving((error) => {
-        if (error === undefined) this.#watchLeaving()
-        else this.#stayMember(error)
-      })
-    })
-  }
-
-  /**
-   * Stops the node without leaving the cluster, so that it stays a member. Its pending request to leave need not be
-   * cancelled, because that expires when the process ends.
-   */
-  #stayMember(reason: string): void {
-    if (this.#isDraining) return
-    this.#io.log.warn('this node stops without having left its cluster: it stays a member', { reason })
+    const failure = await this.#node.leave()
+    if (failure === undefined || this.#isDraining) return
+    log.warn('this node stops without having left its cluster: it stays a member', { reason: describeCause(failure) })
     this.#stopAsMember()
   }
 }
