@@ -7,6 +7,8 @@ import { parseCommandLine } from './parsing/command-line.js'
 import type { CommandLine, UsageError } from './parsing/command-line.js'
 import type { Command, Context, Host } from './parsing/command.js'
 import { helpText } from './parsing/help.js'
+import { findResponsiveNode } from './requests/addresses.js'
+import { NodeClient } from './requests/node-client.js'
 
 /**
  * Runs the `gokeydb` command, from its arguments to its exit code.
@@ -35,5 +37,7 @@ function execute(line: Exclude<CommandLine, UsageError>, host: Host): Promise<st
   if (line.kind === 'version') return `gokeydb ${host.version}\n`
   const command: Command<object> = COMMANDS[line.kind]
   const getCredentials: Context['getCredentials'] = (withKey = true) => loadCredentials(line.access, withKey, host)
-  return command.run(line, { ...host, commands: COMMANDS, getCredentials })
+  const connect: Context['connect'] = async (urls, name, flags) =>
+    new NodeClient(await findResponsiveNode(urls), name, flags, await getCredentials())
+  return command.run(line, { ...host, commands: COMMANDS, getCredentials, connect })
 }

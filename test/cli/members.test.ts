@@ -1,5 +1,6 @@
 import { parseCommandLine } from '../../src/cli/index.js'
 import { fetchMembersText, renderMembers } from '../../src/cli/commands/members.js'
+import { NodeClient } from '../../src/cli/requests/node-client.js'
 import { expect, suite } from '../harness.js'
 import { withStubServer } from './stub-server.js'
 
@@ -113,7 +114,7 @@ suite('gokeydb members', ({ test }) => {
 
   test('queries a node over HTTP', async () => {
     await withResponse(200, JSON.stringify({ members: [MEMBER] }), async (url) => {
-      expect.match(await fetchMembersText(url), /^node1 \* +alive +1m5s/m)
+      expect.match(await fetchMembersText(new NodeClient(url, 'members', [], {})), /^node1 \* +alive +1m5s/m)
     })
   })
 
@@ -133,10 +134,13 @@ suite('gokeydb members', ({ test }) => {
     await withStubServer(
       (request) => [200, request === 'GET /v1/members?verbose' ? { members } : {}],
       async (url) => {
-        const text = await fetchMembersText(url)
+        const text = await fetchMembersText(new NodeClient(url, 'members', [], {}))
         expect.match(text, /^c +alive +1m5s +0\.1\.0 +no +0 B \(full\) /m)
         expect.is(text.split('\n\n')[1], `${advice.join('\n')}\n`)
-        expect.equal(JSON.parse(await fetchMembersText(url, { json: true })), { members, advice })
+        expect.equal(JSON.parse(await fetchMembersText(new NodeClient(url, 'members', ['--json'], {}), true)), {
+          members,
+          advice
+        })
       }
     )
   })
@@ -149,7 +153,9 @@ suite('gokeydb members', ({ test }) => {
         200,
         JSON.stringify({ members: [MEMBER], reasons, checks: [{ detail: 'running' }, { detail }] }),
         async (url) => {
-          expect.equal((await fetchMembersText(url)).match(/restart a|running/g), ['restart a'])
+          expect.equal((await fetchMembersText(new NodeClient(url, 'members', [], {}))).match(/restart a|running/g), [
+            'restart a'
+          ])
         }
       )
     }
@@ -157,17 +163,20 @@ suite('gokeydb members', ({ test }) => {
 
   test('fails if there is no response, or if the response is not from a GoKeyDB node', async () => {
     await withResponse(200, '<html>', async (url) => {
-      expect.match(await errorOf(fetchMembersText(url)), /does not respond like a GoKeyDB node \(HTTP 200\)/)
+      expect.match(
+        await errorOf(fetchMembersText(new NodeClient(url, 'members', [], {}))),
+        /does not respond like a GoKeyDB node \(HTTP 200\)/
+      )
     })
     await withResponse(404, '{}', async (url) => {
-      expect.match(await errorOf(fetchMembersText(url)), /HTTP 404/)
+      expect.match(await errorOf(fetchMembersText(new NodeClient(url, 'members', [], {}))), /HTTP 404/)
     })
     let gone = ''
     await withResponse(200, '', async (url) => {
       gone = url
     })
     expect.match(
-      await errorOf(fetchMembersText(gone)),
+      await errorOf(fetchMembersText(new NodeClient(gone, 'members', [], {}))),
       /no node responds at http:.*ECONNREFUSED.*gokeydb members HOST:PORT/
     )
   })

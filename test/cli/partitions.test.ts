@@ -1,4 +1,5 @@
 import { fetchPartitionsText, renderPartitions } from '../../src/cli/commands/partitions.js'
+import { NodeClient } from '../../src/cli/requests/node-client.js'
 import { expect, suite } from '../harness.js'
 import { withStubServer } from './stub-server.js'
 
@@ -47,8 +48,13 @@ suite('gokeydb partitions', ({ test }) => {
     withStubServer(
       (request) => [200, request === 'GET /v1/partitions' ? { partitions: [CONFIRMED] } : {}],
       async (url) => {
-        expect.match(await fetchPartitionsText(url, { json: false }), /^PARTITION .*\n0 +a +b,c .*\n$/)
-        expect.equal(JSON.parse(await fetchPartitionsText(url, { json: true })), { partitions: [CONFIRMED] })
+        expect.match(
+          await fetchPartitionsText(new NodeClient(url, 'partitions', [], {})),
+          /^PARTITION .*\n0 +a +b,c .*\n$/
+        )
+        expect.equal(JSON.parse(await fetchPartitionsText(new NodeClient(url, 'partitions', ['--json'], {}), true)), {
+          partitions: [CONFIRMED]
+        })
       }
     ))
 
@@ -57,7 +63,7 @@ suite('gokeydb partitions', ({ test }) => {
       () => [200, '<html>'],
       async (url) => {
         expect.match(
-          await fetchPartitionsText(url, { json: true }).catch(String),
+          await fetchPartitionsText(new NodeClient(url, 'partitions', ['--json'], {}), true).catch(String),
           /does not respond like a GoKeyDB node/
         )
       }

@@ -1,4 +1,5 @@
 import { recoverCluster } from '../../src/cli/commands/recover.js'
+import { NodeClient } from '../../src/cli/requests/node-client.js'
 import { expect, suite } from '../harness.js'
 import { withStubServer } from './stub-server.js'
 import type { StubResponse } from './stub-server.js'
@@ -35,7 +36,7 @@ async function run(
       ]
     },
     async (url) => {
-      await recoverCluster(url, ['b', 'c'], {
+      await recoverCluster(new NodeClient(url, 'recover', ['--lost b,c'], {}), ['b', 'c'], {
         say: (line) => {
           lines.push(line)
         },
@@ -83,7 +84,10 @@ suite('gokeydb recover', ({ test }) => {
         gone = url
       }
     )
-    const error = await recoverCluster(gone, ['b', 'c'], { say: () => {}, wait: async () => {} }).then(() => '', String)
+    const error = await recoverCluster(new NodeClient(gone, 'recover', ['--lost b,c'], {}), ['b', 'c'], {
+      say: () => {},
+      wait: async () => {}
+    }).then(() => '', String)
     expect.match(error, /gokeydb recover HOST:PORT --lost b,c$/)
   })
 })

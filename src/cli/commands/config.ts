@@ -1,7 +1,5 @@
 import { isObject } from '../../client/http/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
-import { NodeClient } from '../requests/node-client.js'
-import type { ClientCredentials } from '../requests/node-client.js'
+import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import { jsonText, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
@@ -39,23 +37,13 @@ export const configCommand = defineCommand({
 queried node's file differs.`,
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
-  run: async ({ urls, json }, { getCredentials }) =>
-    fetchConfigText(await findResponsiveNode(urls), { json, ...(await getCredentials()) })
+  async run({ urls, json }, { connect }) {
+    const node = await connect(urls, 'config', json ? ['--json'] : [])
+    const body: unknown = await node.call('/v1/cluster/config?timeout=3000')
+    if (!isSettings(body)) throw node.unexpectedResponse(200)
+    return json ? jsonText(body) : renderConfig(body, node.url.replace('http://', ''))
+  }
 })
-
-/**
- * Queries the node at `url` for the cluster's settings, and renders them as tables with explanations, or as JSON.
- * @throws {Error} if the node does not respond, or cannot serve the request; the message says what to do
- */
-export async function fetchConfigText(
-  url: string,
-  { json, ...credentials }: ClientCredentials & { readonly json: boolean }
-): Promise<string> {
-  const node = new NodeClient(url, 'config', json ? ['--json'] : [], credentials)
-  const body: unknown = await node.call('/v1/cluster/config?timeout=3000')
-  if (!isSettings(body)) throw node.unexpectedResponse(200)
-  return json ? jsonText(body) : renderConfig(body, url.replace('http://', ''))
-}
 
 const isSettings = (body: unknown): body is Settings =>
   isObject(body) && Array.isArray(body['settings']) && Array.isArray(body['requests'])

@@ -1,7 +1,6 @@
 /** `gokeydb invite` (`docs/reference/security.md`, "Nodes"). */
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
-import { NodeClient } from '../requests/node-client.js'
-import type { ClientCredentials } from '../requests/node-client.js'
+import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import type { NodeClient } from '../requests/node-client.js'
 import { timeText } from './token.js'
 import { Terminal } from '../output/terminal.js'
 import { jsonText, formatTable } from '../output/text.js'
@@ -47,9 +46,9 @@ See docs/reference/security.md.`,
     const action = readInviteAction(args, words)
     return { action, urls: readNodes(args, words), json: args.has('json') }
   },
-  async run({ action, urls, json }, { stdio, getCredentials }) {
-    const note = new Terminal(stdio.stderr).say
-    return runInvite(await findResponsiveNode(urls), action, { json, note, ...(await getCredentials()) })
+  async run({ action, urls, json }, { stdio, connect }) {
+    const node = await connect(urls, action.kind === 'create' ? 'invite' : `invite ${action.kind}`, [])
+    return runInvite(node, action, json, new Terminal(stdio.stderr).say)
   }
 })
 
@@ -72,11 +71,11 @@ function readInviteAction(args: ArgumentReader, words: string[]): InviteAction {
  * @throws {Error} if the node rejects the request or does not respond; the message says what to do
  */
 async function runInvite(
-  url: string,
+  node: NodeClient,
   action: InviteAction,
-  { json, note, ...credentials }: ClientCredentials & { readonly json: boolean; readonly note: (line: string) => void }
+  json: boolean,
+  note: (line: string) => void
 ): Promise<string> {
-  const node = new NodeClient(url, action.kind === 'create' ? 'invite' : `invite ${action.kind}`, [], credentials)
   if (action.kind === 'cancel' || action.kind === 'off') {
     const body = await node.call(`/v1/invites?required=${action.kind === 'cancel'}`, 'DELETE')
     return json

@@ -1,6 +1,6 @@
 import { isObject } from '../../client/http/index.js'
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes, URL_VARIABLE } from '../requests/addresses.js'
-import { NodeClient, parseRejection } from '../requests/node-client.js'
+import { NodeClient } from '../requests/node-client.js'
 import type { ClientCredentials } from '../requests/node-client.js'
 import { EXIT } from '../data/exit-codes.js'
 import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from '../output/advice.js'
@@ -82,7 +82,7 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
     2 * DECISION_MS_MAX
   )
   const member = isObject(body) ? body['member'] : undefined
-  if (status !== 200 || typeof member !== 'string') throw parseRejection(body) ?? node.unexpectedResponse(status)
+  if (status !== 200 || typeof member !== 'string') throw node.errorOf({ status, body })
   node = clientFor(url, member, io)
   let isLost = false
   let isReported = false

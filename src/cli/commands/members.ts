@@ -1,8 +1,7 @@
 import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr } from '../../base/index.js'
-import { parseEndpoint, endpointText, findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
-import { NodeClient } from '../requests/node-client.js'
-import type { ClientCredentials } from '../requests/node-client.js'
+import { parseEndpoint, endpointText, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import type { NodeClient } from '../requests/node-client.js'
 import { buildAdvice, fullDiskAdvice, isUnreachable } from '../output/advice.js'
 import type { AdvisedStatus } from '../output/advice.js'
 import { formatDuration, jsonText, formatSize, formatTable, UNKNOWN } from '../output/text.js'
@@ -32,25 +31,21 @@ uptime.
 --json also has peer ids, multiaddrs, round trip times, and how often each member has started.`,
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
-  run: async ({ urls, json }, { getCredentials }) =>
-    fetchMembersText(await findResponsiveNode(urls), { json, ...(await getCredentials()) })
+  run: async ({ urls, json }, { connect }) =>
+    fetchMembersText(await connect(urls, 'members', json ? ['--json'] : []), json)
 })
 
 /**
- * Queries the node at `url` for the members and its status, and renders them as a table with advice below, or as JSON.
+ * Queries the node for the members and its status, and renders them as a table with advice below, or as JSON.
  * @throws {Error} if the node does not respond, or its response is not that of a GoKeyDB node; the message says what to
  * do
  */
-export async function fetchMembersText(
-  url: string,
-  { json, ...credentials }: ClientCredentials & { readonly json: boolean } = { json: false }
-): Promise<string> {
-  const node = new NodeClient(url, 'members', json ? ['--json'] : [], credentials)
+export async function fetchMembersText(node: NodeClient, json = false): Promise<string> {
   const members = await node.members('?verbose')
   const status = await node.status()
   const advice = [
     ...collectNotes(members),
-    ...buildAdvice(members, status, url.replace('http://', '')),
+    ...buildAdvice(members, status, node.url.replace('http://', '')),
     ...(await olderFileAdvice(node, status))
   ]
   if (json) return jsonText({ members, clusterVersion: status.clusterVersion, advice })

@@ -1,6 +1,5 @@
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
-import { NodeClient } from '../requests/node-client.js'
-import type { ClientCredentials } from '../requests/node-client.js'
+import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import type { NodeClient } from '../requests/node-client.js'
 import { jsonText, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
@@ -13,22 +12,18 @@ export const partitionsCommand = defineCommand({
   summary: 'lists all partitions with their masters and slaves',
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
-  run: async ({ urls, json }, { getCredentials }) =>
-    fetchPartitionsText(await findResponsiveNode(urls), { json, ...(await getCredentials()) })
+  run: async ({ urls, json }, { connect }) =>
+    fetchPartitionsText(await connect(urls, 'partitions', json ? ['--json'] : []), json)
 })
 
 /**
- * Queries the node at `url` for the partitions, and renders them as a table with explanations below, or as JSON.
+ * Queries the node for the partitions, and renders them as a table with explanations below, or as JSON.
  * @throws {Error} if the node does not respond, or its response is not that of a GoKeyDB node; the message says what to
  * do
  */
-export async function fetchPartitionsText(
-  url: string,
-  { json, ...credentials }: ClientCredentials & { readonly json: boolean }
-): Promise<string> {
-  const node = new NodeClient(url, 'partitions', json ? ['--json'] : [], credentials)
+export async function fetchPartitionsText(node: NodeClient, json = false): Promise<string> {
   const partitions = await node.partitions()
-  return json ? jsonText({ partitions }) : renderPartitions(partitions, url.replace('http://', ''))
+  return json ? jsonText({ partitions }) : renderPartitions(partitions, node.url.replace('http://', ''))
 }
 
 /**

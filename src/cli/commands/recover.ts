@@ -1,6 +1,6 @@
 import { isObject } from '../../client/http/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
-import { NodeClient, parseRejection } from '../requests/node-client.js'
+import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import type { NodeClient } from '../requests/node-client.js'
 import type { LeaveIo } from './leave.js'
 import { EXIT } from '../data/exit-codes.js'
 import { Terminal } from '../output/terminal.js'
@@ -52,12 +52,9 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
       )
     return { urls, lost }
   },
-  async run({ urls, lost }, { stdio, getCredentials }) {
-    await recoverCluster(
-      await findResponsiveNode(urls),
-      lost,
-      Object.assign(new Terminal(stdio.stdout), await getCredentials())
-    )
+  async run({ urls, lost }, { stdio, connect }) {
+    const node = await connect(urls, 'recover', lost.length === 0 ? [] : [`--lost ${lost.join(',')}`])
+    await recoverCluster(node, lost, new Terminal(stdio.stdout))
     return EXIT.done
   }
 })
@@ -68,15 +65,14 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
  * @throws {Error} if the cluster rejects the request, or partitions still have no master after `WAIT_TIMEOUT_MS`; the
  * message says why, and what to do
  */
-export async function recoverCluster(url: string, lost: readonly string[], io: LeaveIo): Promise<void> {
-  const node = new NodeClient(url, 'recover', lost.length === 0 ? [] : [`--lost ${lost.join(',')}`], io)
+export async function recoverCluster(node: NodeClient, lost: readonly string[], io: LeaveIo): Promise<void> {
   const before = (await node.request('/v1/cluster/map')).body
   const { status, body } = await node.request(
     `/v1/cluster/recover?timeout=${DECISION_MS_MAX}${lost.length === 0 ? '' : `&lost=${encodeURIComponent(lost.join(','))}`}`,
     'POST',
     2 * DECISION_MS_MAX
   )
-  if (status !== 200) throw parseRejection(body) ?? node.unexpectedResponse(status)
+  if (status !== 200) throw node.errorOf({ status, body })
   if (lost.length > 0)
     io.say(
       `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} declared lost: the cluster continues without ${lost.length > 1 ? 'them' : 'it'}`

@@ -1,9 +1,8 @@
 import { createInterface } from 'node:readline'
 import { closest, validatePartitionCount } from '../../base/index.js'
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
-import { ClusterClient, WAIT_TIMEOUT_MS } from '../requests/cluster-client.js'
+import { ClusterClient, WAIT_TIMEOUT_MS, responseError } from '../requests/cluster-client.js'
 import type { CommandIo } from '../requests/cluster-client.js'
-import { parseRejection } from '../requests/node-client.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Stdio } from '../output/command-streams.js'
 import {
@@ -224,9 +223,7 @@ class ScalePlanRunner {
   async #plan(query = ''): Promise<Plan> {
     const { status, body } = await this.#cluster.request(`/v1/cluster/plan${query}`)
     if (status === 200 && isPlan(body)) return body
-    throw (
-      parseRejection(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
-    )
+    throw responseError({ status, body })
   }
 
   /**
@@ -237,9 +234,7 @@ class ScalePlanRunner {
   async #change(request: string, isDone: (plan: Plan) => boolean): Promise<void> {
     const { status, body } = await this.#cluster.request(`/v1/cluster/${request}`, 'POST')
     if (status === 200 || isDone(await this.#plan())) return
-    throw (
-      parseRejection(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
-    )
+    throw responseError({ status, body })
   }
 
   /**

@@ -1,8 +1,7 @@
 import { isObject } from '../../client/http/index.js'
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
-import { ClusterClient } from '../requests/cluster-client.js'
+import { ClusterClient, responseError } from '../requests/cluster-client.js'
 import type { CommandIo } from '../requests/cluster-client.js'
-import { parseRejection } from '../requests/node-client.js'
 import { EXIT } from '../data/exit-codes.js'
 import { progressText, resultLines } from '../output/scrub.js'
 import type { Finding, MemberProgress, ScrubResult } from '../output/scrub.js'
@@ -120,10 +119,7 @@ export async function scrubCluster(
   let members: MemberScrubTracker[] = []
   for (let query = ''; ; await io.wait(POLL_INTERVAL_MS)) {
     const { status, body } = await cluster.request(`/v1/cluster/scrub${query}`, 'POST')
-    if (status !== 200 || !isObject(body) || !Array.isArray(body['members']))
-      throw (
-        parseRejection(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
-      )
+    if (status !== 200 || !isObject(body) || !Array.isArray(body['members'])) throw responseError({ status, body })
     query = `?run=${Number(body['run'])}`
     const nowMs = io.nowMs()
     const known = new Map(members.map((member) => [member.name, member]))

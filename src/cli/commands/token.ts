@@ -1,9 +1,8 @@
 /** `gokeydb token create | list | revoke` (`docs/reference/security.md`). */
 import { didYouMean } from '../../base/index.js'
 import { show } from '../../config/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
-import { NodeClient } from '../requests/node-client.js'
-import type { ClientCredentials } from '../requests/node-client.js'
+import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import type { NodeClient } from '../requests/node-client.js'
 import { jsonText, formatTable } from '../output/text.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
@@ -69,8 +68,8 @@ See docs/reference/security.md.`,
     const urls = action === undefined ? [] : readNodes(args, words, tooMany)
     return { action: action ?? { kind: 'list' as const }, urls, json: args.has('json') }
   },
-  run: async ({ action, urls, json }, { getCredentials }) =>
-    runToken(await findResponsiveNode(urls), action, { json, ...(await getCredentials()) })
+  run: async ({ action, urls, json }, { connect }) =>
+    runToken(await connect(urls, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, []), action, json)
 })
 
 /**
@@ -111,12 +110,7 @@ function readTokenAction(args: ArgumentReader, words: string[]): TokenAction | u
  * Returns what the command prints on stdout. For `create` that is the secret alone, so that a script can capture it.
  * @throws {Error} if the node rejects the request or does not respond; the message says what to do
  */
-async function runToken(
-  url: string,
-  action: TokenAction,
-  { json, ...credentials }: ClientCredentials & { readonly json: boolean }
-): Promise<string> {
-  const node = new NodeClient(url, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, [], credentials)
+async function runToken(node: NodeClient, action: TokenAction, json: boolean): Promise<string> {
   const body =
     action.kind === 'list'
       ? await node.call('/v1/tokens')

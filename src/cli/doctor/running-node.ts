@@ -2,7 +2,7 @@ import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr, messageOf } from '../../base/index.js'
 import type { Finding } from '../../health/index.js'
 import { parseEndpoint, endpointText } from '../requests/addresses.js'
-import { isLoopback, parseRejection } from '../requests/node-client.js'
+import { isLoopback } from '../requests/node-client.js'
 import type { NodeClient } from '../requests/node-client.js'
 import { parseHealth } from '../commands/check.js'
 import { formatSkew, isSkewed, SET_THE_CLOCK } from './clock.js'
@@ -54,7 +54,7 @@ const isStatus = (body: unknown): body is Status =>
 export async function contact(node: NodeClient, machine: Machine): Promise<Contact> {
   const sentMs = machine.timeMs()
   const { status, body } = await node.request('/status', 'GET', REQUEST_TIMEOUT_MS)
-  if (status !== 200 || !isStatus(body)) throw parseRejection(body) ?? node.unexpectedResponse(status)
+  if (status !== 200 || !isStatus(body)) throw node.errorOf({ status, body })
   const nowMs = machine.timeMs()
   return {
     node,

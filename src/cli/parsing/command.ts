@@ -1,4 +1,4 @@
-import type { ClientCredentials } from '../requests/node-client.js'
+import type { ClientCredentials, NodeClient } from '../requests/node-client.js'
 import type { Machine } from '../doctor/machine.js'
 import type { LocalHost } from '../local/local-lab.js'
 import type { Stdio } from '../output/command-streams.js'
@@ -101,4 +101,6 @@ export interface Context extends Host {
    * that directory may belong to a node that is not a cluster member yet
    */
   readonly getCredentials: (withKey?: boolean) => Promise<ClientCredentials>
+  /** A client for the first of `urls` that responds, with those credentials. `NodeClient` explains the other arguments. */
+  readonly connect: (urls: readonly string[], command: string, flags: readonly string[]) => Promise<NodeClient>
 }

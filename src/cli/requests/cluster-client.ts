@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers'
 import { GoKeyDbError } from '../../client/database/index.js'
 import { NodePool, parseError, parseObject, unexpectedResponse } from '../../client/http/index.js'
-import { NodeClient, plainIfLocal } from './node-client.js'
+import { NodeClient, plainIfLocal, parseRejection } from './node-client.js'
 import type { NodeResponse, ClientCredentials } from './node-client.js'
 
 /** How long a command retries without any response before it fails, in ms. Elections and restarts take much less. */
@@ -89,3 +89,7 @@ export class ClusterClient {
     }
   }
 }
+
+/** The error for an unwanted response from any node: its reason, if it gives one. */
+export const responseError = ({ status, body }: NodeResponse): Error =>
+  parseRejection(body) ?? unexpectedResponse(`HTTP ${status}`, 'unknown')

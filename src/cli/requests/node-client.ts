@@ -70,7 +70,7 @@ export class NodeClient {
   async call(path: string, method: Method = 'GET', json?: object): Promise<JsonObject> {
     const { status, body } = await this.request(path, method, TIMEOUT_MS, json)
     if (status < 300 && isObject(body)) return body
-    throw parseRejection(body) ?? this.unexpectedResponse(status)
+    throw this.errorOf({ status, body })
   }
 
   /**
@@ -133,6 +133,11 @@ export class NodeClient {
   async status(): Promise<Partial<Status>> {
     const { body } = await this.request('/status')
     return isObject(body) ? body : {}
+  }
+
+  /** The error for an unwanted response: the node's reason, if it gives one. */
+  errorOf({ status, body }: NodeResponse): Error {
+    return parseRejection(body) ?? this.unexpectedResponse(status)
   }
 
   /** The error for a response that does not come from a GoKeyDB node. */

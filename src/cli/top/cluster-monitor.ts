@@ -3,8 +3,8 @@ import { messageOf } from '../../base/index.js'
 import { parseError, isObject, learnedUrls, parseObject, ServerEventParser } from '../../client/http/index.js'
 import type { Activity, Json, Overview } from '../../health/index.js'
 import { failoverUrl } from '../requests/cluster-client.js'
-import { readResponse, NodeClient, parseRejection } from '../requests/node-client.js'
-import type { NodeResponse, ClientCredentials } from '../requests/node-client.js'
+import { readResponse, NodeClient } from '../requests/node-client.js'
+import type { ClientCredentials } from '../requests/node-client.js'
 import { isHealth } from '../commands/check.js'
 import { isPlan, isInProgress } from '../output/plan.js'
 import type { DashboardState } from './frame.js'
@@ -21,9 +21,6 @@ const isActivity = (body: unknown): body is Json<Activity> =>
   isObject(body) &&
   isObject(body['total']) &&
   ['nodes', 'hotKeys', 'slowKeys', 'hotPartitions', 'slowPartitions'].every((name) => Array.isArray(body[name]))
-
-const toError = ({ status, body }: NodeResponse, node: NodeClient): Error =>
-  parseRejection(body) ?? node.unexpectedResponse(status)
 
 /** Keeps the state of `gokeydb top` up to date, through any member that responds. */
 export class ClusterMonitor {
@@ -43,7 +40,7 @@ export class ClusterMonitor {
   /** Fetches the state once. @throws {Error} if the node does not respond, or rejects the request */
   async fetchOnce(): Promise<void> {
     const response = await this.#node.request('/v1/overview')
-    if (response.status !== 200 || !isOverview(response.body)) throw toError(response, this.#node)
+    if (response.status !== 200 || !isOverview(response.body)) throw this.#node.errorOf(response)
     this.#update({ overview: response.body })
     await this.#readActivity()
   }
@@ -85,7 +82,7 @@ export class ClusterMonitor {
     }, SILENCE_MS_MAX)
     try {
       const response = await node.open('/v1/overview', { accept: 'text/event-stream' }, abort.signal)
-      if (response.status !== 200) throw toError(await readResponse(response), node)
+      if (response.status !== 200) throw node.errorOf(await readResponse(response))
       const parser = new ServerEventParser()
       const decoder = new TextDecoder()
       for await (const chunk of response.body) {
@@ -118,7 +115,7 @@ export class ClusterMonitor {
     const [activity, plan] = await Promise.all([
       node
         .request('/v1/activity', 'GET', SILENCE_MS_MAX)
-        .then((response) => (isActivity(response.body) ? response.body : toError(response, node).message), messageOf),
+        .then((response) => (isActivity(response.body) ? response.body : node.errorOf(response).message), messageOf),
       state === 'running' || state === 'cancelling'
         ? node.request(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`, 'GET', SILENCE_MS_MAX).then(
             ({ body }) => body,

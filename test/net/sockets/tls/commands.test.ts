@@ -5,6 +5,7 @@ import { toRevision } from '../../../../src/base/index.js'
 import { failoverUrl } from '../../../../src/cli/requests/cluster-client.js'
 import { fetchMembersText } from '../../../../src/cli/commands/members.js'
 import { parseCommandLine, writeSelfSigned } from '../../../../src/cli/index.js'
+import { NodeClient } from '../../../../src/cli/requests/node-client.js'
 import { parseConfig } from '../../../../src/config/index.js'
 import { runInProcess } from '../../../cli/in-process.js'
 import { expect, suite } from '../../../harness.js'
@@ -95,7 +96,10 @@ suite('the command line', ({ test }) => {
       const url = `https://127.0.0.1:${port}`
       const { code, out, err } = await runInProcess(['set', 'a', '1', '--url', url, '--json'])
       expect.equal([code, /"code":"tls_failed".*"outcome":"unchanged"/.test(out + err)], [1, true], out + err)
-      for (const text of [out + err, await messageOf(fetchMembersText(url, { json: true }))])
+      for (const text of [
+        out + err,
+        await messageOf(fetchMembersText(new NodeClient(url, 'members', ['--json'], {}), true))
+      ])
         expect.match(text, /is not trusted \(self-signed certificate\); set NODE_EXTRA_CA_CERTS/)
     }))
 
@@ -104,7 +108,7 @@ suite('the command line', ({ test }) => {
       const url = `https://127.0.0.1:${port}`
       for (const text of [
         (await runInProcess(['get', 'a', '--url', url])).err,
-        await messageOf(fetchMembersText(url, { json: true }))
+        await messageOf(fetchMembersText(new NodeClient(url, 'members', ['--json'], {}), true))
       ])
         expect.match(text, 'does not speak TLS')
     }))
@@ -114,7 +118,7 @@ suite('the command line', ({ test }) => {
       const url = `http://127.0.0.1:${port}`
       for (const text of [
         (await runInProcess(['get', 'a', '--url', url])).err,
-        await messageOf(fetchMembersText(url, { json: true }))
+        await messageOf(fetchMembersText(new NodeClient(url, 'members', ['--json'], {}), true))
       ])
         expect.match(text, 'this port speaks TLS')
     }))
