@@ -266,3 +266,47 @@ export interface Disk {
    */
   freeSpace(pendingBytes?: number): FreeSpace
 }
+
+/** What can be found out about a data directory without opening its database. */
+export type Examination =
+  | { readonly unusable: string; readonly advice?: string }
+  | {
+      readonly exists: boolean
+      /** The process id in the pid file, if that process is alive. */
+      readonly holder: number | undefined
+      /** Whether the directory once had a database that is now missing. */
+      readonly isLost: boolean
+      /**
+       * The result of checking the segment log's files. Undefined unless the directory has a database that has been
+       * written to.
+       */
+      readonly log: LogExamination | undefined
+      /** Other users can read the node's private key. */
+      readonly isKeyExposed: boolean
+      /**
+       * The names of the data directory's entries that give other users any permission. `.` is the directory itself.
+       */
+      readonly exposed: readonly string[]
+      readonly availableBytes: number
+      readonly capacityBytes: number
+      /** A node rejects new values once fewer bytes than this are free. */
+      readonly reserveBytes: number
+      readonly fileSystem: 'memory' | 'network' | undefined
+      /** The times of small durable writes in ms, the shortest first. Empty if there is too little space to try. */
+      readonly syncMs: readonly number[]
+    }
+
+/**
+ * The result of checking the segment files without opening the database. Only the database records which of these files
+ * are needed, so that is not checked.
+ */
+export interface LogExamination {
+  readonly fileCount: number
+  /** The paths of the segment files whose first record header is damaged or belongs elsewhere. */
+  readonly damaged: readonly string[]
+  /**
+   * Whether the log is on another file system than the data directory. That is a risk, because a node monitors only the
+   * free space of the data directory's file system.
+   */
+  readonly isElsewhere: boolean
+}

@@ -2,14 +2,24 @@ import { renderConfig } from '../../src/cli/commands/config.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
 
-const edit = { setting: 'partitions', value: 'nodes: 4', from: 'the file of b', epoch: 7, state: 'replaced' }
+const edit = {
+  setting: 'partitions',
+  value: 'nodes: 4',
+  source: 'file',
+  node: 'b',
+  from: 'the file of b',
+  epoch: 7,
+  state: 'replaced'
+} as const
 const command = {
   setting: 'partitions',
   value: 'nodes: 8',
+  source: 'command',
+  node: 'a',
   from: 'the command "gokeydb scale" through a',
   epoch: 12,
   state: 'followed'
-}
+} as const
 
 suite('gokeydb config', ({ test }) => {
   test('takes an address and --json', () => {
@@ -21,7 +31,7 @@ suite('gokeydb config', ({ test }) => {
   })
 
   test('shows the origin of each setting, the other requests, and where the file differs', () => {
-    const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: command, file: 'nodes: 4' }]
+    const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: command, file: 'nodes: 4' }] as const
     expect.equal(
       renderConfig({ node: 'b', confirmed: true, changing: false, settings, requests: [edit, command] }, 'b:1').split(
         '\n'
@@ -40,7 +50,7 @@ suite('gokeydb config', ({ test }) => {
   })
 
   test('says that the origins are unknown if the coordinator has not responded', () => {
-    const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: null, file: null }]
+    const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: null, file: null }] as const
     expect.match(
       renderConfig({ node: 'b', confirmed: false, changing: false, settings, requests: [] }, 'b:1'),
       /nodes: 8 +unknown +unknown\n\nthe coordinator did not respond.*"gokeydb members b:1"/

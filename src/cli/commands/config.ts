@@ -1,34 +1,13 @@
 import { isObject } from '../../client/http/index.js'
+import type { Json } from '../../health/index.js'
+import type { SettingsReport } from '../../ports/index.js'
 import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import { jsonText, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
-/**
- * A request to change a cluster setting, made by a command or by editing a node's configuration file, as listed by
- * `GET /v1/cluster/config`.
- */
-interface Request {
-  readonly setting: string
-  readonly value: string
-  readonly from: string
-  readonly epoch: number
-  readonly state: string
-}
-
 /** The response to `GET /v1/cluster/config`. */
-export interface Settings {
-  readonly node: string
-  readonly confirmed: boolean
-  readonly changing: boolean
-  readonly settings: ReadonlyArray<{
-    readonly setting: string
-    readonly value: string
-    readonly origin: Request | null
-    readonly file: string | null
-  }>
-  readonly requests: readonly Request[]
-}
+export type Settings = Json<SettingsReport>
 
 export const configCommand = defineCommand({
   usage: 'config [HOST:PORT]',

@@ -1,4 +1,5 @@
 import { isObject } from '../../client/http/index.js'
+import type { ScrubbedMember } from '../../ports/index.js'
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import { ClusterClient, responseError } from '../requests/cluster-client.js'
 import type { CommandIo } from '../requests/cluster-client.js'
@@ -55,11 +56,7 @@ still give way to clients. It lists what was repaired, what differs, and the key
   }
 })
 
-interface MemberResponse {
-  readonly name: string
-  readonly response: 'given' | 'silent' | 'absent'
-  readonly progress?: MemberProgress
-}
+type MemberResponse = Omit<ScrubbedMember, 'progress'> & { readonly progress?: MemberProgress }
 
 /** Tracks one member's progress during a scrub. */
 class MemberScrubTracker {

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Examination, LogExamination } from '../../ports/index.js'
 import { listText, quoteForShell, formatSize } from '../output/text.js'
 import { type Diagnosis, createDiagnosisFactories } from './diagnosis.js'
-import type { DirectoryFacts, LogFacts, Machine } from './machine.js'
+import type { Machine } from './machine.js'
 
 const { ok, warning, critical } = createDiagnosisFactories('disk')
 
@@ -19,10 +20,10 @@ const LOW_BYTES_MAX = 10 * 1024 ** 3
 const ENTRIES_SHOWN_MAX = 10
 
 /** Examines a data directory. Undefined if the disk does not respond. */
-export const examineInTime = (directory: string, machine: Machine): Promise<DirectoryFacts | undefined> =>
+export const examineInTime = (directory: string, machine: Machine): Promise<Examination | undefined> =>
   Promise.race([machine.examine(directory), sleep(EXAMINE_MS_MAX, undefined, { ref: false })])
 
-export function* diagnoseDisk(directory: string, facts: DirectoryFacts | undefined): Iterable<Diagnosis> {
+export function* diagnoseDisk(directory: string, facts: Examination | undefined): Iterable<Diagnosis> {
   if (facts === undefined) {
     yield critical(
       'disk_hangs',
@@ -102,7 +103,7 @@ function dataExposed(directory: string, exposed: readonly string[]): Diagnosis {
  */
 function* diagnoseLog(
   folder: string,
-  { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts
+  { fileCount, damaged: [damaged, ...others], isElsewhere }: LogExamination
 ): Iterable<Diagnosis> {
   const replace = 'replace this node (docs/how-to/disaster-recovery.md).'
   if (fileCount === 0)

@@ -1,38 +1,6 @@
+import type { Examination, Resolution } from '../../ports/index.js'
 import type { ClientCredentials } from '../requests/node-client.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
-
-/**
- * What `gokeydb doctor` has found out about the segment files of a node's write-ahead log. `examineLog` in
- * `src/disk/level` documents the fields.
- */
-export interface LogFacts {
-  readonly fileCount: number
-  readonly damaged: readonly string[]
-  readonly isElsewhere: boolean
-}
-
-/** The result of `examineDirectory` in `src/disk/level`, which documents the fields. */
-export type DirectoryFacts =
-  | { readonly unusable: string; readonly advice?: string }
-  | {
-      readonly exists: boolean
-      readonly holder: number | undefined
-      readonly isLost: boolean
-      readonly log: LogFacts | undefined
-      readonly isKeyExposed: boolean
-      readonly exposed: readonly string[]
-      readonly availableBytes: number
-      readonly capacityBytes: number
-      readonly reserveBytes: number
-      readonly fileSystem: 'memory' | 'network' | undefined
-      readonly syncMs: readonly number[]
-    }
-
-/** The result of an address lookup. Same as `Resolution` in `src/ports/transport.ts`, which documents the fields. */
-export interface Resolved {
-  readonly multiaddrs: readonly string[]
-  readonly error: string | undefined
-}
 
 /** What the doctor needs to know of this process and its machine. */
 export interface Machine {
@@ -44,7 +12,7 @@ export interface Machine {
   readonly readFile: ReadFile
   /** Unix time in ms. */
   timeMs(): number
-  examine(directory: string): Promise<DirectoryFacts>
+  examine(directory: string): Promise<Examination>
   /** Whether the mode of a file gives other users any permission. False if it cannot be found. */
   isExposed(path: string): boolean
   /** The peer id of the key in a data directory, if it has one that can be read. */
@@ -58,12 +26,12 @@ export interface Machine {
     secrets: Pick<StartSettings, 'secret' | 'fallback'>
   ): Promise<Array<'accepted' | 'wrong_secret' | 'unresponsive'>>
   /** Resolves a multiaddr that contains a DNS name. */
-  resolveName(multiaddr: string): Promise<Resolved>
+  resolveName(multiaddr: string): Promise<Resolution>
   /**
    * Searches the LAN by mDNS for the peers that a node with these settings would find. Unlike a node, `gokeydb doctor`
    * does not announce itself.
    */
-  searchLan(settings: StartSettings): Promise<Resolved>
+  searchLan(settings: StartSettings): Promise<Resolution>
   /** The address from which mDNS is sent, or why it cannot be. */
   lanRoute(): Promise<{ readonly from: string } | { readonly error: string }>
   /** The IPv4 addresses of the network interfaces, without loopback. */

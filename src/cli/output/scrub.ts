@@ -1,3 +1,4 @@
+import type { ScrubbedMember, ScrubFindingReport } from '../../ports/index.js'
 import { escapeBytes, oneLine } from './escapes.js'
 import { barText, countText, formatDuration, listText, formatSize } from './text.js'
 
@@ -5,28 +6,14 @@ import { barText, countText, formatDuration, listText, formatSize } from './text
  * Damage or a replica mismatch found by a scrub, as in the response to `POST /v1/cluster/scrub`.
  * `src/server/http/routes/scrub.ts` explains each field.
  */
-export interface Finding {
-  readonly kind: 'damaged' | 'differing'
-  readonly state: 'repaired' | 'open' | 'lost'
-  readonly reason: string
-  readonly partition?: number
-  readonly bucket?: number
+export interface Finding extends Omit<ScrubFindingReport, 'database' | 'key'> {
   readonly db?: number
   readonly key?: string
   readonly keyEncoding?: 'base64'
 }
 
-export interface MemberProgress {
-  readonly totalBytes: number
-  readonly leftBytes: number
-  readonly readBytes: number
-  readonly leftCount: number
-  readonly waitingCount: number
-  readonly uncomparedCount: number
-  readonly damagedCount: number
-  readonly differingCount: number
+export interface MemberProgress extends Omit<NonNullable<ScrubbedMember['progress']>, 'findings'> {
   readonly findings: readonly Finding[]
-  readonly omittedCount: number
 }
 
 type MemberFinding = Omit<Finding, 'state'> & { readonly member: string }

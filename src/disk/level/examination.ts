@@ -2,11 +2,11 @@ import { constants } from 'node:fs'
 import { access, open, readdir, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { isOpenToOthers, PRIVATE_FILE_MODE } from '../../base/index.js'
+import type { Examination } from '../../ports/index.js'
 import { findLiveHolder } from './claim.js'
 import { describeCause, hasCode } from './disk-errors.js'
 import { measureSpace } from './free-space.js'
 import { examineLog } from './log-examination.js'
-import type { LogExamination } from './log-examination.js'
 import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, logDirectory } from './marker.js'
 import { defaultLevelDiskOptions } from './options.js'
 
@@ -22,35 +22,6 @@ const FILE_SYSTEMS: ReadonlyMap<number, 'memory' | 'network'> = new Map([
   [0xff534d42, 'network'],
   [0xfe534d42, 'network']
 ])
-
-/** What can be found out about a data directory without opening its database. */
-export type Examination =
-  | { readonly unusable: string; readonly advice?: string }
-  | {
-      readonly exists: boolean
-      /** The process id in the pid file, if that process is alive. */
-      readonly holder: number | undefined
-      /** Whether the directory once had a database that is now missing. */
-      readonly isLost: boolean
-      /**
-       * The result of checking the segment log's files. Undefined unless the directory has a database that has been
-       * written to.
-       */
-      readonly log: LogExamination | undefined
-      /** Other users can read the node's private key. */
-      readonly isKeyExposed: boolean
-      /**
-       * The names of the data directory's entries that give other users any permission. `.` is the directory itself.
-       */
-      readonly exposed: readonly string[]
-      readonly availableBytes: number
-      readonly capacityBytes: number
-      /** A node rejects new values once fewer bytes than this are free. */
-      readonly reserveBytes: number
-      readonly fileSystem: 'memory' | 'network' | undefined
-      /** The times of small durable writes in ms, the shortest first. Empty if there is too little space to try. */
-      readonly syncMs: readonly number[]
-    }
 
 /**
  * Examines a data directory, or the directory in which it would be created. A node may be using it: none of the

@@ -1,26 +1,12 @@
 import { open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { LogExamination } from '../../ports/index.js'
 import { beginsSegment, HEADER_BYTES } from '../log/index.js'
 import { ignoreMissing } from './disk-errors.js'
 import { logDirectory } from './marker.js'
 
 /** The time limit in ms for checking the headers of the log's segment files. The newest files are checked first. */
 const READ_MS_MAX = 2000
-
-/**
- * The result of checking the segment files without opening the database. Only the database records which of these files
- * are needed, so that is not checked.
- */
-export interface LogExamination {
-  readonly fileCount: number
-  /** The paths of the segment files whose first record header is damaged or belongs elsewhere. */
-  readonly damaged: readonly string[]
-  /**
-   * Whether the log is on another file system than the data directory. That is a risk, because a node monitors only the
-   * free space of the data directory's file system.
-   */
-  readonly isElsewhere: boolean
-}
 
 /**
  * Checks the headers of the segment files. Changes nothing, so it is safe while a node is running.
