@@ -1,9 +1,8 @@
 /** `gokeydb invite` (`docs/reference/security.md`, "Nodes"). */
 import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import type { NodeClient } from '../requests/node-client.js'
-import { timeText } from './token.js'
 import { Terminal } from '../output/terminal.js'
-import { jsonText, formatTable } from '../output/text.js'
+import { jsonText, formatTable, timeText } from '../output/text.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'

@@ -1,4 +1,5 @@
 import { isObject } from '../../client/http/index.js'
+import { countText } from '../output/text.js'
 import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import type { NodeClient } from '../requests/node-client.js'
 import type { LeaveIo } from './leave.js'
@@ -111,20 +112,21 @@ function formatSummary(
   hasLost: boolean
 ): readonly string[] {
   const recovered = [...after].filter(([id, { term }]) => before.get(id)?.term !== term).map(([, recovery]) => recovery)
-  const count = (number: number): string => `${number} partition${number === 1 ? '' : 's'}`
   const empty = recovered.filter((each) => each.empty).length
   const kept = recovered.length - empty
   if (!hasLost && recovered.length === 0) return ['no partition needs a recovery']
   return [
     ...(kept > 0
       ? [
-          `${count(kept)} had ${hasLost ? 'lost most replicas' : 'stopped'}, and ${kept > 1 ? 'continue' : 'continues'} with the newest ${hasLost ? 'one' : 'replica'} that is left`,
+          `${countText(kept, 'partition')} had ${hasLost ? 'lost most replicas' : 'stopped'}, and ${kept > 1 ? 'continue' : 'continues'} with the newest ${hasLost ? 'one' : 'replica'} that is left`,
           hasLost
             ? 'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node'
             : 'the logs of the nodes say which writes were left out, and "gokeydb scrub" lists lost values'
         ]
       : []),
-    ...(empty > 0 ? [`${count(empty)} had no replica left, and ${empty > 1 ? 'are' : 'is'} empty now`] : []),
+    ...(empty > 0
+      ? [`${countText(empty, 'partition')} had no replica left, and ${empty > 1 ? 'are' : 'is'} empty now`]
+      : []),
     ...(recovered.length > 0 ? ['if writes were lost, half of a transaction across partitions may remain'] : [])
   ]
 }

@@ -7,6 +7,7 @@ import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
 import { escapeBytes } from '../output/escapes.js'
 import { Table } from '../output/table.js'
+import { timeText } from '../output/text.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 
 /** Keys per scan request. Larger pages are no faster, and keep a node from its other clients for longer. */
@@ -68,7 +69,7 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
       page.map(({ key, revision, expiresAtMs, value, type }) => [
         escapeBytes(Buffer.from(key)),
         String(revision),
-        timeCell(expiresAtMs),
+        expiresAtMs === undefined ? '-' : timeText(expiresAtMs),
         type === undefined ? Buffer.from(value ?? '') : `(${type})`
       ])
     )
@@ -110,6 +111,3 @@ async function* prefetchPages<Page>(
     ended.abort()
   }
 }
-
-const timeCell = (ms: number | undefined): string =>
-  ms === undefined ? '-' : new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z')

@@ -3,7 +3,7 @@ import { didYouMean } from '../../base/index.js'
 import { show } from '../../config/index.js'
 import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import type { NodeClient } from '../requests/node-client.js'
-import { jsonText, formatTable } from '../output/text.js'
+import { jsonText, formatTable, timeText } from '../output/text.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
@@ -140,5 +140,3 @@ function rowOf({ name, admin, read, write, scripts, db = [], createdAt, expiresA
     expiry
   ]
 }
-
-export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

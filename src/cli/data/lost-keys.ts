@@ -1,7 +1,7 @@
 /** How `backup`, `verify`, `restore` and `export` name the keys whose values were lost. */
-import { isUtf8 } from 'node:buffer'
 import { keyName } from '../../client/backup/index.js'
 import type { LostKeyList } from '../../client/backup/index.js'
+import { bytesJson } from '../../client/http/index.js'
 import { countText } from '../output/text.js'
 
 /** The output lines that report the keys whose values were lost. Empty if there are none. */
@@ -20,9 +20,5 @@ export function lostLines({ count, named }: LostKeyList, isIncremental: boolean,
 /** The lost keys as fields for `--json`. */
 export const lostFacts = ({ count, named }: LostKeyList): object => ({
   lostCount: count,
-  lost: named.map(({ database, key }) =>
-    isUtf8(key)
-      ? { db: database, key: Buffer.from(key).toString() }
-      : { db: database, key: Buffer.from(key).toString('base64'), keyEncoding: 'base64' }
-  )
+  lost: named.map(({ database, key }) => ({ db: database, ...bytesJson('key', key) }))
 })

@@ -1,3 +1,5 @@
+import { parseObject } from '../../client/http/index.js'
+
 /** One line of a node's log, as it is shown at the terminal. */
 export interface LogLine {
   readonly level: 'warn' | 'error'
@@ -23,16 +25,6 @@ export function readLogLine(line: string): LogLine | undefined {
     .filter(([, value]) => typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')
     .map(([key, value]) => `${key}=${String(value)}`)
   return { level, message: cut([text, ...rest].filter((part) => part !== '').join(' ')) }
-}
-
-function parseObject(line: string): Readonly<Record<string, unknown>> | undefined {
-  if (!line.startsWith('{')) return undefined
-  try {
-    const value: unknown = JSON.parse(line)
-    return typeof value === 'object' && value !== null ? { ...value } : undefined
-  } catch {
-    return undefined // not JSON after all: the caller checks the text
-  }
 }
 
 const cut = (text: string): string => (text.length > MESSAGE_SIZE_MAX ? `${text.slice(0, MESSAGE_SIZE_MAX)}…` : text)

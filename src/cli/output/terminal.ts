@@ -1,3 +1,5 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+
 /** What `Terminal` needs from `process.stdout`. */
 export interface Output {
   readonly isTTY?: boolean
@@ -34,10 +36,7 @@ export class Terminal {
 
   readonly nowMs = (): number => performance.now()
 
-  readonly wait = (ms: number): Promise<void> =>
-    new Promise((resolve) => {
-      setTimeout(resolve, ms)
-    })
+  readonly wait = (ms: number): Promise<void> => sleep(ms)
 
   /** Keeps the line that was drawn last: further output begins on a new line. */
   end(): void {

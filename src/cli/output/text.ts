@@ -99,3 +99,6 @@ export const jsonText = (value: unknown): string => `${JSON.stringify(value, und
 /** A path as it is typed in a shell. */
 export const quoteForShell = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
+
+/** A Unix time in ms, in ISO 8601 to the second. */
+export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Invite } from '../../../protocols/cluster/index.js'
-import { didYouMean, isNodeName, toNodeName } from '../../base/index.js'
+import { didYouMean, isNodeName, toNodeName, messageOf } from '../../base/index.js'
 import type { NodeName } from '../../base/index.js'
 import {
   checkOwnPorts,
@@ -236,11 +236,7 @@ export function readConfigFile(file: string, readFile: ReadFile, report: Report)
   } catch (error) {
     // The error message omits the value if it looks like a file's content, because that may include the cluster secret.
     if (/\n|: /.test(file)) report(originOf('--config'), 'must be the path of the file, not its content')
-    else
-      report(
-        originOf(file),
-        `cannot read the configuration file: ${error instanceof Error ? error.message : String(error)}`
-      )
+    else report(originOf(file), `cannot read the configuration file: ${messageOf(error)}`)
     return undefined
   }
 }

@@ -1,8 +1,6 @@
-import { unlink } from 'node:fs/promises'
 import {
   BackupError,
   incompleteRestoreError,
-  isAt,
   isLost,
   isMark,
   LostKeyList,
@@ -10,7 +8,8 @@ import {
   readKeys,
   syncName,
   resolveTarget,
-  valueLostError
+  valueLostError,
+  discard
 } from '../backup/index.js'
 import type { Cluster, BackupFileManager, KeySelection, ProgressObserver } from '../backup/index.js'
 import type { Entry } from './import-batch.js'
@@ -50,7 +49,7 @@ export async function exportKeys(
     result = await write(cluster, request, (bytes) => file.appendFile(bytes), observer)
     await publish(file, target)
   } catch (cause) {
-    if (await isAt(file, target.partialPath)) await unlink(target.partialPath)
+    await discard(file, target)
     throw new BackupError(`${(cause as Error).message}\nNothing was exported, and an older ${to} is untouched.`, {
       cause
     })
