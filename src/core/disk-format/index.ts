@@ -5,51 +5,8 @@
  * `protocols/disk/disk.proto` is the schema of the metadata records.
  */
 export { crc32, crc32OfPart } from './crc32.js'
-export {
-  ALL_BUCKETS,
-  ALL_FRONT,
-  DATA_KEY_OVERHEAD_BYTES,
-  KEY_PREFIX,
-  batchKey,
-  dataKey,
-  dataKeyOn,
-  dataRange,
-  draftKey,
-  bootstrapKey,
-  hardStateKey,
-  installingKey,
-  isDataKey,
-  clusterVersionKey,
-  logKey,
-  logRange,
-  logStartKey,
-  mapKey,
-  allLogsRange,
-  metaRange,
-  nodeKey,
-  recordRanges,
-  peerKey,
-  replicaStateKey,
-  retiredKey,
-  scrubKey,
-  sessionKey,
-  sessionRange,
-  sidesKey,
-  systemMapKey,
-  systemMapRange,
-  type KeyRange,
-  type Sides
-} from './key-layout.js'
-export { historyChangesKey, historyChangesRange, historyLabelKey, watchedKey } from './key-layout.js'
-export {
-  decodeHistoryChanges,
-  decodeHistoryLabel,
-  decodeWatched,
-  encodeHistoryChanges,
-  encodeHistoryLabel,
-  encodeWatched,
-  type HistoryLabel
-} from './history-records.js'
+export * from './key-layout.js'
+export * from './history-records.js'
 export { describeKey, parseDataKey, parseMetaKey, sequenceOf, type DataKey, type MetaKey } from './key-parser.js'
 export {
   KNOWN_ADDRESS_COUNT_MAX,
@@ -61,41 +18,10 @@ export {
   type NodeRecord,
   type RetiredRecord
 } from '../../../protocols/disk/index.js'
-export {
-  decodeBatchNumber,
-  decodeBootstrapRecord,
-  decodeKnownPeer,
-  decodeClusterVersion,
-  decodeNodeRecord,
-  encodeBatchNumber,
-  encodeBootstrapRecord,
-  encodeKnownPeer,
-  encodeClusterVersion,
-  encodeNodeRecord
-} from './node-records.js'
-export {
-  decodeInstalling,
-  decodeLogStart,
-  decodeReplicaState,
-  decodeRetired,
-  encodeInstalling,
-  encodeLogStart,
-  encodeReplicaState,
-  encodeRetired,
-  type ReplicaStateRecord
-} from './replica-records.js'
+export * from './node-records.js'
+export * from './replica-records.js'
 export { decodeScrubMarks, encodeScrubMarks, SCRUB_MARK_COUNT } from './scrub-record.js'
 export { decodeDraft, decodeSides, encodeDraft, encodeSides, sideRuns } from './side-records.js'
 export { computeChecksum, verifiedPayload, withChecksum } from './checksum.js'
 export { LARGE_VALUE_BYTES, decodeWithChecksum, encodeInParts, encodeWithChecksum } from './record-codec.js'
-export {
-  decodeRecordHeader,
-  decodeValueHeader,
-  decodeValueRecord,
-  splitValueRecord,
-  encodeHole,
-  encodeValueRecord,
-  isHole,
-  valueRecordParts,
-  type RecordHeader
-} from './value-record.js'
+export * from './value-record.js'

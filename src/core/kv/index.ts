@@ -6,53 +6,16 @@ export type { AppliedBlock } from './applied-block.js'
 export { PartitionCounters } from './partition-counters.js'
 export { TransactionEvaluation } from './transaction-evaluation.js'
 export type { ExpiryIndexCounter, ExpiryIndexPage } from './expiry-index-counter.js'
-export {
-  checkBlockPreconditions,
-  checkDeadline,
-  encodeFirstResult,
-  IDEMPOTENCY_MS,
-  KEPT_VALUE_BYTES_MAX,
-  recordExpiryMs,
-  recordKeyOf,
-  resultForRetry,
-  type RetryableWrite
-} from './idempotency.js'
+export * from './idempotency.js'
 export { decodeRetryReply, IdempotentStep, stepRecordKey } from './idempotent-step.js'
 export { WriteBuffer, type WriteBufferObserver } from './write-buffer.js'
 export type { UnflushedWrite } from './unflushed-write.js'
-export {
-  EXPIRY_INDEX_END,
-  expiryRecordKey,
-  databaseOfText,
-  generationRange,
-  idempotencyRecordKey,
-  isExpiryRecord,
-  isValueRecord,
-  indexedValueBytes,
-  parseRecordKey,
-  recordText,
-  treeRecordKey,
-  treeRecordText,
-  valueRecordKey,
-  valueRecordRange,
-  VALUE_RECORDS_END,
-  type ParsedRecordKey,
-  type RecordRange
-} from './record-keys.js'
+export * from './record-keys.js'
 export { hasExpired, locateKey, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './entry-write-set.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
 export { IDEMPOTENCY_BYTES_MAX, KvState, limitFactorOf, type AppliedCommands } from './state.js'
-export {
-  SESSION_LIMITS,
-  type AppliedCommand,
-  type AppliedResult,
-  type KvChange,
-  type KvWrite,
-  type SessionLimits,
-  type StoredValue,
-  type ValueReader
-} from './types.js'
+export * from './types.js'
 export { COORDINATOR_BUCKET, spansBuckets, transactionBucket, writeBucket } from './write-bucket.js'
 export { KeyBloomFilter } from './key-bloom-filter.js'
 export { isReadLocked, isRemovalLocked, isWriteLocked, type LockScope } from './locks.js'

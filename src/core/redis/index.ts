@@ -14,15 +14,7 @@ export { runJob, type JobEnvironment } from './long/run-job.js'
 export { createJobServer } from './long/serve-job.js'
 export { readPart, writeParts } from './parts.js'
 export * from './reply.js'
-export {
-  hasWrites,
-  keysOfCommand,
-  LOGGED_READ_BYTES_MAX,
-  onlyPolls,
-  PROGRAM_BUDGET,
-  runProgram,
-  type Conditions
-} from './run.js'
+export * from './run.js'
 export type { ScriptCall, ScriptEngine } from './scripts.js'
 export { bytesOf } from './storage/byte-strings.js'
 export { ANY_TAG, Keyspace, type Changes } from './storage/keyspace.js'

@@ -1,5 +1,4 @@
-export { validateBoot } from './boot.js'
-export type { GroupBoot } from './boot.js'
+export * from './boot.js'
 export { isMember } from './configuration-history.js'
 export type { ConfigurationChange } from './configuration-history.js'
 export type { AddressedMessage, GroupEffects, LogStart, PersistEffect } from './effects.js'
