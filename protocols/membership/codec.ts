@@ -1,6 +1,6 @@
 import { decodeFrame, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
-import { DecodeError } from '../types/index.js'
+import { unlessUndecodable } from '../types/index.js'
 import { membershipMessageCodec } from './codecs.generated.js'
 import { MEMBERSHIP_FRAME_SIZE_BYTES_MAX, MEMBERSHIP_FRAME_SIZE_BYTES_TARGET } from './limits.js'
 import { recordsSizeGuess } from './rules.js'
@@ -41,13 +41,7 @@ export const decodeMembershipFrame = (payload: Uint8Array): MembershipMessage[] 
  * Whether the frame contains a response that its receiver waits for: a nack, or an ack of a ping. (An ack with sequence
  * 0 acknowledges no ping, and only spreads updates.) Returns false for a frame that cannot be decoded.
  */
-export function containsProbeResponse(payload: Uint8Array): boolean {
-  try {
-    return decodeMembershipFrame(payload).some(
-      (message) => message.kind === 'nack' || (message.kind === 'ack' && message.sequence !== 0)
-    )
-  } catch (error) {
-    if (error instanceof DecodeError) return false
-    throw error
-  }
-}
+export const containsProbeResponse = (payload: Uint8Array): boolean =>
+  unlessUndecodable(() => decodeMembershipFrame(payload))?.some(
+    (message) => message.kind === 'nack' || (message.kind === 'ack' && message.sequence !== 0)
+  ) === true

@@ -17,6 +17,16 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
 
+/** Returns the result of `decode`, or undefined if it throws a `DecodeError`. */
+export function unlessUndecodable<Result>(decode: () => Result): Result | undefined {
+  try {
+    return decode()
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return undefined
+  }
+}
+
 /** The greatest field number of the wire format. */
 const FIELD_MAX = 0x1fffffff
 /** Bytes of the longest valid varint: a 64-bit number with its top bit set. */

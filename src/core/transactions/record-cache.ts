@@ -1,4 +1,4 @@
-import { DecodeError, type Bucket } from '../../base/index.js'
+import { unlessUndecodable, type Bucket } from '../../base/index.js'
 import { FETCH_BYTES_MAX, FETCH_RECORD_COUNT_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString, LockedRecord, RecordName, RecordType } from '../../../protocols/kv/index.js'
 import { decodeRoot, TreeNode } from '../redis/index.js'
@@ -108,13 +108,11 @@ export class RecordCache {
   }
 
   #prefetchSiblings(missedId: string, { bucket, name: missed }: RecordName): void {
-    for (const [name, text] of this.#unparsed.splice(0)) {
-      try {
+    // A malformed node fails only the requests that read it.
+    for (const [name, text] of this.#unparsed.splice(0))
+      unlessUndecodable(() => {
         for (const node of this.#parse(name, text)) this.#addSiblings(name.bucket, node)
-      } catch (error) {
-        if (!(error instanceof DecodeError)) throw error // a malformed node fails only the requests that read it
-      }
-    }
+      })
     const group = this.#siblings.get(missedId)
     if (group === undefined) return
     const at = group.ids.indexOf(missed)

@@ -9,7 +9,8 @@ import {
   toGeneration,
   toLogIndex,
   toRevision,
-  toTerm
+  toTerm,
+  unlessUndecodable
 } from '../../base/index.js'
 import type { BatchNumber, BucketRange, Generation, LogIndex, PartitionId, PeerId, Slice } from '../../base/index.js'
 import type { Session } from '../../core/kv/index.js'
@@ -387,7 +388,8 @@ export function beginBoot(
     const { key, value } = record
     const meta = metaKey(record)
     if (meta.kind === 'draft') {
-      drafts.set(meta.partition, draftRange(meta.partition, value))
+      // The buckets whose inactive side has to be emptied after an unfinished snapshot: all, if the record is damaged.
+      drafts.set(meta.partition, unlessUndecodable(() => decodeDraft(meta.partition, value).range) ?? ALL_BUCKETS)
       continue
     }
     if ('partition' in meta) {
@@ -415,7 +417,8 @@ export function beginBoot(
           sides = decodeSides(value)
           break
         case 'peer':
-          loadPeer(knownPeers, meta.peer, value)
+          // A damaged record is skipped, because the peer announces its contents again when it connects.
+          unlessUndecodable(() => knownPeers.set(meta.peer, decodeKnownPeer(meta.peer, value)))
           break
         case 'scrub':
           scrub = Uint8Array.from(value)
@@ -548,31 +551,6 @@ export function claimDisk(
       { kind: 'put', key: nodeKey(), value: encodeNodeRecord(node) },
       { kind: 'put', key: batchKey(), value: encodeBatchNumber(durableBatch) }
     ]
-  }
-}
-
-/**
- * The buckets whose inactive side has to be emptied, according to the `draft` record of an unfinished snapshot. Returns
- * all buckets if the record is damaged.
- */
-function draftRange(partition: PartitionId, value: Uint8Array): BucketRange {
-  try {
-    return decodeDraft(partition, value).range
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error
-    return ALL_BUCKETS
-  }
-}
-
-/**
- * Decodes the stored record of a peer, and adds it to `into`. A damaged record is skipped, because the peer announces
- * its contents again when it connects.
- */
-function loadPeer(into: Map<PeerId, KnownPeerRecord>, peer: PeerId, value: Uint8Array): void {
-  try {
-    into.set(peer, decodeKnownPeer(peer, value))
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error
   }
 }
 

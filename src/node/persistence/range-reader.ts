@@ -1,4 +1,4 @@
-import { assert, DecodeError, Semaphore, toBucket } from '../../base/index.js'
+import { assert, DecodeError, Semaphore, toBucket, unlessUndecodable } from '../../base/index.js'
 import type { Bucket, BucketRange, Revision } from '../../base/index.js'
 import {
   DATA_KEY_OVERHEAD_BYTES,
@@ -338,13 +338,8 @@ function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRea
 }
 
 function holeHeadOf({ key, value }: RangeEntry): StoredValue | undefined {
-  try {
-    const { revision, expiresAtMs, typeTag } = decodeRecordHeader(key, value)
-    return storedValue(NO_HEAD.value, revision, expiresAtMs, typeTag)
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error
-    return undefined
-  }
+  const head = unlessUndecodable(() => decodeRecordHeader(key, value))
+  return head && storedValue(NO_HEAD.value, head.revision, head.expiresAtMs, head.typeTag)
 }
 
 /** The part of a range that follows `key`, in ascending order or with `reverse` in descending order. */

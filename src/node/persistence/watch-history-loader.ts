@@ -1,4 +1,4 @@
-import { DecodeError } from '../../base/index.js'
+import { unlessUndecodable } from '../../base/index.js'
 import { decodeHistoryLabel, decodeWatched } from '../../core/disk-format/index.js'
 import type { HistoryLabel, MetaKey } from '../../core/disk-format/index.js'
 import type { WatchedRange } from '../../../protocols/kv/index.js'
@@ -18,12 +18,10 @@ export class WatchHistoryLoader {
   readonly damaged: number[] = []
 
   load(key: MetaKey, record: Uint8Array): void {
-    try {
-      if (key.kind === 'history-label') this.labels.push(decodeHistoryLabel(key.sequence, record))
-      else this.watched = decodeWatched(record)
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      if (key.kind === 'history-label') this.damaged.push(key.sequence)
-    }
+    if (key.kind === 'history-label') {
+      const label = unlessUndecodable(() => decodeHistoryLabel(key.sequence, record))
+      if (label === undefined) this.damaged.push(key.sequence)
+      else this.labels.push(label)
+    } else this.watched = unlessUndecodable(() => decodeWatched(record)) ?? this.watched
   }
 }

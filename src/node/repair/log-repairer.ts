@@ -1,4 +1,4 @@
-import { Backoff, DecodeError, exponentialDelays, SYSTEM_PARTITION, toLogIndex } from '../../base/index.js'
+import { Backoff, exponentialDelays, SYSTEM_PARTITION, toLogIndex, unlessUndecodable } from '../../base/index.js'
 import type { LogIndex, MemberId, PartitionId, PeerId } from '../../base/index.js'
 import { partitionById } from '../../core/cluster-map/index.js'
 import { computeChecksum, encodeWithChecksum, logKey } from '../../core/disk-format/index.js'
@@ -149,11 +149,5 @@ export class LogRepairer {
 }
 
 /** The entries of a record, whatever its checksum says. None if they cannot be decoded. */
-function entriesIn(record: Uint8Array | undefined): LogEntry[] {
-  try {
-    return record === undefined ? [] : decodeLogEntries(record.subarray(4))
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error
-    return []
-  }
-}
+const entriesIn = (record: Uint8Array | undefined): LogEntry[] =>
+  (record && unlessUndecodable(() => decodeLogEntries(record.subarray(4)))) ?? []

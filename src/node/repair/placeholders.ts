@@ -1,7 +1,7 @@
 /**
  * Placeholders for lost records whose head (revision, expiry, size) is lost too. Every replica computes the same bytes.
  */
-import { DecodeError, keyText, toRevision } from '../../base/index.js'
+import { keyText, toRevision, unlessUndecodable } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { encodeHole, encodeValueRecord } from '../../core/disk-format/index.js'
 import { EXPIRY_INDEX_END, expiryRecordKey, isExpiryRecord, parseRecordKey } from '../../core/kv/index.js'
@@ -73,11 +73,6 @@ function createPlaceholder(
 
 /** Parses a key of the expiry index. Undefined for any other key, including a damaged one. */
 function parseExpiryKey(key: Uint8Array): (ParsedRecordKey & { readonly kind: 'expiry' }) | undefined {
-  try {
-    const parsed = isExpiryRecord(key) ? parseRecordKey(key) : undefined
-    return parsed?.kind === 'expiry' ? parsed : undefined
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error
-    return undefined
-  }
+  const parsed = isExpiryRecord(key) ? unlessUndecodable(() => parseRecordKey(key)) : undefined
+  return parsed?.kind === 'expiry' ? parsed : undefined
 }

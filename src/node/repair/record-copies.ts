@@ -1,5 +1,5 @@
 /** Reads this node's copy of a record, and checks whether another member's copy is the same record. */
-import { DecodeError, keyText } from '../../base/index.js'
+import { DecodeError, keyText, unlessUndecodable } from '../../base/index.js'
 import {
   computeChecksum,
   decodeRecordHeader,
@@ -40,16 +40,6 @@ export type StoredCopy =
    * succeed.
    */
   | { readonly kind: 'failed'; readonly reason: string; readonly isTransient: boolean }
-
-/** Returns the result of `decode`, or undefined if it throws a `DecodeError`. */
-function unlessUndecodable<Result>(decode: () => Result): Result | undefined {
-  try {
-    return decode()
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error
-    return undefined
-  }
-}
 
 /**
  * The header (metadata) of an intact record, or of a hole. Undefined for a damaged record, and for a hole whose

@@ -1,4 +1,4 @@
-import { DecodeError, SYSTEM_PARTITION } from '../../base/index.js'
+import { SYSTEM_PARTITION, unlessUndecodable } from '../../base/index.js'
 import { encodeSides, historyChangesKey, KEY_PREFIX, parseMetaKey, sequenceOf } from '../../core/disk-format/index.js'
 import type { MetaKey } from '../../core/disk-format/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -19,7 +19,7 @@ export function repairMetadataRecord(parts: RecordOwners, key: Uint8Array, reaso
     watches.dropChunk(sequenceOf(key), reason)
     return true
   }
-  const meta = tryParseKey(key)
+  const meta = unlessUndecodable(() => parseMetaKey(key)) // the key itself may be damaged
   return meta !== undefined && repairMeta(parts, meta, key, reason)
 }
 
@@ -62,15 +62,5 @@ function repairMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason:
       return true
     default:
       return false
-  }
-}
-
-/** Parses a metadata key. Undefined if the key itself is damaged. */
-function tryParseKey(key: Uint8Array): MetaKey | undefined {
-  try {
-    return parseMetaKey(key)
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error
-    return undefined
   }
 }

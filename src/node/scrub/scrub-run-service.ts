@@ -1,4 +1,4 @@
-import { DecodeError, Prng } from '../../base/index.js'
+import { Prng, unlessUndecodable } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { parseRecordKey } from '../../core/kv/index.js'
@@ -90,12 +90,7 @@ function findingReport(map: ClusterMap, { record, bucket, ...finding }: ScrubFin
  * database is known.
  */
 function keyOf(record: Uint8Array | undefined): Pick<ScrubFindingReport, 'database' | 'key'> {
-  try {
-    const parsed = record === undefined ? undefined : parseRecordKey(record)
-    if (parsed?.kind === 'tree') return { database: parsed.database }
-    return parsed?.kind === 'value' ? { database: parsed.database, key: parsed.key } : {}
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error
-    return {} // the key itself is damaged
-  }
+  const parsed = record && unlessUndecodable(() => parseRecordKey(record)) // the key itself may be damaged
+  if (parsed?.kind === 'tree') return { database: parsed.database }
+  return parsed?.kind === 'value' ? { database: parsed.database, key: parsed.key } : {}
 }
