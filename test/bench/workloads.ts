@@ -2,7 +2,7 @@
 import { VALUE_BYTES } from '../support/requests.js'
 import { importLoad, scanLoad } from './clients/command-line.js'
 import { failoverLoad, httpLoad } from './clients/http.js'
-import { jobsLoad, libraryLoad, queueLoad } from './clients/libraries.js'
+import { jobsLoad, libraryLoad, queueLoad, type LibraryOperation } from './clients/libraries.js'
 import { pubSubLoad } from './clients/pubsub.js'
 import { commandLoad, multiKeyLoad, stringLoad } from './clients/redis-benchmark.js'
 import { transactionLoad } from './clients/transactions.js'
@@ -37,7 +37,7 @@ const multiKey =
     redisPorts && multiKeyLoad(redisPorts[0], name, 64)
 
 const library =
-  (operation: 'set' | 'get' | 'transaction'): Prepare =>
+  (operation: LibraryOperation): Prepare =>
   (system) =>
     system.http && libraryLoad(system, operation, 64)
 
@@ -57,6 +57,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   'get-pipelined': { title: 'Redis GET, pipelines of 16', prepare: pipelined('get') },
   'set-library': { title: 'Sets by connect() or etcd3 (gRPC), 64 at a time', prepare: library('set') },
   'get-library': { title: 'Gets by connect() or etcd3 (gRPC), 64 at a time', prepare: library('get') },
+  'create-library': { title: 'Sets if absent by connect() or etcd3 (gRPC), 64 at a time', prepare: library('create') },
   txn: {
     title: 'Two-key transactions, 64 connections',
     prepare: (system) => system.http && transactionLoad(system, 64)

@@ -19,6 +19,7 @@ const WORKER_CONCURRENCY = 50
 interface KeyValueClient {
   set(key: string, value: string): PromiseLike<unknown>
   get(key: string): PromiseLike<unknown>
+  setIfAbsent(key: string, value: string): PromiseLike<unknown>
   setAtomically(keys: readonly string[], value: string): PromiseLike<unknown>
   close(): Promise<void>
 }
@@ -31,6 +32,10 @@ type Etcd3 = new (options: { hosts: string }) => {
   close(): void
 }
 
+const putRequest = (key: string, value: string): object => ({
+  request_put: { key: Buffer.from(key), value: Buffer.from(value) }
+})
+
 const connectBuild = async (main: string, url: string): Promise<Client.Database> =>
   ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)
 
@@ -41,6 +46,7 @@ async function connectTo({ main, url }: System): Promise<KeyValueClient> {
     return {
       set: (key, value) => db.set(key, value),
       get: (key) => db.get(key),
+      setIfAbsent: (key, value) => db.set(key, value, { ifAbsent: true }),
       setAtomically(keys, value) {
         const transaction = db.atomic()
         for (const key of keys) transaction.set(key, value)
@@ -56,25 +62,26 @@ async function connectTo({ main, url }: System): Promise<KeyValueClient> {
   return {
     set: (key, value) => etcd.put(key).value(value),
     get: (key) => etcd.get(key),
-    setAtomically: (keys, value) =>
+    setIfAbsent: (key, value) =>
       etcd.kv.txn({
-        success: keys.map((key) => ({ request_put: { key: Buffer.from(key), value: Buffer.from(value) } }))
+        compare: [{ key: Buffer.from(key), target: 'Create', result: 'Equal', create_revision: 0 }],
+        success: [putRequest(key, value)]
       }),
+    setAtomically: (keys, value) => etcd.kv.txn({ success: keys.map((key) => putRequest(key, value)) }),
     close: async () => etcd.close()
   }
 }
 
-/** Sets, gets or transactions of random keys through the Node.js client of GoKeyDB or etcd. */
-export async function libraryLoad(
-  system: System,
-  operation: 'set' | 'get' | 'transaction',
-  concurrency: number
-): Promise<Load> {
+export type LibraryOperation = 'set' | 'get' | 'create' | 'transaction'
+
+/** Operations on random keys through the Node.js client of GoKeyDB or etcd. */
+export async function libraryLoad(system: System, operation: LibraryOperation, concurrency: number): Promise<Load> {
   const client = await connectTo(system)
   const values = range(keyCountOf(VALUE_BYTES)).map(() => randomBytes(0.75 * VALUE_BYTES).toString('base64'))
   const calls = {
     set: async (key: number) => void (await client.set(`key-${key}`, values[key]!)),
     get: async (key: number) => void (await client.get(`key-${key}`)),
+    create: async (key: number) => void (await client.setIfAbsent(randomUUID(), values[key]!)),
     transaction: async (pair: number) => void (await client.setAtomically(keyPairOf(system, pair), values[pair]!))
   }
   if (operation === 'get') await each(range(values.length), concurrency, calls.set)
