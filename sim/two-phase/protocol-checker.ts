@@ -81,11 +81,8 @@ export class ProtocolChecker {
   onSent(from: string, to: string, payload: Uint8Array): void {
     for (const message of decodeKvFrame(payload)) {
       if (message.kind !== 'request' || message.request.op !== 'write') continue
-      const { command, generation, partition, origin } = message.request
-      this.#checkSequence(
-        `${origin ?? this.#context.world.nodes.get(from)?.peer ?? from}, generation ${generation}`,
-        command
-      )
+      const { command, generation, partition } = message.request
+      this.#checkSequence(`${this.#context.world.nodes.get(from)?.peer ?? from}, generation ${generation}`, command)
       if (command.write.op === 'two_phase' && command.write.request.kind === 'fetch')
         this.#context.onPhase('fetch-sent', to, partition)
     }

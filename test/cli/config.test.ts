@@ -33,9 +33,10 @@ suite('gokeydb config', ({ test }) => {
   test('shows the origin of each setting, the other requests, and where the file differs', () => {
     const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: command, file: 'nodes: 4' }] as const
     expect.equal(
-      renderConfig({ node: 'b', confirmed: true, changing: false, settings, requests: [edit, command] }, 'b:1').split(
-        '\n'
-      ),
+      renderConfig(
+        { node: 'b', epoch: 12, confirmed: true, changing: false, settings, requests: [edit, command] },
+        'b:1'
+      ).split('\n'),
       [
         'THE CLUSTER FOLLOWS  FROM                                   MAP VERSION',
         'nodes: 8             the command "gokeydb scale" through a  12',
@@ -52,7 +53,7 @@ suite('gokeydb config', ({ test }) => {
   test('says that the origins are unknown if the coordinator has not responded', () => {
     const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: null, file: null }] as const
     expect.match(
-      renderConfig({ node: 'b', confirmed: false, changing: false, settings, requests: [] }, 'b:1'),
+      renderConfig({ node: 'b', epoch: 12, confirmed: false, changing: false, settings, requests: [] }, 'b:1'),
       /nodes: 8 +unknown +unknown\n\nthe coordinator did not respond.*"gokeydb members b:1"/
     )
   })

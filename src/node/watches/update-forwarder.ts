@@ -29,7 +29,7 @@ export class WatchUpdateForwarder {
     const message = { kind: 'watch-update', to, body } as const
     if (this.#calls.send([to], message)) return undefined
     // A member without replicas cannot be dialled, but another member may be connected to it. Retries try each in turn.
-    const members = cluster.acceptedPeers.filter((peer) => cluster.isMember(peer))
+    const members = cluster.handshakes.accepted().filter((peer) => cluster.isMember(peer))
     if (members.length > 0) this.#calls.send([members[this.#indirectCount++ % members.length]!], message)
     return undefined
   }
