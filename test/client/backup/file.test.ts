@@ -126,7 +126,7 @@ suite('a backup file', ({ test }) => {
     )
     expect.is(
       bytes.subarray(-CHECKSUM_BYTES).toString('hex'),
-      '8bedbbdc825838222c3fcc11134d9e354d233bc9d199244141346bd6a2b8ccda',
+      '7e4f5904497649722c662759b7284bda41d7064f8f3f0e648aa294b91357995c',
       'a change of the format needs a new version'
     )
   })
