@@ -62,8 +62,8 @@ export const snapshotMutants: readonly Mutant[] = [
       'After a crash, a partly received snapshot, stored next to the old replica, is not deleted, and the next snapshot is written over it.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/persistence/boot.ts',
-    find: 'drafts.set(meta.partition, draftRange(meta.partition, value))',
-    replace: 'draftRange(meta.partition, value)',
+    find: 'drafts.set(meta.partition, unlessUndecodable(',
+    replace: 'void (meta.partition, unlessUndecodable(',
     scenario: 'old-replica-stays',
     seedsMax: 100
   },

@@ -39,8 +39,8 @@ export const twoPhaseRecoveryMutants: readonly Mutant[] = [
     id: 'backup-ignores-first-transaction',
     about: 'A backup without locks continues after the first transaction across partitions.',
     file: 'src/client/backup/backup.ts',
-    find: 'if (coordinatedWrites === true)',
-    replace: 'if (coordinatedWrites === true && first < 0)'
+    find: 'if (coordinatedWrites)',
+    replace: 'if (coordinatedWrites && first < 0)'
   },
   {
     ...DAMAGE,

@@ -32,7 +32,7 @@ function decision(operation: object, troubles: readonly Trouble[]): string {
     },
     machine: {
       counts: { timeMs: 0 },
-      lookup: () => (has('applied before') ? { kind: 'set' } : undefined),
+      state: { lookup: () => (has('applied before') ? { kind: 'set' } : undefined) },
       owns: () => !has('moved'),
       read: () => (has('no such key') ? undefined : {}),
       prepare: () => {
