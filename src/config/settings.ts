@@ -75,32 +75,14 @@ const CLUSTER_VERSION_SETTING_MAX = 1_000_000
  * The parser, the environment variables and the defaults in `--help` are made from these rows. If a misspelt key is
  * equally close to two of these keys, the error message suggests the one listed first.
  *
- * `usedAs` is the field of `NodeSettings` that the key determines, and `usedIn` is the main source file that reads this
- * field. A test checks both. `option` is its name in `OpenOptions`, if that is not the key's own in camelCase.
+ * `option` is the key's name in `OpenOptions`, if that is not the key's own in camelCase.
  */
 export const SETTINGS = {
-  'cluster.master_slaves': { usedIn: 'src/node/cluster/bootstrap-setup.ts', usedAs: 'groups', ...structure },
-  'cluster.replicas': {
-    usedIn: 'src/node/cluster/bootstrap-setup.ts',
-    usedAs: 'replicas',
-    ...number(integerSchema(1, REPLICAS_MAX)),
-    default: 3
-  },
-  'cluster.expect': {
-    usedIn: 'src/app/node-options.ts',
-    usedAs: 'expectedCount',
-    ...number(integerSchema(1, EXPECTED_NODE_COUNT_MAX))
-  },
-  'cluster.name': {
-    usedIn: 'src/app/node-options.ts',
-    usedAs: 'clusterName',
-    option: 'clusterName',
-    ...text(nameSchema),
-    default: 'gokeydb'
-  },
+  'cluster.master_slaves': structure,
+  'cluster.replicas': { ...number(integerSchema(1, REPLICAS_MAX)), default: 3 },
+  'cluster.expect': number(integerSchema(1, EXPECTED_NODE_COUNT_MAX)),
+  'cluster.name': { option: 'clusterName', ...text(nameSchema), default: 'gokeydb' },
   'cluster.nodes': {
-    usedIn: 'src/node/cluster/bootstrap-setup.ts',
-    usedAs: 'partitions',
     option: 'partitions',
     ...number(partitionsSchema),
     /**
@@ -109,67 +91,28 @@ export const SETTINGS = {
      */
     default: 'auto' as const
   },
-  'cluster.secret': { usedIn: 'src/net/transport/transport.ts', usedAs: 'secret', ...text(secretSchema) },
-  'cluster.secret_file': { usedIn: 'src/net/transport/transport.ts', usedAs: 'secret', ...text(textSchema) },
-  'cluster.fallback_secret': { usedIn: 'src/net/transport/transport.ts', usedAs: 'fallback', ...text(secretSchema) },
-  'cluster.fallback_secret_file': { usedIn: 'src/net/transport/transport.ts', usedAs: 'fallback', ...text(textSchema) },
-  'cluster.fallback_without_secret': {
-    usedIn: 'src/net/transport/transport.ts',
-    usedAs: 'fallback',
-    ...boolean,
-    default: false
-  },
-  'cluster.prefer_zone': { usedIn: 'src/app/node-options.ts', usedAs: 'preferredZone', ...text(nameSchema) },
-  'cluster.version_max': {
-    usedIn: 'src/app/node-options.ts',
-    usedAs: 'clusterVersionMax',
-    option: 'clusterVersionMax',
-    ...number(integerSchema(1, CLUSTER_VERSION_SETTING_MAX))
-  },
-  'storage.path': { usedIn: 'src/app/start-node.ts', usedAs: 'dataDirectory', ...text(textSchema), default: './data' },
-  'storage.memory': { usedIn: 'src/app/program.ts', usedAs: 'memoryBytes', ...text(memorySchema) },
-  'storage.hold_replicas': { usedIn: 'src/app/start-node.ts', usedAs: 'hasNoReplicas', ...boolean, default: true },
-  'network.hosts': { usedIn: 'src/app/node-options.ts', usedAs: 'nodes', ...structure },
-  'network.port': { usedIn: 'src/app/client-ports.ts', usedAs: 'httpPort', ...number(portSchema), default: 8080 },
-  'network.p2p_port': {
-    usedIn: 'src/net/transport/libp2p-node.ts',
-    usedAs: 'listen',
-    ...number(portSchema),
-    default: 9080
-  },
-  'network.redis_port': { usedIn: 'src/app/client-ports.ts', usedAs: 'redisPort', ...number(portSchema) },
-  'network.redis_database': {
-    usedIn: 'src/app/client-ports.ts',
-    usedAs: 'redisDatabase',
-    ...number(integerSchema(0, DATABASE_MAX)),
-    default: 0
-  },
-  'network.redis_timeout': {
-    usedIn: 'src/app/client-ports.ts',
-    usedAs: 'redisTimeoutMs',
-    ...text(durationMs(TIMEOUT_MS_MAX / 60_000, false)),
-    default: REDIS_TIMEOUT_MS_DEFAULT
-  },
-  'network.require_token': { usedIn: 'src/app/client-ports.ts', usedAs: 'requiresToken', ...boolean },
-  'network.access_log': { usedIn: 'src/server/http/middleware/middleware.ts', usedAs: 'hasAccessLog', ...boolean },
-  'network.client_requests_per_second': {
-    usedIn: 'src/app/client-ports.ts',
-    usedAs: 'quota',
-    ...number(integerSchema(1, QUOTA_MAX))
-  },
-  'network.client_bytes_per_second': {
-    usedIn: 'src/app/client-ports.ts',
-    usedAs: 'quota',
-    ...number(integerSchema(1, QUOTA_MAX))
-  },
-  'network.client_connections_max': {
-    usedIn: 'src/app/client-ports.ts',
-    usedAs: 'quota',
-    ...number(integerSchema(1, QUOTA_MAX))
-  },
+  'cluster.secret': text(secretSchema),
+  'cluster.secret_file': text(textSchema),
+  'cluster.fallback_secret': text(secretSchema),
+  'cluster.fallback_secret_file': text(textSchema),
+  'cluster.fallback_without_secret': { ...boolean, default: false },
+  'cluster.prefer_zone': text(nameSchema),
+  'cluster.version_max': { option: 'clusterVersionMax', ...number(integerSchema(1, CLUSTER_VERSION_SETTING_MAX)) },
+  'storage.path': { ...text(textSchema), default: './data' },
+  'storage.memory': text(memorySchema),
+  'storage.hold_replicas': { ...boolean, default: true },
+  'network.hosts': structure,
+  'network.port': { ...number(portSchema), default: 8080 },
+  'network.p2p_port': { ...number(portSchema), default: 9080 },
+  'network.redis_port': number(portSchema),
+  'network.redis_database': { ...number(integerSchema(0, DATABASE_MAX)), default: 0 },
+  'network.redis_timeout': { ...text(durationMs(TIMEOUT_MS_MAX / 60_000, false)), default: REDIS_TIMEOUT_MS_DEFAULT },
+  'network.require_token': boolean,
+  'network.access_log': boolean,
+  'network.client_requests_per_second': number(integerSchema(1, QUOTA_MAX)),
+  'network.client_bytes_per_second': number(integerSchema(1, QUOTA_MAX)),
+  'network.client_connections_max': number(integerSchema(1, QUOTA_MAX)),
   'network.bind_ip': {
-    usedIn: 'src/app/client-ports.ts',
-    usedAs: 'httpHost',
     option: 'bind',
     ...text(bindIpSchema),
     /**
@@ -183,34 +126,17 @@ export const SETTINGS = {
      */
     defaultWithHosts: '0.0.0.0'
   },
-  'network.listen': {
-    usedIn: 'src/net/transport/libp2p-node.ts',
-    usedAs: 'listen',
-    ...list(multiaddrSchema('listen'))
-  },
-  'network.join': { usedIn: 'src/app/node-options.ts', usedAs: 'join', ...list(multiaddrSchema('join')) },
-  'network.mdns': { usedIn: 'src/app/node-options.ts', usedAs: 'hasMdns', ...boolean },
-  'network.announce': {
-    usedIn: 'src/net/transport/transport.ts',
-    usedAs: 'announce',
-    ...list(multiaddrSchema('announce'))
-  },
-  'network.client_address': {
-    usedIn: 'src/app/node-options.ts',
-    usedAs: 'clientAddress',
-    ...text(clientAddressSchema)
-  },
-  'network.zone': { usedIn: 'src/app/node-options.ts', usedAs: 'zone', ...text(nameSchema) },
-  'network.drain': {
-    usedIn: 'src/cli/start/shutdown-controller.ts',
-    usedAs: 'drainMs',
-    ...text(durationMs(DRAIN_MINUTES_MAX)),
-    default: DRAIN_SECONDS * 1000
-  },
-  'network.tls.cert': { usedIn: 'src/app/client-ports.ts', usedAs: 'tls', ...text(textSchema) },
-  'network.tls.key': { usedIn: 'src/app/client-ports.ts', usedAs: 'tls', ...text(textSchema) },
-  'network.tls.ca': { usedIn: 'src/app/client-ports.ts', usedAs: 'tls', ...text(textSchema) },
-  'network.origins': { usedIn: 'src/server/http/middleware/cors-guard.ts', usedAs: 'origins', ...list(originSchema) }
+  'network.listen': list(multiaddrSchema('listen')),
+  'network.join': list(multiaddrSchema('join')),
+  'network.mdns': boolean,
+  'network.announce': list(multiaddrSchema('announce')),
+  'network.client_address': text(clientAddressSchema),
+  'network.zone': text(nameSchema),
+  'network.drain': { ...text(durationMs(DRAIN_MINUTES_MAX)), default: DRAIN_SECONDS * 1000 },
+  'network.tls.cert': text(textSchema),
+  'network.tls.key': text(textSchema),
+  'network.tls.ca': text(textSchema),
+  'network.origins': list(originSchema)
 }
 
 export type SettingKey = keyof typeof SETTINGS

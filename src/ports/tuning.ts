@@ -7,8 +7,6 @@ import { TIMEOUT_MS_MAX } from './node-api.js'
  * effects of a higher and a lower value. The key in the file is the setting's name in snake_case.
  */
 export interface TuningRow {
-  /** The main source file that reads the number. A test checks that it does. */
-  readonly usedIn: string
   readonly min: number
   readonly max: number
   readonly default: number
@@ -20,37 +18,27 @@ export interface TuningRow {
  * members are remembered comes from serf. The reconnect interval is a third of serf's.
  */
 export const TUNING = {
-  heartbeatMs: { usedIn: 'src/core/replication/leader-role.ts', min: 10, max: 10_000, default: 100 },
+  heartbeatMs: { min: 10, max: 10_000, default: 100 },
   // The default is ten heartbeats, so that a master with a busy event loop is not considered dead. Stalls of 30 ms were
   // measured, and longer ones on two cores.
-  electionTimeoutMs: { usedIn: 'src/core/replication/follower-role.ts', min: 50, max: 120_000, default: 1000 },
+  electionTimeoutMs: { min: 50, max: 120_000, default: 1000 },
   // By default, chrony speeds a clock up or slows it down by at most 8.3 % to correct it (`maxslewrate`). `max` is a
   // little more than twice that. Clocks whose speeds differ by more than `max` are broken.
-  clockDriftPercentMax: { usedIn: 'src/core/replication/leases.ts', min: 0, max: 20, default: 0 },
-  probeIntervalMs: { usedIn: 'src/core/membership/failure-detector.ts', min: 200, max: 10_000, default: 1000 },
-  probeTimeoutMs: { usedIn: 'src/core/membership/failure-detector.ts', min: 10, max: 5000, default: 500 },
-  syncIntervalMs: { usedIn: 'src/core/membership/view-exchange.ts', min: 200, max: 3_600_000, default: 30_000 },
-  reconnectIntervalMs: { usedIn: 'src/core/membership/view-exchange.ts', min: 200, max: 3_600_000, default: 10_000 },
-  deadRememberedMs: { usedIn: 'src/core/membership/local-view.ts', min: 2000, max: 2_592_000_000, default: 86_400_000 },
-  replaceAfterMs: { usedIn: 'src/node/peers/availability-tracker.ts', min: 1000, max: 2_592_000_000, default: 300_000 },
-  splitAfterMs: { usedIn: 'src/node/coordinator/coordinator.ts', min: 1000, max: 2_592_000_000, default: 300_000 },
-  stopGraceMs: { usedIn: 'src/node/coordinator/handover-poller.ts', min: 0, max: 86_400_000, default: 25_000 },
-  timeoutMsDefault: { usedIn: 'src/server/http/request/fields.ts', min: 1, max: TIMEOUT_MS_MAX, default: 5000 },
-  requestsMax: { usedIn: 'src/node/requests/gateway.ts', min: 1, max: 65_536, default: 10_000 },
-  logRetainBytes: {
-    usedIn: 'src/node/replicas/replica/log-budget.ts',
-    min: 8 * 1024 * 1024,
-    max: 1024 ** 3,
-    default: 64 * 1024 * 1024
-  },
-  historyBytes: {
-    usedIn: 'src/node/watches/change-history.ts',
-    min: 1024 * 1024,
-    max: 4 * 1024 ** 3,
-    default: 256 * 1024 * 1024
-  },
-  scrubIntervalMs: { usedIn: 'src/node/scrub/planner.ts', min: 0, max: 31_536_000_000, default: 86_400_000 },
-  commandMsMax: { usedIn: 'src/app/start-node.ts', min: 100, max: 120_000, default: 10_000 }
+  clockDriftPercentMax: { min: 0, max: 20, default: 0 },
+  probeIntervalMs: { min: 200, max: 10_000, default: 1000 },
+  probeTimeoutMs: { min: 10, max: 5000, default: 500 },
+  syncIntervalMs: { min: 200, max: 3_600_000, default: 30_000 },
+  reconnectIntervalMs: { min: 200, max: 3_600_000, default: 10_000 },
+  deadRememberedMs: { min: 2000, max: 2_592_000_000, default: 86_400_000 },
+  replaceAfterMs: { min: 1000, max: 2_592_000_000, default: 300_000 },
+  splitAfterMs: { min: 1000, max: 2_592_000_000, default: 300_000 },
+  stopGraceMs: { min: 0, max: 86_400_000, default: 25_000 },
+  timeoutMsDefault: { min: 1, max: TIMEOUT_MS_MAX, default: 5000 },
+  requestsMax: { min: 1, max: 65_536, default: 10_000 },
+  logRetainBytes: { min: 8 * 1024 * 1024, max: 1024 ** 3, default: 64 * 1024 * 1024 },
+  historyBytes: { min: 1024 * 1024, max: 4 * 1024 ** 3, default: 256 * 1024 * 1024 },
+  scrubIntervalMs: { min: 0, max: 31_536_000_000, default: 86_400_000 },
+  commandMsMax: { min: 100, max: 120_000, default: 10_000 }
 } as const satisfies Readonly<Record<string, TuningRow>>
 
 export type TuningName = keyof typeof TUNING

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { toNodeName } from '../../src/base/index.js'
 import { nodeSettings, parseConfig, SETTINGS, standaloneSettings } from '../../src/config/index.js'
@@ -64,43 +64,44 @@ function settingsWith(...keys: readonly string[]): Readonly<Record<string, unkno
   return { ...nodeSettings(parsed.config, toNodeName('node1'), {}) }
 }
 
-/** Whether source text uses a name outside its comments, imports and single-quoted strings. */
-function uses(source: string, name: string): boolean {
-  const code = source.replace(/^import .*|'(?:\\.|[^'\\\n])*'|\/\*[^]*?\*\/|\/\/.*/gm, '')
-  return new RegExp(`\\b${name}\\b`).test(code)
-}
+/** Source text without its comments, imports and single-quoted strings. */
+const codeOf = (source: string): string => source.replace(/^import .*|'(?:\\.|[^'\\\n])*'|\/\*[^]*?\*\/|\/\/.*/gm, '')
 
-suite('the row of a setting', ({ test }) => {
-  test('says where cluster.expect is used, which a file rejects', () => {
-    const { usedIn, usedAs } = SETTINGS['cluster.expect']
+/** The code of the product, except the files that only declare or parse settings. */
+const READERS = readdirSync('src', { recursive: true, encoding: 'utf8' })
+  .filter((path) => path.endsWith('.ts') && !/^(config|embedded|ports)\b/.test(path))
+  .map((path) => codeOf(readFileSync(`src/${path}`, 'utf8')))
+
+const isRead = (name: string, codes = READERS): boolean => codes.some((code) => new RegExp(`\\b${name}\\b`).test(code))
+
+suite('a setting has an effect', ({ test }) => {
+  test('cluster.expect, which a file rejects', () => {
     const alone = standaloneSettings(undefined, [{ key: 'cluster.expect', source: '--expect', rank: 2, texts: ['3'] }])
     expect.is(alone.ok && alone.settings.expectedCount, 3)
-    expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs))
+    expect.ok(isRead('expectedCount'))
     expect.throws(() => settingsWith('cluster.expect'), /this file names its nodes/)
   })
 
-  for (const [key, { usedIn, usedAs }] of Object.entries(SETTINGS)) {
+  for (const key of Object.keys(SETTINGS)) {
     if (key === 'cluster.expect') continue
-    test(`says where ${key} is used`, () => {
+    test(key, () => {
       const needed = key.startsWith('cluster.fallback') ? ['cluster.secret'] : []
       const pair = key.startsWith('network.tls') ? ['network.tls.cert', 'network.tls.key'] : []
-      const without = pair.includes(key) ? [] : [...needed, ...pair]
-      expect.ok(
-        !isDeepStrictEqual(settingsWith(...needed, ...pair, key)[usedAs], settingsWith(...without)[usedAs]),
-        `${key} changes ${usedAs}`
-      )
-      expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs), `${usedIn} reads ${usedAs}`)
+      const before = settingsWith(...(pair.includes(key) ? [] : [...needed, ...pair]))
+      const after = settingsWith(...needed, ...pair, key)
+      const changed = Object.keys(after).filter((field) => !isDeepStrictEqual(after[field], before[field]))
+      expect.ok(changed.length > 0, `${key} changes the node's settings`)
+      for (const field of changed) expect.ok(isRead(field), `the product reads ${field}`)
     })
   }
 
-  for (const [name, { usedIn }] of Object.entries(TUNING)) {
-    test(`says where ${name} is used`, () => {
-      const usedAs = name === 'electionTimeoutMs' ? 'electionTimeoutMsMin' : name // see `buildNodeTuning`
-      expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs), `${usedIn} reads ${usedAs}`)
+  for (const name of Object.keys(TUNING)) {
+    test(name, () => {
+      expect.ok(isRead(name === 'electionTimeoutMs' ? 'electionTimeoutMsMin' : name)) // see `buildNodeTuning`
     })
   }
 
-  test('cannot name a file that only mentions the setting', () => {
+  test('a mention is not a use', () => {
     const mentions = [
       '// drainMs',
       '/**\n * drainMs\n */',
@@ -108,10 +109,7 @@ suite('the row of a setting', ({ test }) => {
       "import { drainMs } from './other.js'",
       'drainMsOf(1)'
     ]
-    expect.equal(
-      mentions.filter((source) => uses(source, 'drainMs')),
-      []
-    )
-    expect.ok(uses('/** a */ wait(options.drainMs) /** b */', 'drainMs'))
+    expect.is(isRead('drainMs', mentions.map(codeOf)), false)
+    expect.ok(isRead('drainMs', [codeOf('/** a */ wait(options.drainMs) /** b */')]))
   })
 })
