@@ -67,7 +67,7 @@ interface GroupRead {
 function readGroup(name: string, located: Located, report: Report): GroupRead {
   const reader = new MappingReader(name, located, report)
   const given = reader.located('master') !== undefined
-  const master = reader.text('master', nodeNameSchema)
+  const master = reader.scalar('master', nodeNameSchema)
   const slaves = reader.list('slaves', nodeNameSchema)
   reader.finish()
   if (!given && located.kind === 'mapping') report(located.at, `${name} has no master; add "master: NAME"`)

@@ -5,7 +5,7 @@ import type { Located } from './document.js'
 import type { TcpAddress } from './multiaddr.js'
 import type { Origin, Report } from './config-error.js'
 import { show } from './quoting.js'
-import { checkValue } from './reader.js'
+import { checkValue, fieldOf } from './reader.js'
 import type { Field } from './reader.js'
 import { hostSchema, nodeNameSchema } from './schema.js'
 
@@ -30,9 +30,9 @@ export function readHosts(located: Located, report: Report): HostsRead | undefin
   for (const { key, keyAt, value } of located.entries) {
     if (seen.has(key)) continue // already reported as a key that is given twice
     seen.add(key)
-    const name = checkValue({ name: 'a key of network.hosts', at: keyAt, rank: 0, value: key }, nodeNameSchema, report)
+    const name = checkValue('a key of network.hosts', { value: key, at: keyAt, rank: 0 }, nodeNameSchema, report)
     const path = name === undefined ? 'its address' : `network.hosts.${key}`
-    const address = checkValue({ name: path, at: value.at, rank: 0, value: toPlain(value) }, hostSchema, report)
+    const address = checkValue(path, fieldOf(value), hostSchema, report)
     if (name !== undefined) entries.push({ name, address })
   }
   return { at: located.at, entries }

@@ -54,29 +54,21 @@ export interface Fallback<Secret> {
  * Reads all keys of a configuration, and checks each value. Relations between keys are checked where the keys are used.
  */
 export function readKeys(root: Located, overrides: readonly KeyOverride[], report: Report): ConfigKeys {
-  const file = new MappingReader('', root, report)
+  const file = new MappingReader('', root, report, overrides)
   let networkComplete = true
   const networkReport: Report = (at, message) => {
     networkComplete = false
     report(at, message)
   }
-  const section = (name: string, to = report): MappingReader =>
-    new MappingReader(name, file.located(name) ?? { kind: 'scalar', at: file.at, value: null }, to, overrides)
-  const cluster = section('cluster')
-  const network = section('network', networkReport)
-  const tls = new MappingReader(
-    'network.tls',
-    network.located('tls') ?? { kind: 'scalar', at: network.at, value: null },
-    report,
-    overrides
-  )
+  const cluster = file.section('cluster')
+  const network = file.section('network', networkReport)
   const sections = new Map([
     ['cluster', cluster],
-    ['storage', section('storage')],
+    ['storage', file.section('storage')],
     ['network', network],
-    ['network.tls', tls]
+    ['network.tls', network.section('tls', report)]
   ])
-  const tuning = section('tuning')
+  const tuning = file.section('tuning')
   file.finish()
 
   const given = readSettings(sections)

@@ -13,10 +13,8 @@ export interface Field<Value> {
   readonly value: Value
   readonly at: Origin
   /** Precedence: a flag (2) overrides the environment (1), which overrides the file (0). */
-  readonly rank: Rank
+  readonly rank: 0 | 1 | 2
 }
-
-export type Rank = 0 | 1 | 2
 
 /**
  * A flag or an environment variable that overrides a key of the configuration file. Its value is still unparsed text.
@@ -68,6 +66,12 @@ export class MappingReader {
     return this.#entries.get(key)?.value
   }
 
+  /** A reader for the mapping under `key`, which is empty if the file does not have the key. */
+  section(key: string, report = this.#report): MappingReader {
+    const located = this.located(key) ?? { kind: 'scalar', at: this.at, value: null }
+    return new MappingReader(this.#path(key), located, report, this.#overrides)
+  }
+
   /** The position of a key in the file, or of the mapping if the key is missing. */
   keyAt(key: string): Origin {
     return this.#entries.get(key)?.keyAt ?? this.at
@@ -76,31 +80,19 @@ export class MappingReader {
   /**
    * Reads a configuration key from the source with the highest precedence: flag, then environment, then file. Returns
    * undefined if no source gives a valid value. Invalid values are reported.
+   * @param fromText converts the text of a flag or an environment variable to the type that YAML would give it
    */
-  text<Value>(key: string, schema: ValueSchema<Value>): Field<Value> | undefined {
-    return this.#scalar(key, schema, (text) => text)
-  }
-
-  /** Like `text`, but digits in a flag or an environment variable are read as a number. */
-  number<Value>(key: string, schema: ValueSchema<Value>): Field<Value> | undefined {
-    return this.#scalar(key, schema, (text) => (/^-?\d{1,15}$/.test(text) ? Number(text) : text))
-  }
-
-  /** Like `text`, but "true" and "false" in a flag or an environment variable are read as booleans. */
-  boolean(key: string, schema: ValueSchema<boolean>): Field<boolean> | undefined {
-    return this.#scalar(key, schema, (text) => (text === 'true' || text === 'false' ? text === 'true' : text))
-  }
-
-  #scalar<Value>(
+  scalar<Value>(
     key: string,
     schema: ValueSchema<Value>,
-    fromText: (text: string) => unknown
+    fromText = (text: string): unknown => text
   ): Field<Value> | undefined {
     const located = this.located(key)
-    let field =
-      located === undefined ? undefined : this.#check(this.#path(key), located.at, 0, toPlain(located), schema)
+    let field = located && checkValue(this.#path(key), fieldOf(located), schema, this.#report)
     for (const { source, texts, rank } of this.#overridesOf(key)) {
-      for (const text of texts) field = this.#check(source, originOf(source), rank, fromText(text), schema) ?? field
+      const at = originOf(source)
+      for (const text of texts)
+        field = checkValue(source, { value: fromText(text), at, rank }, schema, this.#report) ?? field
     }
     return field
   }
@@ -111,7 +103,7 @@ export class MappingReader {
     let field: Field<ReadonlyArray<Field<Item>>> | undefined
     if (located?.kind === 'list') {
       const items = located.items.map((item, index) =>
-        this.#check(`${this.#path(key)}[${index}]`, item.at, 0, toPlain(item), schema)
+        checkValue(`${this.#path(key)}[${index}]`, fieldOf(item), schema, this.#report)
       )
       field = { value: items.filter((item) => item !== undefined), at: located.at, rank: 0 }
     } else if (located !== undefined) {
@@ -119,7 +111,7 @@ export class MappingReader {
     }
     for (const { source, texts, rank } of this.#overridesOf(key)) {
       const at = originOf(source)
-      const items = texts.map((text) => this.#check(source, at, rank, text, schema))
+      const items = texts.map((value) => checkValue(source, { value, at, rank }, schema, this.#report))
       field = { value: items.filter((item) => item !== undefined), at, rank }
     }
     if (field !== undefined && field.value.length > LIST_ITEMS_MAX) {
@@ -155,21 +147,15 @@ export class MappingReader {
   #overridesOf(key: string): readonly KeyOverride[] {
     return this.#overrides.filter((override) => override.key === this.#path(key))
   }
-
-  #check<Value>(
-    name: string,
-    at: Origin,
-    rank: Rank,
-    value: unknown,
-    schema: ValueSchema<Value>
-  ): Field<Value> | undefined {
-    return checkValue({ name, at, rank, value }, schema, this.#report)
-  }
 }
+
+/** The unchecked value at a place in the file. */
+export const fieldOf = (located: Located): Field<unknown> => ({ value: toPlain(located), at: located.at, rank: 0 })
 
 /** Checks one value; if it is invalid, reports it and returns undefined. */
 export function checkValue<Value>(
-  { name, at, rank, value }: { name: string; at: Origin; rank: Rank; value: unknown },
+  name: string,
+  { value, at, rank }: Field<unknown>,
   schema: ValueSchema<Value>,
   report: Report
 ): Field<Value> | undefined {

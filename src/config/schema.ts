@@ -184,3 +184,6 @@ function validateAddressUse({ protocol, port, peer }: TcpAddress, use: Multiaddr
   if (use !== 'join' && peer !== undefined) return 'ends in /p2p/ID, which each node adds by itself'
   return undefined
 }
+
+/** Reads digits in a flag or an environment variable as a number. Other text is left for the schema to reject. */
+export const numberFromText = (text: string): unknown => (/^-?\d{1,15}$/.test(text) ? Number(text) : text)

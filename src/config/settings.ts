@@ -16,7 +16,8 @@ import {
   REPLICAS_MAX,
   secretSchema,
   textSchema,
-  integerSchema
+  integerSchema,
+  numberFromText
 } from './schema.js'
 import type { ValueSchema } from './schema.js'
 import { snakeCase } from './tuning.js'
@@ -31,18 +32,15 @@ interface SettingReader<Given> {
   readonly asText: 'one' | 'list' | undefined
 }
 
-const text = <Value>(schema: ValueSchema<Value>): SettingReader<Field<Value> | undefined> => ({
-  read: (section, key) => section.text(key, schema),
+const text = <Value>(
+  schema: ValueSchema<Value>,
+  fromText?: (text: string) => unknown
+): SettingReader<Field<Value> | undefined> => ({
+  read: (section, key) => section.scalar(key, schema, fromText),
   asText: 'one'
 })
-const number = <Value>(schema: ValueSchema<Value>): SettingReader<Field<Value> | undefined> => ({
-  read: (section, key) => section.number(key, schema),
-  asText: 'one'
-})
-const boolean: SettingReader<Field<boolean> | undefined> = {
-  read: (section, key) => section.boolean(key, booleanSchema),
-  asText: 'one'
-}
+const number = <Value>(schema: ValueSchema<Value>) => text(schema, numberFromText)
+const boolean = text(booleanSchema, (given) => (given === 'true' || given === 'false' ? given === 'true' : given))
 const list = <Item>(schema: ValueSchema<Item>): SettingReader<Field<ReadonlyArray<Field<Item>>> | undefined> => ({
   read: (section, key) => section.list(key, schema),
   asText: 'list'

@@ -2,7 +2,7 @@ import { mapTuning } from '../ports/index.js'
 import type { Tuning } from '../ports/index.js'
 import type { Report } from './config-error.js'
 import type { MappingReader } from './reader.js'
-import { integerSchema } from './schema.js'
+import { integerSchema, numberFromText } from './schema.js'
 
 /** Converts an option's name to its key in the configuration file: `heartbeatMs` becomes `heartbeat_ms`. */
 export const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
@@ -26,7 +26,9 @@ const probeRoundMs = (probeTimeoutMs: number): number => probeTimeoutMs + Math.f
 
 /** Reads the `tuning` section and checks the relations between its numbers. */
 export function readTuning(reader: MappingReader, report: Report): Tuning {
-  const given = mapTuning(({ min, max }, name) => reader.number(snakeCase(name), integerSchema(min, max)))
+  const given = mapTuning(({ min, max }, name) =>
+    reader.scalar(snakeCase(name), integerSchema(min, max), numberFromText)
+  )
   reader.finish()
   const tuning: Tuning = mapTuning((row, name) => given[name]?.value ?? row.default)
   if (tuning.electionTimeoutMs < HEARTBEATS_PER_ELECTION_MIN * tuning.heartbeatMs) {
