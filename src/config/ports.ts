@@ -33,30 +33,19 @@ function checkListenPort(keys: ConfigKeys, report: Report): void {
 }
 
 function checkRange(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
-  const http = nodes.find(({ httpPort }) => httpPort > PORT_MAX)
-  if (http !== undefined) {
-    report(
-      keys['network.port']?.at ?? keys.at.network,
-      `counting up from network.port, "${http.name}" gets HTTP port ${http.httpPort}; ports end at ${PORT_MAX}, so lower network.port`
-    )
+  const check = (key: PortUse['key'], kind: string, at: Origin): void => {
+    const portOf = (node: PlacedNode): number =>
+      Math.max(...portUses(node).map((use) => (use.key === key ? use.port : 0)))
+    const node = nodes.find((each) => portOf(each) > PORT_MAX)
+    if (node !== undefined)
+      report(
+        at,
+        `counting up from ${key}, "${node.name}" gets ${kind} port ${portOf(node)}; ports end at ${PORT_MAX}, so lower ${key}`
+      )
   }
-  const redis = nodes.find(({ redisPort = 0 }) => redisPort > PORT_MAX)
-  if (redis !== undefined) {
-    report(
-      redisOrigin(keys),
-      `counting up from network.redis_port, "${redis.name}" gets Redis port ${redis.redisPort}; ports end at ${PORT_MAX}, so lower network.redis_port`
-    )
-  }
-  const p2p = nodes.find(
-    ({ p2pPort, listenParts }) => p2pPort > PORT_MAX || listenParts.some(({ port }) => (port ?? 0) > PORT_MAX)
-  )
-  if (p2p !== undefined) {
-    const port = Math.max(p2p.p2pPort, ...p2p.listenParts.map((part) => part.port ?? 0))
-    report(
-      p2pOrigin(keys),
-      `counting up from network.p2p_port, "${p2p.name}" gets libp2p port ${port}; ports end at ${PORT_MAX}, so lower network.p2p_port`
-    )
-  }
+  check('network.port', 'HTTP', keys['network.port']?.at ?? keys.at.network)
+  check('network.redis_port', 'Redis', redisOrigin(keys))
+  check('network.p2p_port', 'libp2p', p2pOrigin(keys))
 }
 
 /** A port that a node opens, and the configuration key that sets its base port number. */

@@ -1,5 +1,5 @@
 import { mapTuning } from '../ports/index.js'
-import type { Tuning } from '../ports/index.js'
+import type { Tuning, TuningName } from '../ports/index.js'
 import type { Report } from './config-error.js'
 import type { MappingReader } from './reader.js'
 import { integerSchema, numberFromText } from './schema.js'
@@ -31,32 +31,27 @@ export function readTuning(reader: MappingReader, report: Report): Tuning {
   )
   reader.finish()
   const tuning: Tuning = mapTuning((row, name) => given[name]?.value ?? row.default)
-  if (tuning.electionTimeoutMs < HEARTBEATS_PER_ELECTION_MIN * tuning.heartbeatMs) {
+  const shown = (name: TuningName): string => `tuning.${snakeCase(name)} (${tuning[name]})`
+  const reject = (name: TuningName, other: TuningName, rule: string): void =>
     report(
-      (given.electionTimeoutMs ?? given.heartbeatMs ?? reader).at,
-      `tuning.election_timeout_ms (${tuning.electionTimeoutMs}) must be at least ${HEARTBEATS_PER_ELECTION_MIN} times tuning.heartbeat_ms (${tuning.heartbeatMs}); raise the first or lower the second`
+      (given[name] ?? given[other] ?? reader).at,
+      `${shown(name)} must be ${rule}; raise the first or lower the second`
     )
+  const requireMultiple = (name: TuningName, factor: number, other: TuningName, reason = ''): void => {
+    if (tuning[name] < factor * tuning[other])
+      reject(name, other, `at least ${factor === 1 ? '' : `${factor} times `}${shown(other)}${reason}`)
   }
+  requireMultiple('electionTimeoutMs', HEARTBEATS_PER_ELECTION_MIN, 'heartbeatMs')
   const roundMs = probeRoundMs(tuning.probeTimeoutMs)
-  if (tuning.probeIntervalMs <= roundMs) {
-    report(
-      (given.probeIntervalMs ?? given.probeTimeoutMs ?? reader).at,
-      `tuning.probe_interval_ms (${tuning.probeIntervalMs}) must be more than ${roundMs} for a tuning.probe_timeout_ms of ${tuning.probeTimeoutMs}, so that indirect probes can complete; raise the first or lower the second`
+  if (tuning.probeIntervalMs <= roundMs)
+    reject(
+      'probeIntervalMs',
+      'probeTimeoutMs',
+      `more than ${roundMs} for a tuning.probe_timeout_ms of ${tuning.probeTimeoutMs}, so that indirect probes can complete`
     )
-  }
-  for (const name of ['syncIntervalMs', 'reconnectIntervalMs'] as const) {
-    if (tuning[name] < tuning.probeIntervalMs)
-      report(
-        (given[name] ?? given.probeIntervalMs ?? reader).at,
-        `tuning.${snakeCase(name)} (${tuning[name]}) must be at least tuning.probe_interval_ms (${tuning.probeIntervalMs}); raise the first or lower the second`
-      )
-  }
-  const rememberedMsMin = SYNCS_PER_REMEMBERED_MIN * tuning.syncIntervalMs
-  if (tuning.deadRememberedMs < rememberedMsMin) {
-    report(
-      (given.deadRememberedMs ?? given.syncIntervalMs ?? reader).at,
-      `tuning.dead_remembered_ms (${tuning.deadRememberedMs}) must be at least ${SYNCS_PER_REMEMBERED_MIN} times tuning.sync_interval_ms (${tuning.syncIntervalMs}), so that every node learns of a death before any node forgets it; raise the first or lower the second`
-    )
-  }
+  requireMultiple('syncIntervalMs', 1, 'probeIntervalMs')
+  requireMultiple('reconnectIntervalMs', 1, 'probeIntervalMs')
+  const reason = ', so that every node learns of a death before any node forgets it'
+  requireMultiple('deadRememberedMs', SYNCS_PER_REMEMBERED_MIN, 'syncIntervalMs', reason)
   return tuning
 }
