@@ -6,7 +6,7 @@ import { AccessDeniedError, NodeClient, plainIfLocal } from '../requests/node-cl
 import { PLUGIN_EXIT } from './check.js'
 import { diagnoseClock } from '../doctor/clock.js'
 import { diagnoseConfiguration, invalid, diagnoseSecretFiles } from '../doctor/configuration.js'
-import { createDiagnosisFactories, renderReport } from '../doctor/diagnosis.js'
+import { createDiagnosisFactories, renderReport, collect } from '../doctor/diagnosis.js'
 import type { Diagnosis } from '../doctor/diagnosis.js'
 import { diagnoseDisk, examineInTime } from '../doctor/disk.js'
 import { diagnoseLan } from '../doctor/lan.js'
@@ -113,21 +113,11 @@ async function diagnoseAddress(url: string, directory: string | undefined, machi
         ]
       : [...diagnoseDisk(directory, await examineInTime(directory, machine))]
   try {
-    return [
-      ...(await diagnoseRunningNode(
-        await contact(new NodeClient(url, 'doctor', [], await machine.getCredentials(true)), machine),
-        machine
-      )),
-      ...disk
-    ]
+    const reached = await contact(new NodeClient(url, 'doctor', [], await machine.getCredentials(true)), machine)
+    return await collect(diagnoseRunningNode(reached, machine), disk)
   } catch (error) {
-    return [
-      notQueried(
-        error,
-        'If the node does not start, run "gokeydb doctor" on its machine with the flags that start it.'
-      ),
-      ...disk
-    ]
+    const next = 'If the node does not start, run "gokeydb doctor" on its machine with the flags that start it.'
+    return [notQueried(error, next), ...disk]
   }
 }
 
@@ -145,12 +135,12 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
   if (!resolved.ok) return resolved.errors.map(invalid)
   const { settings, secretFiles } = resolved
   const facts = await examineInTime(settings.dataDirectory, machine)
-  const own = [
-    ...diagnoseConfiguration(settings, options.config, machine),
-    ...diagnoseSecretFiles(secretFiles, machine),
-    ...(await diagnoseLan(settings, machine)),
-    ...diagnoseDisk(settings.dataDirectory, facts)
-  ]
+  const own = await collect(
+    diagnoseConfiguration(settings, options.config, machine),
+    diagnoseSecretFiles(secretFiles, machine),
+    diagnoseLan(settings, machine),
+    diagnoseDisk(settings.dataDirectory, facts)
+  )
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
   // Finds out whether the node runs by probing its port. The PID stored in the data directory is not trusted, because
   // it may come from another PID namespace.
@@ -159,14 +149,14 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
       ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))
       : undefined
   if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
-    return [...own, ...(await diagnoseRunningNode(reached, machine))]
+    return collect(own, diagnoseRunningNode(reached, machine))
   // A node responded, but it does not use this data directory (for example, `gokeydb local` started it). If the user
   // named no node (`isUnnamed`), diagnose the responding node by its address, without disk checks.
   if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDeniedError))
     return diagnoseAddress(ownUrl(settings), undefined, machine)
   const [ports, reach, clock] = await Promise.all([
-    diagnosePorts(settings),
-    diagnoseReachability(settings, machine),
+    collect(diagnosePorts(settings)),
+    collect(diagnoseReachability(settings, machine)),
     diagnoseClock(otherNodes(options, settings, machine), machine)
   ])
   if (holder === undefined) return [...own, ...ports, ...reach, clock]

@@ -1,4 +1,3 @@
-import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr } from '../../base/index.js'
 import { parseEndpoint, endpointText, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import type { NodeClient } from '../requests/node-client.js'
@@ -86,10 +85,8 @@ async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus
   const isAdvice = (text: unknown): text is string =>
     typeof text === 'string' && text.includes('the cluster follows an older file')
   if (reasons.some(isAdvice)) return []
-  const { body } = await node.request('/readyz?verbose')
-  const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
-  return checks
-    .map((check) => (isObject(check) ? check['detail'] : undefined))
+  return (await node.readinessChecks())
+    .map(({ detail }) => detail)
     .filter(isAdvice)
     .slice(0, 1)
 }

@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process'
 import { get } from 'node:http'
+import { formatList } from '../../health/index.js'
 import type { Endpoint } from '../requests/addresses.js'
 import { createDiagnosisFactories } from './diagnosis.js'
 import type { Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
-import { abbreviateList } from './network.js'
 
 const { ok, skipped, warning } = createDiagnosisFactories('clock')
 
@@ -43,7 +43,7 @@ export async function diagnoseClock(
     )
   }
   if (readings.length > 0)
-    return ok('clock', `This machine's clock agrees with ${abbreviateList(readings.map(({ name }) => name))}.`)
+    return ok('clock', `This machine's clock agrees with ${formatList(readings.map(({ name }) => name))}.`)
   const response = await new Promise<string>((resolve) => {
     execFile(
       'timedatectl',

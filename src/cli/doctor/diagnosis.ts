@@ -28,6 +28,13 @@ export function createDiagnosisFactories(area: Area): Readonly<Record<Diagnosis[
   return { ok: maker('ok'), skipped: maker('skipped'), warning: maker('warning'), critical: maker('critical') }
 }
 
+/** Runs checks to their end, one after another. */
+export async function collect(...checks: Array<AsyncIterable<Diagnosis> | Iterable<Diagnosis>>): Promise<Diagnosis[]> {
+  const found: Diagnosis[] = []
+  for (const check of checks) for await (const each of check) found.push(each)
+  return found
+}
+
 /** Renders the doctor's findings, grouped by area. The exit code follows the same rules as that of `gokeydb check`. */
 export function renderReport(found: readonly Diagnosis[], json: boolean): Outcome {
   const checks = AREAS.flatMap((area) => found.filter((each) => each.area === area))

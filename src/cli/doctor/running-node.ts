@@ -1,15 +1,15 @@
 import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr, messageOf } from '../../base/index.js'
-import type { Finding } from '../../health/index.js'
+import { formatList } from '../../health/index.js'
 import { parseEndpoint, endpointText } from '../requests/addresses.js'
 import { isLoopback } from '../requests/node-client.js'
 import type { NodeClient } from '../requests/node-client.js'
 import { parseHealth } from '../commands/check.js'
 import { formatSkew, isSkewed, SET_THE_CLOCK } from './clock.js'
-import { createDiagnosisFactories } from './diagnosis.js'
+import { createDiagnosisFactories, collect } from './diagnosis.js'
 import type { Area, Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
-import { dial, DIALS_MAX, abbreviateList } from './network.js'
+import { dial, DIALS_MAX } from './network.js'
 import { countText, formatSize } from '../output/text.js'
 import type { Member, Status } from '../requests/responses.js'
 
@@ -45,6 +45,8 @@ const AREA_BY_CODE: Readonly<Record<string, Area>> = {
   certificate_reload: 'configuration'
 }
 
+const cluster = createDiagnosisFactories('cluster')
+
 const isStatus = (body: unknown): body is Status =>
   isObject(body) && typeof body['name'] === 'string' && Array.isArray(body['multiaddrs'])
 
@@ -64,113 +66,87 @@ export async function contact(node: NodeClient, machine: Machine): Promise<Conta
 }
 
 /** Queries a running node about itself and its cluster. */
-export async function diagnoseRunningNode(reached: Contact, machine: Machine): Promise<Diagnosis[]> {
+export async function* diagnoseRunningNode(reached: Contact, machine: Machine): AsyncIterable<Diagnosis> {
   const { node, status } = reached
-  const failed = (error: unknown): Diagnosis[] => [
-    createDiagnosisFactories('cluster').warning('no_response', messageOf(error), 'Run this again, or try another node.')
-  ]
-  const parts = await Promise.all([
-    node
-      .request('/v1/health', 'GET', REQUEST_TIMEOUT_MS)
-      .then((response) => {
-        const { findings, summary } = parseHealth(response, node)
-        return findings.length === 0
-          ? [createDiagnosisFactories('cluster').ok('cluster', summary)]
-          : findings.map((finding: Finding) => ({ area: AREA_BY_CODE[finding.code] ?? 'cluster', ...finding }))
-      })
-      .catch(failed),
-    node
-      .members('?verbose')
-      .then(async (members) => [
-        ...(await diagnoseReachability(reached, members)),
-        ...diagnoseVersions(status, members, machine)
-      ])
-      .catch(failed),
-    node
-      .request('/readyz?verbose', 'GET', REQUEST_TIMEOUT_MS)
-      .then(({ body }) => notesIn(body))
-      .catch(failed)
-  ])
-  const found = parts.flat()
-  const isFine = (area: Area): boolean => !found.some((each) => each.area === area)
+  const failed = (error: unknown): Diagnosis =>
+    cluster.warning('no_response', messageOf(error), 'Run this again, or try another node.')
+  const checks = [diagnoseHealth(node), diagnoseMembers(reached, machine), diagnoseReadiness(node)]
+  const found = (await Promise.all(checks.map((check) => collect(check).catch(failed)))).flat()
   const { freeBytes, freeSpace } = status.storage ?? {}
-  return [
-    createDiagnosisFactories('ports').ok('running', `${status.name} is running, and responds at ${node.url}.`),
-    ...(freeSpace === 'ample' && typeof freeBytes === 'number'
-      ? [
-          createDiagnosisFactories('disk').ok(
-            'node_free_space',
-            `${status.name} has ${formatSize(freeBytes)} above its reserve.`
-          )
-        ]
-      : []),
-    ...diagnoseClocks(reached, isFine('clock')),
-    ...found
-  ]
+  yield createDiagnosisFactories('ports').ok('running', `${status.name} is running, and responds at ${node.url}.`)
+  if (freeSpace === 'ample' && typeof freeBytes === 'number')
+    yield createDiagnosisFactories('disk').ok(
+      'node_free_space',
+      `${status.name} has ${formatSize(freeBytes)} above its reserve.`
+    )
+  yield* diagnoseClocks(reached, !found.some(({ area }) => area === 'clock'))
+  yield* found
 }
 
-function diagnoseClocks({ clock }: Contact, doMembersAgree: boolean): Diagnosis[] {
+async function* diagnoseHealth(node: NodeClient): AsyncIterable<Diagnosis> {
+  const { findings, summary } = parseHealth(await node.request('/v1/health', 'GET', REQUEST_TIMEOUT_MS), node)
+  if (findings.length === 0) yield cluster.ok('cluster', summary)
+  for (const finding of findings) yield { area: AREA_BY_CODE[finding.code] ?? 'cluster', ...finding }
+}
+
+async function* diagnoseMembers(reached: Contact, machine: Machine): AsyncIterable<Diagnosis> {
+  const members = await reached.node.members('?verbose')
+  yield* diagnoseReachability(reached, members)
+  yield* diagnoseVersions(reached.status, members, machine)
+}
+
+function* diagnoseClocks({ clock }: Contact, doMembersAgree: boolean): Iterable<Diagnosis> {
   const { ok, warning } = createDiagnosisFactories('clock')
-  if (clock === undefined) return []
+  if (clock === undefined) return
   if (isSkewed(clock.aheadMs, clock.errorMs))
-    return [
-      warning('clock_skew', `This machine's clock is ${formatSkew(clock.aheadMs)} the cluster's time.`, SET_THE_CLOCK)
-    ]
-  return doMembersAgree ? [ok('clock', 'The clocks of this machine and of the connected members agree.')] : []
+    yield warning(
+      'clock_skew',
+      `This machine's clock is ${formatSkew(clock.aheadMs)} the cluster's time.`,
+      SET_THE_CLOCK
+    )
+  else if (doMembersAgree) yield ok('clock', 'The clocks of this machine and of the connected members agree.')
 }
 
 /**
  * Extracts diagnoses from a node's readiness checks. Only these report two conditions that leave the node ready: the
  * cluster does not use this node's configuration file, or the cluster has lost writes that this node still holds.
  */
-function notesIn(body: unknown): Diagnosis[] {
-  const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
-  return checks.filter(isObject).flatMap(({ name, detail }) => {
+async function* diagnoseReadiness(node: NodeClient): AsyncIterable<Diagnosis> {
+  for (const { name, detail } of await node.readinessChecks(REQUEST_TIMEOUT_MS)) {
     if (name === 'configuration')
-      return createDiagnosisFactories('configuration').warning(
+      yield createDiagnosisFactories('configuration').warning(
         'file_not_followed',
-        `${String(detail)}.`,
+        `${detail}.`,
         '"gokeydb config" shows what the cluster follows, and why.'
       )
-    return name === 'history'
-      ? createDiagnosisFactories('cluster').warning(
-          'history_lost',
-          'This node has writes that the masters lack.',
-          String(detail)
-        )
-      : []
-  })
+    if (name === 'history') yield cluster.warning('history_lost', 'This node has writes that the masters lack.', detail)
+  }
 }
 
-async function diagnoseReachability(
+async function* diagnoseReachability(
   { node, status: { name, multiaddrs } }: Contact,
   members: readonly Member[]
-): Promise<Diagnosis[]> {
+): AsyncIterable<Diagnosis> {
   const { ok, skipped, warning } = createDiagnosisFactories('reachability')
   if (members.some(({ self, hasNoReplicas }) => self && hasNoReplicas === true))
-    return [skipped('not_joined', `${name} is a member without replicas, so no node needs to reach it.`)]
+    return yield skipped('not_joined', `${name} is a member without replicas, so no node needs to reach it.`)
   if (members.some(({ self, memberId }) => self && memberId === null))
-    return [skipped('not_joined', `${name} is not a member of a cluster yet.`)]
+    return yield skipped('not_joined', `${name} is not a member of a cluster yet.`)
   const others = members.filter(({ self, memberId }) => !self && memberId !== null)
-  if (others.length === 0) return [ok('alone', `${name} is the only member.`)]
+  if (others.length === 0) return yield ok('alone', `${name} is the only member.`)
   const blocked = others.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)
   const responding = others.filter((member) => member.response === 'given' && !blocked.includes(member.name))
-  const found: Diagnosis[] = []
-  const addresses = abbreviateList(multiaddrs.map((each) => endpointText(parseEndpoint(each))))
+  const addresses = formatList(multiaddrs.map((each) => endpointText(parseEndpoint(each))))
   if (blocked.length > 0)
-    found.push(
-      warning(
-        'not_reached',
-        `${abbreviateList(blocked)} cannot connect to ${name}.`,
-        `Allow connections to ${addresses} in the firewalls, or announce another address with --announce.`
-      )
+    yield warning(
+      'not_reached',
+      `${formatList(blocked)} cannot connect to ${name}.`,
+      `Allow connections to ${addresses} in the firewalls, or announce another address with --announce.`
     )
   if (responding.length > 0)
-    found.push(
-      ok(
-        'reached_by_others',
-        `${name} exchanges messages with ${responding.length} of ${countText(others.length, 'other member')}.`
-      )
+    yield ok(
+      'reached_by_others',
+      `${name} exchanges messages with ${responding.length} of ${countText(others.length, 'other member')}.`
     )
   // Dial each live member. The nodes themselves would not notice a port that is blocked in one direction, because one
   // connection, in either direction, carries the traffic both ways.
@@ -190,37 +166,30 @@ async function diagnoseReachability(
   )
   const closed = dialled.flat()
   if (closed.length > 0) {
-    found.push(
-      warning(
-        'announced_unreachable',
-        `This machine cannot connect to the address that is announced by ${abbreviateList(closed)}.`,
-        "That is fine on a client's machine. On a member's, check the firewalls and --announce."
-      )
+    yield warning(
+      'announced_unreachable',
+      `This machine cannot connect to the address that is announced by ${formatList(closed)}.`,
+      "That is fine on a client's machine. On a member's, check the firewalls and --announce."
     )
   }
-  return found
 }
 
-function diagnoseVersions({ name, version }: Status, members: readonly Member[], machine: Machine): Diagnosis[] {
+function* diagnoseVersions(
+  { name, version }: Status,
+  members: readonly Member[],
+  machine: Machine
+): Iterable<Diagnosis> {
   const { ok, warning } = createDiagnosisFactories('versions')
   const told = members.flatMap((member) => member.version ?? [])
-  return [
-    ...(told.every((each) => each === version)
-      ? [
-          ok(
-            'members_version',
-            told.length > 1 ? `The ${told.length} members that responded run ${version}.` : `${name} runs ${version}.`
-          )
-        ]
-      : []),
-    ...(version === machine.version
-      ? []
-      : [
-          warning(
-            'version_differs',
-            `This program is version ${machine.version}, and ${name} runs ${version}.`,
-            'If it was just installed, restart the node (docs/how-to/upgrade.md).'
-          )
-        ])
-  ]
+  if (told.every((each) => each === version))
+    yield ok(
+      'members_version',
+      told.length > 1 ? `The ${told.length} members that responded run ${version}.` : `${name} runs ${version}.`
+    )
+  if (version !== machine.version)
+    yield warning(
+      'version_differs',
+      `This program is version ${machine.version}, and ${name} runs ${version}.`,
+      'If it was just installed, restart the node (docs/how-to/upgrade.md).'
+    )
 }

@@ -3,6 +3,7 @@ import { GoKeyDbError } from '../../client/database/index.js'
 import { isObject, NodePool, parseObject } from '../../client/http/index.js'
 import type { ClientCertificate, Incoming, JsonObject } from '../../client/http/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
+import type { ReadinessReport } from '../../ports/index.js'
 import type { Member, Partition, Status } from './responses.js'
 
 /** The timeout of one request, in ms. */
@@ -133,6 +134,12 @@ export class NodeClient {
   async status(): Promise<Partial<Status>> {
     const { body } = await this.request('/status')
     return isObject(body) ? body : {}
+  }
+
+  /** The checks of `GET /readyz`, whether they pass or not. @throws {Error} like `request` */
+  async readinessChecks(timeoutMs = TIMEOUT_MS): Promise<ReadinessReport['checks']> {
+    const { body } = await this.request('/readyz?verbose', 'GET', timeoutMs)
+    return isObject(body) && Array.isArray(body['checks']) ? (body['checks'] as ReadinessReport['checks']) : []
   }
 
   /** The error for an unwanted response: the node's reason, if it gives one. */
