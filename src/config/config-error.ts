@@ -42,3 +42,17 @@ export function collectErrors(): { readonly report: Report; readonly errors: () 
     errors: () => [...errors].sort(byPosition)
   }
 }
+
+/** An error of a flag, a variable or a whole file, which has no line. */
+export const errorAt = (source: string, message: string): ConfigError => ({ ...originOf(source), message })
+
+/** The result of resolving settings that are not valid. */
+export interface ConfigFailure {
+  readonly ok: false
+  readonly errors: readonly ConfigError[]
+}
+
+export const failureAt = (source: string, message: string): ConfigFailure => ({
+  ok: false,
+  errors: [errorAt(source, message)]
+})

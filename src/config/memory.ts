@@ -1,6 +1,6 @@
 import { MIB } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
-import { originOf } from './config-error.js'
+import { errorAt } from './config-error.js'
 import type { ConfigError } from './config-error.js'
 import { MEMORY_MIN_TEXT } from './schema.js'
 
@@ -20,7 +20,7 @@ export type MemoryChoice =
 export function chooseMemory(givenBytes: number | undefined, containerBytes: number): MemoryChoice {
   if (givenBytes === undefined && containerBytes < MEMORY_BYTES_MIN) {
     const message = `allows ${mibText(containerBytes)} of memory, but a node needs at least ${MEMORY_MIN_TEXT}; raise the limit, or start with --memory ${MEMORY_MIN_TEXT} and accept that the node may be killed under load`
-    return { ok: false, error: { ...originOf('the container (cgroup)'), message } }
+    return { ok: false, error: errorAt('the container (cgroup)', message) }
   }
   const bytes = givenBytes ?? containerBytes
   const warning = `storage.memory (--memory) is more than the ${mibText(containerBytes)} that the container allows, so this node may be killed under load; remove the setting or raise the container's limit`

@@ -9,7 +9,7 @@ import { dialableIp, formatTcpAddress, parseTcpAddress } from './multiaddr.js'
 import { commonSettings, storagePathOf } from './parse.js'
 import type { ClusterConfig, CommonSettings } from './parse.js'
 import { collectErrors, originOf } from './config-error.js'
-import type { ConfigError, Report } from './config-error.js'
+import type { Report, ConfigFailure } from './config-error.js'
 import type { KeyOverride } from './reader.js'
 import { SETTINGS } from './settings.js'
 import { clusterSignature } from './signature.js'
@@ -98,9 +98,7 @@ export function nodeSettings(config: ClusterConfig, name: NodeName, overrides: N
 export function standaloneSettings(
   name: NodeName | undefined,
   overrides: readonly KeyOverride[]
-):
-  | { readonly ok: true; readonly settings: NodeSettings }
-  | { readonly ok: false; readonly errors: readonly ConfigError[] } {
+): { readonly ok: true; readonly settings: NodeSettings } | ConfigFailure {
   const { report, errors } = collectErrors()
   const keys = readKeys(NO_FILE, overrides, report)
   if (errors().length > 0) return { ok: false, errors: errors() }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { ProcessFreezer } from '../../client/lab/index.js'
 import type { Clock, FaultLab } from '../../client/lab/index.js'
-import { formatConfigError, originOf, SETTINGS } from '../../config/index.js'
+import { formatConfigError, SETTINGS, failureAt } from '../../config/index.js'
 import { LineSplitter } from '../local/lines.js'
 import { LOCAL_NODE_COUNT_DEFAULT } from '../local/local-file.js'
 import { localLab } from '../local/local-lab.js'
@@ -142,7 +142,7 @@ function prepare(options: Options, containerBytes: number): LocalResult {
     return resolved
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error
-    return { ok: false, errors: [{ ...originOf('--data'), message: `cannot use the directory: ${error.message}` }] }
+    return failureAt('--data', `cannot use the directory: ${error.message}`)
   }
 }
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import { NODES_MAX, originOf, parseConfig, show, standaloneSettings } from '../../config/index.js'
-import type { ConfigError } from '../../config/index.js'
+import { NODES_MAX, parseConfig, show, standaloneSettings, failureAt } from '../../config/index.js'
+import type { ConfigFailure } from '../../config/index.js'
 import type { Options } from '../start/options.js'
 import type { ReadFile } from '../start/resolve-start.js'
 
@@ -23,22 +23,13 @@ export interface LocalFile {
   readonly text: string
 }
 
-type Result =
-  | { readonly ok: true; readonly file: LocalFile }
-  | { readonly ok: false; readonly errors: readonly ConfigError[] }
-
-const rejection = (source: string, message: string): Result => ({
-  ok: false,
-  errors: [{ ...originOf(source), message }]
-})
-
 /**
  * Generates the configuration file for `gokeydb local` without `--config`. The file belongs in the data directory, so
  * that the next start uses the same number of nodes and partitions.
  */
-export function localFile({ nodeCount: given, environment, flags }: Options, files: Files): Result {
+export function localFile({ nodeCount: given, environment, flags }: Options, files: Files): LocalFile | ConfigFailure {
   if (given !== undefined && !(/^[1-9]\d*$/.test(given.value) && Number(given.value) <= NODES_MAX))
-    return rejection(given.source, `must be an integer from 1 to ${NODES_MAX}, found ${show(given.value)}`)
+    return failureAt(given.source, `must be an integer from 1 to ${NODES_MAX}, found ${show(given.value)}`)
   const overrides = [...environment, ...flags]
   const base = standaloneSettings(undefined, overrides)
   if (!base.ok) return base
@@ -51,13 +42,13 @@ export function localFile({ nodeCount: given, environment, flags }: Options, fil
   // Starting only some of a cluster's nodes could leave partitions without a majority.
   const countBefore = before?.config.nodes.length ?? 0
   if (files.exists(join(dataDirectory, `node${countBefore + 1}`)))
-    return rejection(
+    return failureAt(
       dataDirectory,
       'holds nodes of a configuration file; name that file with --config, or another directory with --data'
     )
   const count = given === undefined ? countBefore || LOCAL_NODE_COUNT_DEFAULT : Number(given.value)
   if (count < countBefore)
-    return rejection(
+    return failureAt(
       '--nodes',
       `is ${count}, but the cluster in ${dataDirectory} has ${countBefore} nodes; for a smaller one, delete that directory or name another with --data`
     )
@@ -72,5 +63,5 @@ export function localFile({ nodeCount: given, environment, flags }: Options, fil
     '  hosts:',
     ...Array.from({ length: count }, (_, index) => `    node${index + 1}: "${advertisedHost}"`)
   ]
-  return { ok: true, file: { path, text: `${lines.join('\n')}\n` } }
+  return { path, text: `${lines.join('\n')}\n` }
 }

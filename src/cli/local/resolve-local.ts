@@ -1,6 +1,6 @@
 import type { Layout } from '../../client/lab/index.js'
-import { dialableIp, collectErrors, originOf, parseConfig, shareMemory } from '../../config/index.js'
-import type { ConfigError } from '../../config/index.js'
+import { dialableIp, collectErrors, parseConfig, shareMemory, failureAt } from '../../config/index.js'
+import type { ConfigError, ConfigFailure } from '../../config/index.js'
 import { localFile } from './local-file.js'
 import type { Files, LocalFile } from './local-file.js'
 import { variableOf } from '../start/options.js'
@@ -29,7 +29,7 @@ export type LocalResult =
       /** The generated config file, to be written before the nodes start. Set only if `--config` was not given. */
       readonly file?: LocalFile
     }
-  | { readonly ok: false; readonly errors: readonly ConfigError[] }
+  | ConfigFailure
 
 /**
  * Validates the config file for every node that it lists, before any node is started.
@@ -37,9 +37,8 @@ export type LocalResult =
  */
 export function resolveLocal(options: Options, files: Files, containerBytes = Infinity): LocalResult {
   if (options.config !== undefined) return resolveFile(options, options.config, files.read, containerBytes)
-  const made = localFile(options, files)
-  if (!made.ok) return made
-  const { file } = made
+  const file = localFile(options, files)
+  if ('errors' in file) return file
   const read: ReadFile = (path) => (path === file.path ? file.text : files.read(path))
   const result = resolveFile(options, file.path, read, containerBytes)
   return result.ok ? { ...result, file } : result
@@ -70,29 +69,17 @@ function resolveFile(given: Options, file: string, readFile: ReadFile, container
     else for (const error of result.errors) found.set(JSON.stringify(error), error)
   }
   if (found.size > 0) return { ok: false, errors: [...found.values()] }
-  if (options.leave !== undefined && all.some(({ leave }) => leave)) {
-    report(
-      originOf(options.leave.source),
+  if (options.leave !== undefined && all.some(({ leave }) => leave))
+    return failureAt(
+      options.leave.source,
       'applies to a single node, but "local" stops all of them together: no node would be left to take over their data'
     )
-    return { ok: false, errors: errors() }
-  }
-  const clash =
-    sharedPort(
-      'HTTP',
-      all.map(({ httpPort }) => httpPort)
-    ) ??
-    sharedPort(
-      'Redis',
-      all.map(({ redisPort }) => redisPort)
-    )
-  if (clash !== undefined) {
-    report(
-      originOf(file),
+  const clash = sharedPort('HTTP', all, 'httpPort') ?? sharedPort('Redis', all, 'redisPort')
+  if (clash !== undefined)
+    return failureAt(
+      file,
       `network.hosts places the nodes on different machines, and gives ${clash} to several of them, but "local" runs all nodes on this machine, where they cannot share a port; start each node on its machine with -node, or leave network.hosts out`
     )
-    return { ok: false, errors: errors() }
-  }
   const forwardedOptions = options.flags.flatMap(({ source, texts }) => texts.map((each) => `${source}=${each}`))
   if (options.insecure !== undefined && all.some(({ isInsecure }) => isInsecure)) forwardedOptions.push('--insecure')
   const level = options.logLevel === undefined ? [] : [`--log-level=${options.logLevel.value}`]
@@ -126,7 +113,12 @@ function resolveFile(given: Options, file: string, readFile: ReadFile, container
  * Names a port that two nodes have in common, such as "HTTP port 8080". A valid config file can do that if it places
  * them on different machines.
  */
-function sharedPort(kind: 'HTTP' | 'Redis', ports: ReadonlyArray<number | undefined>): string | undefined {
+function sharedPort(
+  kind: string,
+  nodes: readonly StartSettings[],
+  field: 'httpPort' | 'redisPort'
+): string | undefined {
+  const ports = nodes.map((node) => node[field])
   const shared = ports.find((port, index) => port !== undefined && port !== 0 && ports.indexOf(port) < index)
   return shared === undefined ? undefined : `${kind} port ${shared}`
 }

@@ -1,4 +1,4 @@
-import { originOf, show } from '../../config/index.js'
+import { show, errorAt } from '../../config/index.js'
 import type { ConfigError } from '../../config/index.js'
 import { unescapeBytes } from '../output/escapes.js'
 
@@ -47,7 +47,7 @@ export class ArgumentReader<FlagName extends string = string> {
   }
 
   reject(source: string, message: string): undefined {
-    this.errors.push({ ...originOf(source), message })
+    this.errors.push(errorAt(source, message))
   }
 
   has(name: FlagName): boolean {

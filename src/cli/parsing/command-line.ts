@@ -1,6 +1,6 @@
 import { Command as Commander, Option } from 'commander'
 import { didYouMean } from '../../base/index.js'
-import { isSafeToQuote, originOf, OVERRIDABLE_KEYS } from '../../config/index.js'
+import { isSafeToQuote, OVERRIDABLE_KEYS, errorAt } from '../../config/index.js'
 import type { ConfigError } from '../../config/index.js'
 import { readAccess } from '../requests/access.js'
 import type { Access } from '../requests/access.js'
@@ -66,7 +66,7 @@ function readCommand(argv: readonly string[], env: Environment): CommandLine {
   // that flag's value.
   if (!isCommandName(name)) return usageError(errors.length > 0 ? errors : [unknownCommand(name)])
   if (COMMANDS[name].arguments === 'unparsed')
-    return usageError([...errors, createError(name, `comes first: gokeydb ${COMMANDS[name].usage}`)])
+    return usageError([...errors, errorAt(name, `comes first: gokeydb ${COMMANDS[name].usage}`)])
   for (const [flag, values] of line.given) errors.push(...validateFlags(name, flag, values, spellings))
   return errors.length > 0 ? usageError(errors, name) : invoke(name, line, env)
 }
@@ -97,7 +97,7 @@ function splitLine(
   const given = new Map<string, string[]>()
   const errors: ConfigError[] = []
   const reject = (name: string, message: string): void => {
-    errors.push(createError(spellings.get(name) ?? `--${name}`, message))
+    errors.push(errorAt(spellings.get(name) ?? `--${name}`, message))
   }
   const parser = new Commander()
   for (const [name, { value }] of flags) {
@@ -142,9 +142,9 @@ function validateFlags(
   if (flag === undefined) return [foreignFlag(command, name)]
   const typed = spellings.get(name) ?? `--${name}`
   if (values.includes(MISSING) || (values.includes('') && flag.mayBeEmpty !== true))
-    return [createError(typed, `needs a value: --${name}=${flag.value}`)]
+    return [errorAt(typed, `needs a value: --${name}=${flag.value}`)]
   const isRepeatable = flag.key === undefined ? flag.repeatable === true : OVERRIDABLE_KEYS[flag.key] === 'list'
-  return values.length > 1 && !isRepeatable ? [createError(typed, 'is given twice; keep one')] : []
+  return values.length > 1 && !isRepeatable ? [errorAt(typed, 'is given twice; keep one')] : []
 }
 
 /** The error for a flag that this command does not have. It names the commands that do. */
@@ -154,7 +154,7 @@ function foreignFlag(command: CommandName, name: string): ConfigError {
   const owners = having.filter((each) => each !== 'doctor' || !having.includes('start')).map((each) => `"${each}"`)
   const { flags, usage } = COMMANDS[command]
   const advice = name === 'port' && 'url' in flags ? 'name the node to contact with --url' : `usage: gokeydb ${usage}`
-  return createError(`--${name}`, `belongs to ${listText(owners)}, not to "${command}"; ${advice}`)
+  return errorAt(`--${name}`, `belongs to ${listText(owners)}, not to "${command}"; ${advice}`)
 }
 
 /**
@@ -164,9 +164,9 @@ function foreignFlag(command: CommandName, name: string): ConfigError {
 function mistakenFlag(command: CommandName, { given, words }: SplitLine): ConfigError | undefined {
   const hint = 'arguments that begin with a dash go after --'
   if (given.has('version'))
-    return createError('--version', `belongs to "gokeydb" alone, as does -v, not to "${command}"; ${hint}`)
+    return errorAt('--version', `belongs to "gokeydb" alone, as does -v, not to "${command}"; ${hint}`)
   return given.has('help') && words.length > 0
-    ? createError('--help', `(or -h) takes no arguments: gokeydb ${command} --help; ${hint}`)
+    ? errorAt('--help', `(or -h) takes no arguments: gokeydb ${command} --help; ${hint}`)
     : undefined
 }
 
@@ -190,12 +190,10 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
 
 function unknownCommand(word: string): ConfigError {
   const instead = INSTEAD.get(word.toLowerCase())
-  if (instead !== undefined) return createError(word, `unknown command; use ${instead}`)
+  if (instead !== undefined) return errorAt(word, `unknown command; use ${instead}`)
   const names = COMMAND_NAMES.map((name) => (name === COMMAND_DEFAULT ? `${name} (the default)` : name))
-  return createError(word, `unknown command; the commands are ${listText(names)}${didYouMean(word, COMMAND_NAMES)}`)
+  return errorAt(word, `unknown command; the commands are ${listText(names)}${didYouMean(word, COMMAND_NAMES)}`)
 }
-
-const createError = (source: string, message: string): ConfigError => ({ ...originOf(source), message })
 
 const usageError = (errors: readonly ConfigError[], command: CommandName = COMMAND_DEFAULT): UsageError => ({
   kind: 'usage-error',

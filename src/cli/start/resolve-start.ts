@@ -15,16 +15,25 @@ import {
   readSecret,
   readTls,
   show,
-  standaloneSettings
+  standaloneSettings,
+  failureAt
 } from '../../config/index.js'
-import type { ConfigError, Fallback, NodeNames, NodeSettings, Report, SettingKey } from '../../config/index.js'
+import type {
+  ConfigError,
+  Fallback,
+  NodeNames,
+  NodeSettings,
+  Report,
+  SettingKey,
+  ConfigFailure
+} from '../../config/index.js'
 import type { Credentials } from '../../net/certificates/index.js'
 import { LOG_LEVELS } from './options.js'
 import type { GivenValue, Options } from './options.js'
 
 /** The lowest severity that is logged. */
 export type LogLevel = (typeof LOG_LEVELS)[number]
-export const LOG_LEVEL_DEFAULT: LogLevel = 'info'
+const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 
 /** The validated settings with which a node starts. */
 export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' | 'tls'> {
@@ -42,8 +51,7 @@ export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' 
 
 export type StartResult =
   /** `secretFiles` are the paths from which a secret or the TLS key was read. */
-  | { readonly ok: true; readonly settings: StartSettings; readonly secretFiles: readonly string[] }
-  | { readonly ok: false; readonly errors: readonly ConfigError[] }
+  { readonly ok: true; readonly settings: StartSettings; readonly secretFiles: readonly string[] } | ConfigFailure
 
 /** Reads a whole file as UTF-8; `path` is relative to the working directory. Throws if the file cannot be read. */
 export type ReadFile = (path: string) => string
@@ -72,7 +80,7 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
   const { settings } = result
   const reject = (key: SettingKey, message: string): StartResult => {
     const given = [...options.flags, ...options.environment].find((override) => override.key === key)
-    return { ok: false, errors: [{ ...originOf(given?.source ?? key), message }] }
+    return failureAt(given?.source ?? key, message)
   }
   if (settings.hasMdns && settings.secret === undefined)
     return reject(
@@ -94,7 +102,7 @@ function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
   const given = options.invite ?? (plain.ok ? storedInvite(plain.settings.dataDirectory, readFile) : undefined)
   if (given === undefined || !plain.ok) return plain
   const invite = parseInvite(given.value)
-  if (typeof invite === 'string') return { ok: false, errors: [{ ...originOf(given.source), message: invite }] }
+  if (typeof invite === 'string') return failureAt(given.source, invite)
   const taken = [...options.environment, ...options.flags]
     .map(({ key }) => key)
     .concat(options.invite === undefined ? 'storage.path' : [])
