@@ -1,4 +1,5 @@
 import { ClusterClient } from '../../src/cli/requests/cluster-client.js'
+import { NodeClient } from '../../src/cli/requests/node-client.js'
 import { expect, suite } from '../harness.js'
 import { withStubServer } from './stub-server.js'
 
@@ -12,7 +13,7 @@ const MEMBERS = 'GET /v1/members'
 async function failOver({ listed = {}, peer = 'b', status = 202, credentials = {} }): Promise<unknown[]> {
   const seen: unknown[] = []
   let [tries, nowMs] = [0, 0]
-  const io = { say: () => {}, nowMs: () => (nowMs += 1000), wait: async () => {}, ...credentials }
+  const io = { say: () => {}, nowMs: () => (nowMs += 1000), wait: async () => {} }
   await withStubServer(
     (request) => {
       seen.push(request)
@@ -27,7 +28,10 @@ async function failOver({ listed = {}, peer = 'b', status = 202, credentials = {
       ]
       return withStubServer(
         (request) => (request === MEMBERS ? [200, { members }] : ++tries === 1 ? undefined : [200, {}]),
-        async (url) => void seen.unshift((await new ClusterClient(url, 'scale', [], io).request('/x', 'POST')).status)
+        async (url) =>
+          void seen.unshift(
+            (await new ClusterClient(new NodeClient(url, 'scale', [], credentials), io).request('/x', 'POST')).status
+          )
       )
     }
   )

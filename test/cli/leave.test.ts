@@ -1,4 +1,5 @@
 import { leaveCluster } from '../../src/cli/commands/leave.js'
+import { NodeClient } from '../../src/cli/requests/node-client.js'
 import { expect, suite } from '../harness.js'
 import { withStubServer } from './stub-server.js'
 import type { StubResponse } from './stub-server.js'
@@ -23,7 +24,7 @@ async function withResponses(
 async function runLeave(url: string, name?: string): Promise<string[]> {
   const lines: string[] = []
   try {
-    await leaveCluster(url, name, {
+    await leaveCluster(new NodeClient(url, 'leave', [`-node=${name ?? 'NAME'}`], {}), name, {
       say: (line) => {
         lines.push(line)
       },

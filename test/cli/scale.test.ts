@@ -4,6 +4,7 @@ import { Terminal } from '../../src/cli/output/terminal.js'
 import type { ScaleAction, ScaleIo } from '../../src/cli/commands/scale.js'
 import { formatHeadline, progressBar, formatProgress, stepsTable, formatSummary } from '../../src/cli/output/plan.js'
 import type { Plan } from '../../src/cli/output/plan.js'
+import { NodeClient } from '../../src/cli/requests/node-client.js'
 import { expect, suite } from '../harness.js'
 import { withStubServer } from './stub-server.js'
 import type { StubResponse } from './stub-server.js'
@@ -87,7 +88,7 @@ class ScaleCommandFixture {
   async runAt(url: string, action: ScaleAction): Promise<void> {
     const { drawn } = this
     try {
-      await scaleCluster(url, action, {
+      await scaleCluster(async (command, flags) => new NodeClient(url, command, flags, {}), action, {
         say: (line) => {
           this.lines.push(line)
         },

@@ -1,12 +1,12 @@
 import { isObject } from '../../client/http/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes, URL_VARIABLE } from '../requests/addresses.js'
+import { ONE_NODE_FLAGS, readNodes, URL_VARIABLE } from '../requests/addresses.js'
 import { NodeClient } from '../requests/node-client.js'
-import type { ClientCredentials } from '../requests/node-client.js'
 import { EXIT } from '../data/exit-codes.js'
 import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from '../output/advice.js'
 import { Terminal } from '../output/terminal.js'
 import { defineCommand } from '../parsing/command.js'
 import type { Member } from '../requests/responses.js'
+import type { CommandIo } from '../requests/cluster-client.js'
 
 /** Milliseconds between two checks of a leaving member's progress. */
 const POLL_INTERVAL_MS = 500
@@ -29,10 +29,7 @@ const REPLACEMENT_ADVICE =
   'to replace it, start a node on an empty disk: with a configuration file that lists the new node, or with --join'
 
 /** Output and clock of `gokeydb leave`, so that tests need no real time. */
-export interface LeaveIo extends ClientCredentials {
-  say(line: string): void
-  wait(ms: number): Promise<void>
-}
+export type LeaveIo = Pick<CommandIo, 'say' | 'wait'>
 
 export const leaveCommand = defineCommand({
   usage: 'leave [HOST:PORT] [-node=NAME]',
@@ -53,25 +50,20 @@ export const leaveCommand = defineCommand({
     else if (member === undefined && urls.length > 1) args.reject('--url', `names several nodes; ${advice}`)
     return { urls, member }
   },
-  async run({ urls, member }, { stdio, getCredentials }) {
-    await leaveCluster(
-      await findResponsiveNode(urls),
-      member,
-      Object.assign(new Terminal(stdio.stdout), await getCredentials())
-    )
+  async run({ urls, member }, { stdio, connect }) {
+    await leaveCluster(await connect(urls, 'leave', [`-node=${member ?? 'NAME'}`]), member, new Terminal(stdio.stdout))
     return EXIT.done
   }
 })
 
 /**
- * Sends the node at `url` a leave request for a member (that node itself if `name` is undefined), and waits until that
+ * Sends `node` a leave request for a member (that node itself if `name` is undefined), and waits until that
  * member holds no data.
  * @throws {Error} if it cannot leave; the message says why, and what to do
  */
-export async function leaveCluster(url: string, name: string | undefined, io: LeaveIo): Promise<void> {
-  let node = clientFor(url, name ?? 'NAME', io)
+export async function leaveCluster(node: NodeClient, name: string | undefined, io: LeaveIo): Promise<void> {
   const listed = await node.members()
-  if (name === undefined) checkAdmitted(listed, url.replace('http://', ''))
+  if (name === undefined) checkAdmitted(listed, node.url.replace('http://', ''))
   const leavingMemberId = listed
     .filter(isAdmitted)
     .find((each) => (name === undefined ? each.self : each.name === name))?.memberId
@@ -83,7 +75,8 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
   )
   const member = isObject(body) ? body['member'] : undefined
   if (status !== 200 || typeof member !== 'string') throw node.errorOf({ status, body })
-  node = clientFor(url, member, io)
+  // The advice for a node that stops responding must name the member, or it would make another node leave.
+  node = new NodeClient(node.url, 'leave', [`-node=${member}`], node.credentials)
   let isLost = false
   let isReported = false
   let explained: string | undefined
@@ -164,14 +157,6 @@ function freeNameLines(member: string, peers: readonly Member[]): readonly strin
         OTHER_NAME_ADVICE
       ]
 }
-
-/**
- * Creates a client for the node at `url`. If that node does not respond, the client's error suggests repeating the
- * command at another address. The suggested command must name the leaving member with `-node`, or else the node at the
- * other address would leave instead.
- */
-const clientFor = (url: string, member: string, credentials: ClientCredentials): NodeClient =>
-  new NodeClient(url, 'leave', [`-node=${member}`], credentials)
 
 /**
  * Returns a message that names the other members that should hold replicas but are unreachable, or undefined if there

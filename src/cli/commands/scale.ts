@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline'
 import { closest, validatePartitionCount } from '../../base/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import { ClusterClient, WAIT_TIMEOUT_MS, responseError } from '../requests/cluster-client.js'
 import type { CommandIo } from '../requests/cluster-client.js'
 import { EXIT } from '../data/exit-codes.js'
@@ -20,6 +20,7 @@ import { Terminal } from '../output/terminal.js'
 import { countText, jsonText } from '../output/text.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
+import type { NodeClient } from '../requests/node-client.js'
 
 /** How often the plan is polled if the output is a terminal, in ms. The progress bar is redrawn after each poll. */
 const REDRAW_EVERY_MS = 250
@@ -64,26 +65,19 @@ After "scale auto", the cluster splits by itself as members join; a number turns
     const action = readAction(args)
     return { action, urls: readNodes(args, args.words.slice(action.kind === 'show' ? 0 : 1)), json: args.has('json') }
   },
-  async run({ action, urls, json }, { stdio, getCredentials }) {
+  async run({ action, urls, json }, { stdio, connect }) {
     const isChange = action.kind !== 'show' && action.kind !== 'propose'
     const terminal = new Terminal(!json ? stdio.stdout : isChange ? stdio.stderr : { write: () => {} })
-    process.once('SIGINT', () => {
-      terminal.end()
-      terminal.say(
-        'no longer watching; a plan that has started continues: "gokeydb scale" shows it, "gokeydb scale cancel" cancels it'
-      )
-      process.exit(EXIT.failed)
-    })
-    try {
-      const plan = await scaleCluster(
-        await findResponsiveNode(urls),
-        action,
-        Object.assign(terminal, await getCredentials(), { confirm: createPrompt(stdio) })
-      )
-      return json ? jsonText(plan) : EXIT.done
-    } finally {
-      terminal.end()
-    }
+    const plan = await terminal.follow(
+      'a plan that has started continues: "gokeydb scale" shows it, "gokeydb scale cancel" cancels it',
+      () =>
+        scaleCluster(
+          (...words) => connect(urls, ...words),
+          action,
+          Object.assign(terminal, { confirm: createPrompt(stdio) })
+        )
+    )
+    return json ? jsonText(plan) : EXIT.done
   }
 })
 
@@ -119,17 +113,19 @@ function readAction(args: ArgumentReader): ScaleAction {
 }
 
 /**
- * Shows, proposes, starts or cancels a change of the number of partitions, through the node at `url`. After starting or
+ * Shows, proposes, starts or cancels a change of the number of partitions. After starting or
  * cancelling a plan, it shows the progress until the plan has ended.
  * @returns the plan in its last state
  * @throws {Error} if the request was rejected, the plan was cancelled, or no node responds; the message says why
  */
-export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo): Promise<Plan> {
+export async function scaleCluster(
+  connect: (command: string, flags: readonly string[]) => Promise<NodeClient>,
+  action: ScaleAction,
+  io: ScaleIo
+): Promise<Plan> {
   const command = action.kind === 'show' ? 'scale' : `scale ${'partitions' in action ? action.partitions : action.kind}`
-  const scaling = new ScalePlanRunner(
-    new ClusterClient(url, command, action.kind === 'propose' ? ['--dry-run'] : [], io),
-    io
-  )
+  const node = await connect(command, action.kind === 'propose' ? ['--dry-run'] : [])
+  const scaling = new ScalePlanRunner(new ClusterClient(node, io), io)
   switch (action.kind) {
     case 'show':
       return await scaling.show('')

@@ -1,6 +1,6 @@
 import { isObject } from '../../client/http/index.js'
 import type { ScrubbedMember } from '../../ports/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import { ClusterClient, responseError } from '../requests/cluster-client.js'
 import type { CommandIo } from '../requests/cluster-client.js'
 import { EXIT } from '../data/exit-codes.js'
@@ -33,26 +33,15 @@ still give way to clients. It lists what was repaired, what differs, and the key
   flags: { ...ONE_NODE_FLAGS, json: { help: 'prints the result as JSON' } },
   notes: `Exit codes: ${EXIT.done} all replicas are intact, perhaps after repairs, ${EXIT.failed} something is still damaged, differs or is lost, or no node responds, 2 bad usage, ${EXIT.partly} no fault remains, but a member could not be scrubbed.`,
   parse: (args) => ({ urls: readNodes(args, args.words), json: args.has('json') }),
-  async run({ urls, json }, { stdio, getCredentials }) {
+  async run({ urls, json }, { stdio, connect }) {
     const terminal = new Terminal(stdio.stderr)
-    const interrupt = (): void => {
-      terminal.end()
-      terminal.say('no longer watching; the nodes finish the scrub, and "gokeydb check" shows what remains')
-      process.exit(EXIT.failed)
-    }
-    process.once('SIGINT', interrupt)
-    try {
-      const io = Object.assign(terminal, await getCredentials())
-      const result = await scrubCluster(new ClusterClient(await findResponsiveNode(urls), 'scrub', [], io), io)
+    const cluster = new ClusterClient(await connect(urls, 'scrub', []), terminal)
+    return terminal.follow('the nodes finish the scrub, and "gokeydb check" shows what remains', async () => {
+      const result = await scrubCluster(cluster, terminal)
       terminal.redraw?.('')
       stdio.stdout.write(json ? jsonText(result) : `${resultLines(result).join('\n')}\n`)
       return EXIT_BY_OUTCOME[result.outcome]
-    } catch (error) {
-      terminal.end()
-      throw error
-    } finally {
-      process.off('SIGINT', interrupt)
-    }
+    })
   }
 })
 

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { EXIT } from '../data/exit-codes.js'
 
 /** What `Terminal` needs from `process.stdout`. */
 export interface Output {
@@ -38,6 +39,22 @@ export class Terminal {
 
   readonly wait = (ms: number): Promise<void> => sleep(ms)
 
+  /** Runs `work`, which shows the progress of something in the cluster. Ctrl-C says `onInterrupt`, and exits. */
+  async follow<Result>(onInterrupt: string, work: () => Promise<Result>): Promise<Result> {
+    const interrupt = (): void => {
+      this.end()
+      this.say(`no longer watching; ${onInterrupt}`)
+      process.exit(EXIT.failed)
+    }
+    process.once('SIGINT', interrupt)
+    try {
+      return await work()
+    } finally {
+      process.off('SIGINT', interrupt)
+      this.end()
+    }
+  }
+
   /** Keeps the line that was drawn last: further output begins on a new line. */
   end(): void {
     if (this.#isDrawn) this.#output.write('\n')
@@ -46,6 +63,6 @@ export class Terminal {
 
   #write(text: string): void {
     this.#output.write(`${this.#isDrawn ? CLEAR_LINE : ''}${text}`)
-    this.#isDrawn = true
+    this.#isDrawn = text !== ''
   }
 }

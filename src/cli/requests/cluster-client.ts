@@ -1,8 +1,8 @@
 import { text } from 'node:stream/consumers'
 import { GoKeyDbError } from '../../client/database/index.js'
 import { NodePool, parseError, parseObject, unexpectedResponse } from '../../client/http/index.js'
-import { NodeClient, plainIfLocal, parseRejection } from './node-client.js'
-import type { NodeResponse, ClientCredentials } from './node-client.js'
+import { plainIfLocal, parseRejection } from './node-client.js'
+import type { NodeResponse, NodeClient } from './node-client.js'
 
 /** How long a command retries without any response before it fails, in ms. Elections and restarts take much less. */
 export const WAIT_TIMEOUT_MS = 60_000
@@ -24,7 +24,7 @@ export const failoverUrl = (url: string, givenUrl: string): string =>
   givenUrl.startsWith('https:') ? url : plainIfLocal(url)
 
 /** The output and clock of a long-running command. They are injected so that tests do not have to wait in real time. */
-export interface CommandIo extends ClientCredentials {
+export interface CommandIo {
   say(line: string): void
   nowMs(): number
   wait(ms: number): Promise<void>
@@ -41,11 +41,11 @@ export class ClusterClient {
    */
   readonly #retriedStatuses: readonly number[]
 
-  /** `command` and `flags` are passed on to `NodeClient`, which suggests them if no node responds. */
-  constructor(url: string, command: string, flags: readonly string[], io: CommandIo) {
-    const { token, certificate } = io
+  constructor(given: NodeClient, io: CommandIo) {
+    const { url } = given
+    const { token, certificate } = given.credentials
     const rewriteUrl = (learned: string): string => failoverUrl(learned, url)
-    this.#given = new NodeClient(url, command, flags, io)
+    this.#given = given
     this.#nodes = new NodePool({ urls: [url], token, certificate, discover: true, rewriteUrl })
     this.#io = io
     // Without credentials, only a node on this machine accepts the command. So if the client fails over to another node

@@ -36,7 +36,7 @@ export class NodeClient {
   readonly url: string
   readonly #command: string
   readonly #flags: readonly string[]
-  readonly #credentials: ClientCredentials
+  readonly credentials: ClientCredentials
 
   /**
    * @param url `http://HOST:PORT` or `https://HOST:PORT`
@@ -45,7 +45,7 @@ export class NodeClient {
    * @param flags flags to include in that suggestion, so that the command has the same effect at the other address
    */
   constructor(url: string, command: string, flags: readonly string[], credentials: ClientCredentials) {
-    this.#credentials = credentials
+    this.credentials = credentials
     this.url = url
     this.#command = command
     this.#flags = flags
@@ -84,7 +84,7 @@ export class NodeClient {
     method: Method = 'GET',
     body = ''
   ): Promise<Incoming> {
-    const { token, certificate } = this.#credentials
+    const { token, certificate } = this.credentials
     const nodes = new NodePool({ urls: [this.url], token, certificate })
     // No keep-alive, because the request is not retried if the node closes an idle connection at the wrong moment.
     const request = { method, path, body, headers: { ...headers, connection: 'close' } }
