@@ -1,4 +1,5 @@
-import { isObject } from '../../client/http/index.js'
+import type { Json } from '../../health/index.js'
+import type { MapReport } from '../../ports/index.js'
 import { countText } from '../output/text.js'
 import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import type { NodeClient } from '../requests/node-client.js'
@@ -21,14 +22,8 @@ const DECISION_MS_MAX = 30_000
 /** How long to wait for the recovery to appear in the queried node's cluster map, in ms. */
 const MAP_UPDATE_MS_MAX = 5000
 
-/**
- * The cluster map's record of a partition that was recovered without its quorum. Each recovery has a different Raft
- * term.
- */
-interface Recovery {
-  readonly term: number
-  readonly empty: boolean
-}
+/** The cluster map, or an error, which has none of its fields. */
+type ClusterMap = Partial<Json<MapReport>>
 
 export const recoverCommand = defineCommand({
   usage: 'recover [HOST:PORT] [--lost NAMES]',
@@ -67,7 +62,8 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
  * message says why, and what to do
  */
 export async function recoverCluster(node: NodeClient, lost: readonly string[], io: LeaveIo): Promise<void> {
-  const before = (await node.request('/v1/cluster/map')).body
+  const fetchMap = async (): Promise<ClusterMap> => (await node.request('/v1/cluster/map')).body ?? {}
+  const before = await fetchMap()
   const { status, body } = await node.request(
     `/v1/cluster/recover?timeout=${DECISION_MS_MAX}${lost.length === 0 ? '' : `&lost=${encodeURIComponent(lost.join(','))}`}`,
     'POST',
@@ -78,40 +74,23 @@ export async function recoverCluster(node: NodeClient, lost: readonly string[], 
     io.say(
       `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} declared lost: the cluster continues without ${lost.length > 1 ? 'them' : 'it'}`
     )
-  await node.request(`/v1/cluster/map?after=${numberIn(before, 'epoch') ?? 0}&timeout=${MAP_UPDATE_MS_MAX}`) // waits for the new map, because the queried node may be the last to learn of the decision
-  const lines = formatSummary(
-    parseRecoveries(before),
-    parseRecoveries((await node.request('/v1/cluster/map')).body),
-    lost.length > 0
-  )
-  for (const line of lines) io.say(line)
+  // Waits for the new map, because the queried node may be the last to learn of the decision.
+  await node.request(`/v1/cluster/map?after=${before.epoch ?? 0}&timeout=${MAP_UPDATE_MS_MAX}`)
+  for (const line of formatSummary(before, await fetchMap(), lost.length > 0)) io.say(line)
   for (let waitedMs = 0; waitedMs < WAIT_TIMEOUT_MS; waitedMs += POLL_INTERVAL_MS) {
-    const { body: now } = await node.request('/status')
-    if (isObject(now) && numberIn(now['partitions'], 'masterless') === 0)
-      return io.say('every partition takes writes again')
+    if ((await node.status()).partitions?.masterless === 0) return io.say('every partition takes writes again')
     await io.wait(POLL_INTERVAL_MS)
   }
   throw new Error('some partitions still have no master; "gokeydb members" shows what to do')
 }
 
-/** Extracts from the cluster map's JSON each partition's record of a recovery from quorum loss, by partition id. */
-function parseRecoveries(map: unknown): ReadonlyMap<unknown, Recovery> {
-  const partitions: unknown = isObject(map) ? map['partitions'] : undefined
-  return new Map(
-    (Array.isArray(partitions) ? partitions : []).flatMap((partition: unknown) =>
-      isObject(partition) && isObject(partition['recovery'])
-        ? [[partition['id'], partition['recovery'] as unknown as Recovery]]
-        : []
-    )
+/** Describes the recoveries that `after` records, and `before` does not. */
+function formatSummary(before: ClusterMap, after: ClusterMap, hasLost: boolean): readonly string[] {
+  // Each recovery has a different Raft term.
+  const terms = new Map(before.partitions?.map(({ id, recovery }) => [id, recovery?.term]))
+  const recovered = (after.partitions ?? []).flatMap(({ id, recovery }) =>
+    recovery && recovery.term !== terms.get(id) ? recovery : []
   )
-}
-
-function formatSummary(
-  before: ReadonlyMap<unknown, Recovery>,
-  after: ReadonlyMap<unknown, Recovery>,
-  hasLost: boolean
-): readonly string[] {
-  const recovered = [...after].filter(([id, { term }]) => before.get(id)?.term !== term).map(([, recovery]) => recovery)
   const empty = recovered.filter((each) => each.empty).length
   const kept = recovered.length - empty
   if (!hasLost && recovered.length === 0) return ['no partition needs a recovery']
@@ -129,9 +108,4 @@ function formatSummary(
       : []),
     ...(recovered.length > 0 ? ['if writes were lost, half of a transaction across partitions may remain'] : [])
   ]
-}
-
-function numberIn(value: unknown, name: string): number | undefined {
-  const found = isObject(value) ? value[name] : undefined
-  return typeof found === 'number' ? found : undefined
 }

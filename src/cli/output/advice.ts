@@ -1,23 +1,11 @@
-import type { Member } from '../requests/responses.js'
+import type { Member, Status } from '../requests/responses.js'
 
 /** The fields of a cluster member that the CLI needs to suggest remedies to the operator. */
 export type AdvisedMember = Pick<Member, 'name' | 'health' | 'peer'> & Partial<Member>
 
-/** The fields of `GET /status` that the advice uses. */
-export interface AdvisedStatus {
-  readonly name?: string
-  readonly reasons?: readonly string[]
-  readonly needsInvites?: boolean
-  /** How many more node failures the cluster can tolerate; null if not known yet. */
-  readonly failureTolerance?: number | null
-  readonly clusterVersion?: { readonly current: number; readonly advice?: string | null }
-  readonly partitioning?: { readonly advice?: string | null }
-  readonly time?: { readonly warning?: string | null }
-  readonly storage?: { readonly freeSpace?: string }
-  /**
-   * The number of partitions, and how many of them have no master. `count` is 0 if the node belongs to no cluster yet.
-   */
-  readonly partitions?: { readonly count: number; readonly masterless?: number }
+/** The response to `GET /status`, of which any part may be missing. */
+export type AdvisedStatus = {
+  readonly [Name in keyof Status]?: Status[Name] extends readonly unknown[] ? Status[Name] : Partial<Status[Name]>
 }
 
 /** The smallest number of members with which a cluster survives the loss of one. */
