@@ -184,12 +184,7 @@ function NewInvite({
           </p>
         </Notice>
       )}
-      <DurationField
-        label="Expires after"
-        hint="Leave it empty for 10 minutes. The most is 30 days."
-        value={expiry}
-        onChange={setExpiry}
-      />
+      <DurationField hint="Leave it empty for 10 minutes. The most is 30 days." value={expiry} onChange={setExpiry} />
     </FormDialog>
   )
 }

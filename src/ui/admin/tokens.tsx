@@ -8,14 +8,14 @@ import {
   type Column,
   Confirm,
   DurationField,
-  Field,
   FormDialog,
   Notice,
   ErrorNotice,
   Table,
   announce,
   formatDate,
-  parseDuration
+  parseDuration,
+  TextField
 } from '../parts/index.js'
 import { SecretDialog } from './secret.js'
 import { type TokenForm, tokenRequest } from './token-request.js'
@@ -31,6 +31,8 @@ interface Made {
   readonly name: string
   readonly token: string
 }
+
+type Switch = 'isAdmin' | 'mayRunScripts'
 
 const LIST_MS = 5000
 
@@ -209,69 +211,46 @@ function NewToken({
     databases: ''
   })
   const [expiry, setExpiry] = useState('')
-  const typed = (field: Exclude<keyof TokenForm, 'isAdmin' | 'mayRunScripts'>): object => ({
+  const typed = (field: Exclude<keyof TokenForm, Switch>) => ({
     value: form[field],
-    autocomplete: 'off',
-    autocapitalize: 'off',
-    spellcheck: false,
-    onInput: ({ currentTarget: { value } }: { currentTarget: { value: string } }) => {
-      setForm((before) => ({ ...before, [field]: value }))
-    }
+    onChange: (value: string) => setForm((before) => ({ ...before, [field]: value }))
   })
+  const checkbox = (field: Switch, label: string): JSX.Element => (
+    <label class="row">
+      <input type="checkbox" checked={form[field]} onChange={() => setForm({ ...form, [field]: !form[field] })} />{' '}
+      {label}
+    </label>
+  )
   const create = async (): Promise<void> => {
     onMade(await requestJson<Made>('/v1/tokens', { method: 'POST', json: tokenRequest(form, parseDuration(expiry)) }))
   }
   return (
     <FormDialog title="New token" action="Create" onSubmit={create} onClose={onClose}>
-      <Field label="Name" hint='Letters, digits, ".", "_" and "-".'>
-        {(control) => <input {...control} {...typed('name')} required pattern="[A-Za-z0-9][\w.\-]*" />}
-      </Field>
-      <label class="row">
-        <input
-          type="checkbox"
-          checked={form.isAdmin}
-          onChange={() => {
-            setForm({ ...form, isAdmin: !form.isAdmin })
-          }}
-        />{' '}
-        Administrator: may do everything
-      </label>
+      <TextField
+        label="Name"
+        hint='Letters, digits, ".", "_" and "-".'
+        {...typed('name')}
+        required
+        pattern="[A-Za-z0-9][\w.\-]*"
+      />
+      {checkbox('isAdmin', 'Administrator: may do everything')}
       {!form.isAdmin && (
         <>
-          <Field
+          <TextField
             label="May write and read"
             hint="One in each line: a key, a prefix with * at its end, or * for all keys."
-          >
-            {(control) => (
-              <textarea
-                {...control}
-                {...typed('write')}
-                class="admin-secret"
-                rows={3}
-                placeholder="session:*"
-                required={form.read.trim() === ''}
-              />
-            )}
-          </Field>
-          <Field label="May only read">
-            {(control) => <textarea {...control} {...typed('read')} class="admin-secret" rows={2} />}
-          </Field>
-          <label class="row">
-            <input
-              type="checkbox"
-              checked={form.mayRunScripts}
-              onChange={() => {
-                setForm({ ...form, mayRunScripts: !form.mayRunScripts })
-              }}
-            />{' '}
-            May run Lua scripts on these keys, as job queues do
-          </label>
-          <Field label="Databases" hint="Such as 0, 1. Leave it empty for all.">
-            {(control) => <input {...control} {...typed('databases')} />}
-          </Field>
+            {...typed('write')}
+            class="admin-secret"
+            rows={3}
+            placeholder="session:*"
+            required={form.read.trim() === ''}
+          />
+          <TextField label="May only read" {...typed('read')} class="admin-secret" rows={2} />
+          {checkbox('mayRunScripts', 'May run Lua scripts on these keys, as job queues do')}
+          <TextField label="Databases" hint="Such as 0, 1. Leave it empty for all." {...typed('databases')} />
         </>
       )}
-      <DurationField label="Expires after" hint="Leave it empty for never." value={expiry} onChange={setExpiry} />
+      <DurationField hint="Leave it empty for never." value={expiry} onChange={setExpiry} />
     </FormDialog>
   )
 }

@@ -201,3 +201,5 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     remove: (key, { name }) => [['XDEL', key, name]]
   }
 }
+
+export const KIND_TITLES = Object.entries(KINDS).map(([type, { title }]) => [type, title] as const)

@@ -1,7 +1,15 @@
 /** The choice of a database, which the keys, the queues and the console share. */
 import type { FunctionComponent, JSX } from 'preact'
 import { type TokenPermissions, useJson } from '../api/index.js'
-import { Button, ErrorNotice, Field, formatCount, pluralize, useDebouncedInput } from '../parts/index.js'
+import {
+  Button,
+  ErrorNotice,
+  formatCount,
+  pluralize,
+  useDebouncedInput,
+  SelectField,
+  TextField
+} from '../parts/index.js'
 
 export interface DatabaseSize {
   readonly db: number
@@ -49,21 +57,14 @@ export function DatabaseField({ db, permissions, onChoose }: Choice & { permissi
     (text) => String(parseDatabase(text) ?? db),
     (text) => onChoose(parseDatabase(text) ?? db)
   )
-  return (
-    <Field label="Database" error={parseDatabase(input.value) === undefined ? '0 to 65,535' : undefined}>
-      {(control) =>
-        permissions.db.length === 0 ? (
-          <input {...control} {...input} type="number" min={0} max={DATABASE_MAX} />
-        ) : (
-          <select {...control} value={db} onChange={(event) => onChoose(Number(event.currentTarget.value))}>
-            {[...new Set([...permissions.db, db])].map((each) => (
-              <option value={each}>{each}</option>
-            ))}
-          </select>
-        )
-      }
-    </Field>
-  )
+  if (permissions.db.length > 0) {
+    const options = [...new Set([...permissions.db, db])].map((each) => [`${each}`, `${each}`] as const)
+    return (
+      <SelectField label="Database" options={options} value={String(db)} onChange={(text) => onChoose(Number(text))} />
+    )
+  }
+  const error = parseDatabase(input.value) === undefined ? '0 to 65,535' : undefined
+  return <TextField {...input} label="Database" error={error} type="number" min={0} max={DATABASE_MAX} />
 }
 
 export function DatabaseList({

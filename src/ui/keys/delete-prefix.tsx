@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiError, asApiError, pause, useAction } from '../api/index.js'
-import { Button, Dialog, Field, Notice, ErrorNotice, announce, pluralize } from '../parts/index.js'
+import { Button, Dialog, Notice, ErrorNotice, announce, pluralize, TextField } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, keyText, parseKey } from './bytes.js'
 import type { DatabaseClient } from './database-client.js'
 
@@ -64,26 +64,15 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
   }
   return (
     <Dialog title={`Delete by prefix in database ${database.number}`} onClose={onClose}>
-      <Field
+      <TextField
         label="Prefix"
         hint="Every key that begins with exactly these characters; * is no wildcard."
         error={reason}
-      >
-        {(control) => (
-          <input
-            {...control}
-            class="mono"
-            readOnly={isBusy}
-            autocomplete="off"
-            autocapitalize="off"
-            spellcheck={false}
-            value={text}
-            onInput={(event) => {
-              setText(event.currentTarget.value)
-            }}
-          />
-        )}
-      </Field>
+        class="mono"
+        readOnly={isBusy}
+        value={text}
+        onChange={setText}
+      />
       <div role="status">
         {prefix !== '' && reason === undefined && countError === undefined && (
           <Notice tone={amount === undefined ? 'info' : 'warning'}>

@@ -2,9 +2,18 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { asApiError, useAction } from '../api/index.js'
-import { Button, DurationField, Field, Notice, ErrorNotice, announce, parseDuration } from '../parts/index.js'
+import {
+  Button,
+  DurationField,
+  Notice,
+  ErrorNotice,
+  announce,
+  parseDuration,
+  TextField,
+  SelectField
+} from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.js'
-import { type CollectionType, KINDS } from './collections.js'
+import { type CollectionType, KINDS, KIND_TITLES } from './collections.js'
 import type { DatabaseClient, Stored } from './database-client.js'
 import { mayLeave, useUnsaved } from './unsaved.js'
 import { ValueEditor, contentOf, readContent } from './value-editor.js'
@@ -64,9 +73,7 @@ export function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, 
     >
       {head(isBusy)}
       <ValueEditor content={content} read={read} onChange={setContent} />
-      {expiryHint !== undefined && (
-        <DurationField label="Expires after" hint={expiryHint} value={expiry} onChange={setExpiry} />
-      )}
+      {expiryHint !== undefined && <DurationField hint={expiryHint} value={expiry} onChange={setExpiry} />}
       <ErrorNotice error={error} />
       <div class="row end">
         <Button
@@ -92,24 +99,8 @@ interface BytesProps {
 }
 
 export function BytesField({ label, text, onChange }: BytesProps): JSX.Element {
-  return (
-    <Field label={label} hint={label === 'Score' ? undefined : 'Write \\xNN for a byte that you cannot type.'}>
-      {(control) => (
-        <input
-          {...control}
-          class="mono"
-          required
-          autocomplete="off"
-          autocapitalize="off"
-          spellcheck={false}
-          value={text}
-          onInput={(event) => {
-            onChange(event.currentTarget.value)
-          }}
-        />
-      )}
-    </Field>
-  )
+  const hint = label === 'Score' ? undefined : 'Write \\xNN for a byte that you cannot type.'
+  return <TextField label={label} hint={hint} class="mono" required value={text} onChange={onChange} />
 }
 
 interface EditProps {
@@ -212,16 +203,13 @@ export function NewKey({ database, prefix, mayWrite, onSaved, onOpen, onCancel }
   const head = (
     <>
       <BytesField label="Key" text={text} onChange={setText} />
-      <Field label="Type" hint={kind && `It begins with one ${kind.noun}.`}>
-        {(control) => (
-          <select {...control} value={type} onChange={(event) => setType(event.currentTarget.value as typeof type)}>
-            <option value="string">Plain value</option>
-            {Object.entries(KINDS).map(([value, { title }]) => (
-              <option value={value}>{title}</option>
-            ))}
-          </select>
-        )}
-      </Field>
+      <SelectField
+        label="Type"
+        hint={kind && `It begins with one ${kind.noun}.`}
+        options={[['string', 'Plain value'], ...KIND_TITLES]}
+        value={type}
+        onChange={(chosen) => setType(chosen as typeof type)}
+      />
       {kind?.nameLabel !== undefined && <BytesField label={kind.nameLabel} text={name} onChange={setName} />}
       {rejected?.key === key && (
         <Notice tone="critical">

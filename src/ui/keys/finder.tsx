@@ -1,9 +1,9 @@
 /** The controls that choose which keys the tree shows. */
 import type { JSX } from 'preact'
 import type { TokenPermissions } from '../api/index.js'
-import { Button, Field, useDebouncedInput } from '../parts/index.js'
+import { Button, useDebouncedInput, SelectField, TextField } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.js'
-import { KINDS } from './collections.js'
+import { KIND_TITLES } from './collections.js'
 import { DatabaseField, DatabaseList, type DatabaseSize, databaseOf } from './databases.js'
 import type { KeyFilter } from './key-search.js'
 import { scopesOf } from './permissions.js'
@@ -24,11 +24,7 @@ const SEPARATORS = new Map([
   ['/:.-_', '/ : . - _'],
   ['', 'nothing']
 ])
-const TYPES = new Map([
-  ['', 'Any'],
-  ['string', 'String'],
-  ...Object.entries(KINDS).map(([type, { title }]) => [type, title] as const)
-])
+const TYPES = new Map([['', 'Any'], ['string', 'String'], ...KIND_TITLES])
 const ORDERS = new Map([
   ['asc', 'A to Z'],
   ['desc', 'Z to A']
@@ -72,53 +68,21 @@ export function parametersFor(
   }
 }
 
-interface FieldProps<Value> {
+interface SearchFieldProps {
   readonly label: string
-  readonly value: Value
-  readonly onChange: (value: Value) => void
+  readonly example?: string
+  readonly value: Bytes
+  readonly onChange: (value: Bytes) => void
 }
 
-function SearchField({ label, value, onChange, example }: FieldProps<Bytes> & { example?: string }): JSX.Element {
+function SearchField({ label, value, onChange, example }: SearchFieldProps): JSX.Element {
   const input = useDebouncedInput(
     keyText(value),
     (text) => keyText(parseKey(text)),
     (text) => onChange(parseKey(text))
   )
   return (
-    <Field label={label}>
-      {(control) => (
-        <input
-          {...control}
-          {...input}
-          type="search"
-          class="mono"
-          placeholder={example}
-          maxLength={KEY_BYTES_MAX}
-          autocomplete="off"
-          autocapitalize="off"
-          spellcheck={false}
-        />
-      )}
-    </Field>
-  )
-}
-
-function SelectField({
-  label,
-  value,
-  onChange,
-  options
-}: FieldProps<string> & { options: Map<string, string> }): JSX.Element {
-  return (
-    <Field label={label}>
-      {(control) => (
-        <select {...control} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
-          {[...options].map(([option, name]) => (
-            <option value={option}>{name}</option>
-          ))}
-        </select>
-      )}
-    </Field>
+    <TextField {...input} label={label} type="search" class="mono" placeholder={example} maxLength={KEY_BYTES_MAX} />
   )
 }
 

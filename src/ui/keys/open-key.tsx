@@ -226,7 +226,7 @@ function ExpiryDialog({
       onClose={onClose}
       onSubmit={() => onSet(seconds).then(onClose)}
     >
-      <DurationField label="Expires after" hint="Leave it empty for never." value={text} onChange={setText} />
+      <DurationField hint="Leave it empty for never." value={text} onChange={setText} />
     </FormDialog>
   )
 }

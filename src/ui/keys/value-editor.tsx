@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useMemo, useRef, useState } from 'preact/hooks'
-import { Button, Field, formatBytes } from '../parts/index.js'
+import { Button, formatBytes, TextField } from '../parts/index.js'
 import { type Bytes, fromArray } from './bytes.js'
 import { FormatChoice } from './value.js'
 import {
@@ -118,21 +118,15 @@ export function ValueEditor({ content, read: { value, error }, onChange }: Edito
           them, upload a file.
         </p>
       ) : (
-        <Field label="Value" hint={value === undefined ? undefined : formatBytes(value.length)} error={error}>
-          {(control) => (
-            <textarea
-              {...control}
-              class="keys-editor"
-              rows={12}
-              spellcheck={false}
-              autocapitalize="off"
-              value={content.text}
-              onInput={(event) => {
-                change({ ...content, text: event.currentTarget.value })
-              }}
-            />
-          )}
-        </Field>
+        <TextField
+          label="Value"
+          hint={value === undefined ? undefined : formatBytes(value.length)}
+          error={error}
+          class="keys-editor"
+          rows={12}
+          value={content.text}
+          onChange={(text) => change({ ...content, text })}
+        />
       )}
     </>
   )

@@ -1,4 +1,4 @@
-import type { ButtonHTMLAttributes, JSX } from 'preact'
+import type { ButtonHTMLAttributes, JSX, InputHTMLAttributes, Ref } from 'preact'
 import { useId } from 'preact/hooks'
 
 interface ButtonProps extends Omit<ButtonHTMLAttributes, 'class'> {
@@ -36,6 +36,56 @@ export function Field({ label, hint, error, children }: FieldProps): JSX.Element
         {error ?? hint}
       </small>
     </div>
+  )
+}
+
+interface ValueFieldProps extends Omit<FieldProps, 'children'> {
+  readonly value: string
+  readonly onChange: (value: string) => void
+}
+
+interface TextFieldProps extends ValueFieldProps, Omit<InputHTMLAttributes, keyof ValueFieldProps | 'ref'> {
+  /** Makes it a text area of this height. */
+  readonly rows?: number
+  readonly inputRef?: Ref<HTMLInputElement> | undefined
+}
+
+/** A field for names, keys and values, which the browser must not complete or correct. */
+export function TextField({ label, hint, error, onChange, inputRef, ...rest }: TextFieldProps): JSX.Element {
+  const Control = (rest.rows === undefined ? 'input' : 'textarea') as 'input'
+  const verbatim = { autocomplete: 'off', autocapitalize: 'off', spellcheck: false } as const
+  return (
+    <Field label={label} hint={hint} error={error}>
+      {(control) => (
+        <Control
+          {...control}
+          {...verbatim}
+          {...rest}
+          ref={inputRef ?? null}
+          onInput={(event) => onChange(event.currentTarget.value)}
+        />
+      )}
+    </Field>
+  )
+}
+
+/** A field with a choice among `options`, which are pairs of a value and its name. */
+export function SelectField({
+  value,
+  onChange,
+  options,
+  ...field
+}: ValueFieldProps & { readonly options: Iterable<readonly [string, string]> }): JSX.Element {
+  return (
+    <Field {...field}>
+      {(control) => (
+        <select {...control} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+          {Array.from(options, ([option, name]) => (
+            <option value={option}>{name}</option>
+          ))}
+        </select>
+      )}
+    </Field>
   )
 }
 

@@ -10,7 +10,7 @@ export function useDebouncedInput(
   shown: string,
   means: (text: string) => string,
   take: (text: string) => void
-): { value: string; onInput: (event: { currentTarget: HTMLInputElement }) => void } {
+): { value: string; onChange: (text: string) => void } {
   const [text, setText] = useState(shown)
   const latest = useRef({ take, taken: shown })
   latest.current.take = take
@@ -27,10 +27,5 @@ export function useDebouncedInput(
       clearTimeout(timer)
     }
   }, [text])
-  return {
-    value: text,
-    onInput: (event) => {
-      setText(event.currentTarget.value)
-    }
-  }
+  return { value: text, onChange: setText }
 }

@@ -1,5 +1,5 @@
 /** The components that all views share. */
-export { Button, Field, PageButtons } from './controls.js'
+export { Button, Field, PageButtons, SelectField, TextField } from './controls.js'
 export { useDebouncedInput } from './debounced-input.js'
 export { Confirm, Dialog, FormDialog } from './dialog.js'
 export { DurationField } from './duration-field.js'

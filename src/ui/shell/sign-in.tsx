@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { request, useAction } from '../api/index.js'
 import { changeToken } from '../api/session.js'
-import { Button, Field, Notice, ErrorNotice } from '../parts/index.js'
+import { Button, Notice, ErrorNotice, TextField } from '../parts/index.js'
 
 /** The sign-in form. Stores a token only after the node has accepted it. */
 export function SignIn({ onCancel }: { readonly onCancel?: () => void }): JSX.Element {
@@ -24,21 +24,15 @@ export function SignIn({ onCancel }: { readonly onCancel?: () => void }): JSX.El
   }
   return (
     <form class="stack" onSubmit={submit}>
-      <Field label="Token" hint="It is kept in this tab until you close it or sign out.">
-        {(control) => (
-          <input
-            {...control}
-            ref={field}
-            type="password"
-            required
-            autocomplete="off"
-            value={text}
-            onInput={(event) => {
-              setText(event.currentTarget.value)
-            }}
-          />
-        )}
-      </Field>
+      <TextField
+        label="Token"
+        hint="It is kept in this tab until you close it or sign out."
+        inputRef={field}
+        type="password"
+        required
+        value={text}
+        onChange={setText}
+      />
       <p class="muted">
         To make one that may do everything, run this on the machine of a node:{' '}
         <code>gokeydb token create NAME --admin</code>
