@@ -1,15 +1,16 @@
 import type { JSX } from 'preact'
-import { type TokenPermissions, useJson } from '../api/index.js'
-import { Card, ErrorNotice, useKeptFocus } from '../parts/index.js'
+import type { TokenPermissions } from '../api/index.js'
+import { Card, useKeptFocus } from '../parts/index.js'
 import { SignIn } from '../shell/sign-in.js'
+import { withPermissions } from '../keys/databases.js'
 import { Invites } from './invites.js'
 import { Members } from './members.js'
 import { Scale } from './scale.js'
 import { Tokens } from './tokens.js'
 
-export function AdminView(): JSX.Element {
-  const { data: permissions, error } = useJson<TokenPermissions>('/v1/rights', 30_000)
-  if (permissions === undefined) return <ErrorNotice error={error} />
+export const AdminView = withPermissions(Admin)
+
+function Admin({ permissions }: { readonly permissions: TokenPermissions }): JSX.Element {
   if (!permissions.admin) {
     return (
       <Card title="Sign in as an administrator" class="sign-in">

@@ -8,6 +8,17 @@ document.addEventListener('visibilitychange', () => {
   isVisible.set(!document.hidden)
 })
 
+/** Runs `work` at first and whenever `inputs` change. `signal` aborts then, and when the component is removed. */
+export function useAbortable(work: (signal: AbortSignal) => Promise<void> | false, inputs: readonly unknown[]): void {
+  useEffect(() => {
+    const abort = new AbortController()
+    Promise.resolve(work(abort.signal)).catch((thrown: unknown) => {
+      if (!abort.signal.aborted) reportError(thrown)
+    })
+    return () => abort.abort()
+  }, inputs)
+}
+
 /**
  * Runs `work`, such as a loop that reads a stream, while the tab is visible. A browser has only 6 connections to a node
  * for all its tabs, so `signal` aborts when the tab is hidden, and `work` starts again when it is shown or `inputs`
@@ -15,16 +26,7 @@ document.addEventListener('visibilitychange', () => {
  */
 export function useWhileVisible(work: (signal: AbortSignal) => Promise<void>, inputs: readonly unknown[]): void {
   const isShown = useStore(isVisible)
-  useEffect(() => {
-    if (!isShown) return undefined
-    const abort = new AbortController()
-    work(abort.signal).catch((thrown: unknown) => {
-      if (!abort.signal.aborted) reportError(thrown)
-    })
-    return () => {
-      abort.abort()
-    }
-  }, [isShown, ...inputs])
+  useAbortable((signal) => isShown && work(signal), [isShown, ...inputs])
 }
 
 export interface Loaded<Body> {

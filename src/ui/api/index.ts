@@ -1,7 +1,7 @@
 /** The hooks and functions with which the web UI's views call the node's HTTP API. */
 export { useClusterTime } from './cluster-time.js'
 export { readEvents } from './events.js'
-export { type Loaded, useAction, useJson, usePolled, useWhileVisible } from './hooks.js'
+export { type Loaded, useAbortable, useAction, useJson, usePolled, useWhileVisible } from './hooks.js'
 export { type Live, live } from './live.js'
 export { hashFor, useLocation } from './location.js'
 export { pause } from './pause.js'

@@ -1,8 +1,7 @@
 import type { EventSourceMessage } from 'eventsource-parser'
-import { useEffect } from 'preact/hooks'
 import type { Json, Overview } from '../../health/index.js'
 import { readEvents } from './events.js'
-import { isVisible, useWhileVisible } from './hooks.js'
+import { isVisible, useWhileVisible, useAbortable } from './hooks.js'
 import { pause } from './pause.js'
 import { ApiError, asApiError, requestJson, unreachable } from './requests.js'
 import { ObservableValue, useStore } from './observable-value.js'
@@ -51,13 +50,7 @@ export function useLiveOverview(secret: string | undefined): void {
     [secret]
   )
   const isShown = useStore(isVisible)
-  useEffect(() => {
-    const abort = new AbortController()
-    if (!isShown) void pollOverview(abort.signal)
-    return () => {
-      abort.abort()
-    }
-  }, [isShown, secret])
+  useAbortable((signal) => !isShown && pollOverview(signal), [isShown, secret])
 }
 
 function onFailure(error: ApiError): void {

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
-import { type ApiError, asApiError, pause, useAction } from '../api/index.js'
+import { useState } from 'preact/hooks'
+import { type ApiError, asApiError, pause, useAction, useAbortable } from '../api/index.js'
 import { Button, Dialog, Notice, ErrorNotice, announce, pluralize, TextField } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, keyText, parseKey } from './bytes.js'
 import type { DatabaseClient } from './database-client.js'
@@ -31,28 +31,19 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
       : prefix === '' || mayWrite(prefix)
         ? undefined
         : 'Your token may not write all keys with this prefix.'
-  useEffect(() => {
-    if (prefix === '' || reason !== undefined || isBusy) return undefined
-    const abort = new AbortController()
-    const { signal } = abort
+  const countKeys = async (signal: AbortSignal): Promise<void> => {
     setCounting(undefined)
-    pause(TYPING_MS, signal)
-      .then(() =>
-        database.count(
-          prefix,
-          (count, isComplete) => {
-            setCounting({ prefix, count, isComplete })
-          },
-          signal
-        )
-      )
-      .catch((thrown: unknown) => {
-        if (!signal.aborted) setCounting({ prefix, error: asApiError(thrown) })
-      })
-    return () => {
-      abort.abort()
+    await pause(TYPING_MS, signal)
+    try {
+      await database.count(prefix, (count, isComplete) => setCounting({ prefix, count, isComplete }), signal)
+    } catch (thrown) {
+      if (!signal.aborted) setCounting({ prefix, error: asApiError(thrown) })
     }
-  }, [prefix, isBusy, round])
+  }
+  useAbortable(
+    (signal) => prefix !== '' && reason === undefined && !isBusy && countKeys(signal),
+    [prefix, isBusy, round]
+  )
   const { count, isComplete = false, error: countError } = counting?.prefix === prefix ? counting : {}
   const amount =
     count !== undefined && count > 0 && (isComplete || count >= ENOUGH_KEY_COUNT)

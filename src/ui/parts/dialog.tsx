@@ -34,46 +34,23 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   )
 }
 
-interface ConfirmProps extends DialogProps {
-  /** The label of the confirm button, such as "Delete 12 keys". */
+interface FormDialogProps extends DialogProps {
+  /** The label of the button that submits, such as "Delete 12 keys". */
   readonly action: string
   readonly kind?: 'primary' | 'danger'
-  /** The dialog closes if this succeeds, and shows the error if not. */
-  readonly onConfirm: () => Promise<void>
-}
-
-/** A confirmation dialog for an irreversible action. The focus starts on the cancel button. */
-export function Confirm({ title, action, kind = 'danger', onConfirm, onClose, children }: ConfirmProps): JSX.Element {
-  const { isBusy, error, run } = useAction()
-  return (
-    <Dialog title={title} onClose={onClose}>
-      {children}
-      <ErrorNotice error={error} />
-      <div class="row end">
-        <Button onClick={onClose}>Go back</Button>
-        <Button
-          kind={kind}
-          isBusy={isBusy}
-          onClick={() => {
-            run(() => onConfirm().then(onClose))
-          }}
-        >
-          {action}
-        </Button>
-      </div>
-    </Dialog>
-  )
-}
-
-interface FormDialogProps extends DialogProps {
-  /** The words on the button that submits. */
-  readonly action: string
   /** Called when the user submits the dialog's form. If the promise rejects, the dialog shows the error. */
   readonly onSubmit: () => Promise<void>
 }
 
 /** A dialog with fields. The focus begins in the first, and Enter submits. */
-export function FormDialog({ title, action, onSubmit, onClose, children }: FormDialogProps): JSX.Element {
+export function FormDialog({
+  title,
+  action,
+  kind = 'primary',
+  onSubmit,
+  onClose,
+  children
+}: FormDialogProps): JSX.Element {
   const { isBusy, error, run } = useAction()
   return (
     <Dialog title={title} onClose={onClose}>
@@ -88,11 +65,21 @@ export function FormDialog({ title, action, onSubmit, onClose, children }: FormD
         <ErrorNotice error={error} />
         <div class="row end">
           <Button onClick={onClose}>Go back</Button>
-          <Button kind="primary" type="submit" isBusy={isBusy}>
+          <Button kind={kind} type="submit" isBusy={isBusy}>
             {action}
           </Button>
         </div>
       </form>
     </Dialog>
   )
+}
+
+interface ConfirmProps extends Omit<FormDialogProps, 'onSubmit'> {
+  /** The dialog closes if this succeeds, and shows the error if not. */
+  readonly onConfirm: () => Promise<void>
+}
+
+/** A confirmation dialog for an irreversible action. The focus starts on the cancel button. */
+export function Confirm({ onConfirm, ...dialog }: ConfirmProps): JSX.Element {
+  return <FormDialog kind="danger" {...dialog} onSubmit={() => onConfirm().then(dialog.onClose)} />
 }
