@@ -3,7 +3,17 @@ import { useState } from 'preact/hooks'
 import type { ActiveKey, Activity, Json, Latency } from '../../health/index.js'
 import { hashFor, live, useStore } from '../api/index.js'
 import { fromJson, keyText } from '../keys/bytes.js'
-import { Badge, Button, Card, pluralize, formatCount, formatMs, ErrorNotice, Table } from '../parts/index.js'
+import {
+  Badge,
+  Button,
+  Card,
+  pluralize,
+  formatCount,
+  formatMs,
+  ErrorNotice,
+  Table,
+  type Column
+} from '../parts/index.js'
 import { Traffic } from './traffic.js'
 import { useActivity } from './use-activity.js'
 
@@ -86,21 +96,33 @@ function keyLink({ db, key, keyEncoding }: Json<ActiveKey>): JSX.Element {
   )
 }
 
-/** Renders `text` beside a bar whose length is `value` relative to `highest`. */
-function bar(text: string, value: number, highest = value): JSX.Element {
-  return (
+/** A column with a bar for each row's figure, relative to the highest. */
+function barColumn<Row>(
+  title: string,
+  rows: readonly Row[],
+  figureOf: (row: Row) => number,
+  format = formatCount
+): Column<Row> {
+  const highest = Math.max(...rows.map(figureOf)) || 1
+  const cell = (row: Row): JSX.Element => (
     <span class="activity-bar">
-      {text}
+      {format(figureOf(row))}
       <i>
-        <i style={{ width: `${(100 * value) / (highest || 1)}%` }} />
+        <i style={{ width: `${(100 * figureOf(row)) / highest}%` }} />
       </i>
     </span>
   )
+  return { title, cell, isNumber: true }
 }
 
 function MasterOf({ partition }: { readonly partition: number }): JSX.Element {
   return <>{useStore(live).overview?.partitions[partition]?.master ?? '–'}</>
 }
+
+const PARTITION_COLUMNS: ReadonlyArray<Column<{ readonly partition: number }>> = [
+  { title: 'Partition', cell: ({ partition }) => partition },
+  { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> }
+]
 
 function HotKeys({ report }: { readonly report: Report }): JSX.Element {
   const rows = report.hotKeys
@@ -114,11 +136,7 @@ function HotKeys({ report }: { readonly report: Report }): JSX.Element {
         columns={[
           { title: 'Key', cell: keyLink },
           { title: 'Partition', cell: ({ partition }) => partition, isNumber: true },
-          {
-            title: 'Per second',
-            cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond),
-            isNumber: true
-          }
+          barColumn('Per second', rows, (row) => row.perSecond)
         ]}
       />
     </Card>
@@ -160,15 +178,7 @@ function HotPartitions({ report }: { readonly report: Report }): JSX.Element {
         rows={rows}
         keyOf={({ partition }) => partition}
         empty={IDLE}
-        columns={[
-          { title: 'Partition', cell: ({ partition }) => partition },
-          { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> },
-          {
-            title: 'Per second',
-            cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond),
-            isNumber: true
-          }
-        ]}
+        columns={[...PARTITION_COLUMNS, barColumn('Per second', rows, (row) => row.perSecond)]}
       />
     </Card>
   )
@@ -184,14 +194,9 @@ function SlowPartitions({ report }: { readonly report: Report }): JSX.Element {
         keyOf={({ partition }) => partition}
         empty={IDLE}
         columns={[
-          { title: 'Partition', cell: ({ partition }) => partition },
-          { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> },
+          ...PARTITION_COLUMNS,
           { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
-          {
-            title: 'Mean',
-            cell: ({ meanMs }) => bar(formatMs(meanMs), meanMs, Math.max(...rows.map((row) => row.meanMs))),
-            isNumber: true
-          }
+          barColumn('Mean', rows, (row) => row.meanMs, formatMs)
         ]}
       />
     </Card>

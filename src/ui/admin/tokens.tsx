@@ -36,6 +36,14 @@ type Switch = 'isAdmin' | 'mayRunScripts'
 
 const LIST_MS = 5000
 
+/** A cell with a label, for narrow screens, which hide the head of the table. */
+const labelled = (label: string, text: string): JSX.Element => (
+  <>
+    <span class="admin-label">{label}: </span>
+    {text}
+  </>
+)
+
 export function Tokens({ ownName }: { readonly ownName: string }): JSX.Element {
   const { data, error, reload } = useJson<{ tokens: Token[] }>('/v1/tokens', LIST_MS)
   const [doing, setDoing] = useState<
@@ -71,34 +79,15 @@ export function Tokens({ ownName }: { readonly ownName: string }): JSX.Element {
           </>
         )
     },
-    {
-      title: 'Databases',
-      cell: ({ db }) => (
-        <>
-          <span class="admin-label">databases: </span>
-          {db.length === 0 ? 'all' : db.join(', ')}
-        </>
-      )
-    },
-    {
-      title: 'Created',
-      cell: ({ createdAt }) => (
-        <>
-          <span class="admin-label">created: </span>
-          {formatDate(createdAt)}
-        </>
-      )
-    },
+    { title: 'Databases', cell: ({ db }) => labelled('databases', db.length === 0 ? 'all' : db.join(', ')) },
+    { title: 'Created', cell: ({ createdAt }) => labelled('created', formatDate(createdAt)) },
     {
       title: 'Expires',
       cell: ({ expiresAt, expired }) =>
         expired ? (
           <Badge tone="critical">expired</Badge>
         ) : (
-          <>
-            <span class="admin-label">expires: </span>
-            {expiresAt === null ? 'never' : formatDate(expiresAt)}
-          </>
+          labelled('expires', expiresAt === null ? 'never' : formatDate(expiresAt))
         )
     },
     {

@@ -1,4 +1,4 @@
-import type { JSX } from 'preact'
+import type { JSX, ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useClusterTime, useStore } from '../api/index.js'
 import {
@@ -165,28 +165,18 @@ function Facts({
   mayWrite: boolean
   onExpired: () => Promise<void>
 }): JSX.Element {
+  const fact = (title: string, content: ComponentChildren): JSX.Element => (
+    <div>
+      <dt>{title}</dt>
+      <dd>{content}</dd>
+    </div>
+  )
   return (
     <dl class="keys-facts">
-      <div>
-        <dt>{type === undefined ? 'Size' : 'Type'}</dt>
-        <dd>{type === undefined ? formatBytes(value.length) : KINDS[type].title}</dd>
-      </div>
-      <div>
-        <dt>Revision</dt>
-        <dd>{revision}</dd>
-      </div>
-      <div>
-        <dt>Expires</dt>
-        <dd>{expiresAt === undefined ? 'never' : <Countdown atMs={expiresAt} onEnd={onExpired} />}</dd>
-      </div>
-      {!mayWrite && (
-        <div>
-          <dt>Your token</dt>
-          <dd>
-            <Badge>may only read</Badge>
-          </dd>
-        </div>
-      )}
+      {type === undefined ? fact('Size', formatBytes(value.length)) : fact('Type', KINDS[type].title)}
+      {fact('Revision', revision)}
+      {fact('Expires', expiresAt === undefined ? 'never' : <Countdown atMs={expiresAt} onEnd={onExpired} />)}
+      {!mayWrite && fact('Your token', <Badge>may only read</Badge>)}
     </dl>
   )
 }
