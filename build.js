@@ -166,25 +166,6 @@ const packageOptions = () => [
   { ...reportOptions()[0], entryNames: 'script/main' }
 ]
 
-/**
- * Rewrites a chunk so that its functions use local constants in place of imported and exported bindings, which V8 loads
- * and checks at each use. This is valid because chunks have no import cycles, and the linter forbids `export let`.
- */
-function localizeBindings(code) {
-  const parse = (list) => list.split(',').map((item) => item.trim().split(/\s+as\s+/))
-  return code
-    .replace(/\bimport\s*\{([^}]+)\}\s*from\s*("\.[^"]+");/g, (_, list, path) => {
-      const names = parse(list)
-      const imports = names.map(([name, local = name]) => `${name} as $$${local}`)
-      return `import{${imports}}from${path};const ${names.map(([name, local = name]) => `${local}=$$${local}`)};\n`
-    })
-    .replace(/\bexport\s*\{([^}]+)\};\s*$/, (_, list) => {
-      const names = parse(list)
-      const exports = names.map(([local, name = local], index) => `$$${index} as ${name}`)
-      return `\nconst ${names.map(([local], index) => `$$${index}=${local}`)};export{${exports}};\n`
-    })
-}
-
 /** File tracers follow this import, which never runs. For bundlers, `imports` in package.json makes it empty. */
 const TRACER_HINT = "if (globalThis.GOKEYDB_NEVER_SET) import('#traced-files');\n"
 /** The files that are loaded by computed paths, and the ES modules that `require` gets in place of the CommonJS ones. */
@@ -208,7 +189,7 @@ async function convertToCommonJs(code) {
   return result.code
 }
 
-/** Optimizes the node's chunks, and adds the library's CommonJS files and the hints for file tracers. */
+/** Caches the globals in the node's chunks, and adds the library's CommonJS files and the hints for file tracers. */
 async function finishPackage(folder, [{ metafile }]) {
   const library = new Set(Object.keys(LIBRARY_ENTRIES).map((name) => `${folder}/${name}.js`))
   for (const file of library)
@@ -223,7 +204,7 @@ async function finishPackage(folder, [{ metafile }]) {
       code = code.replace(/\$(Buffer|performance|process)\b/g, 'globalThis.$1')
       if ('dist/src/embedded/node-thread.js' in inputs) code += TRACER_HINT
       writeFileSync(file.replace(/js$/, 'cjs'), await convertToCommonJs(code))
-    } else code = localizeBindings(code).replace(/^(#!.*\n)?/, (hashbang) => `${hashbang}${CACHED_GLOBALS}\n`)
+    } else code = code.replace(/^(#!.*\n)?/, (hashbang) => `${hashbang}${CACHED_GLOBALS}\n`)
     writeFileSync(file, code)
   }
   for (const [name, source] of Object.entries(LIBRARY_ENTRIES))
