@@ -22,9 +22,8 @@ import type { BucketOwnerTable } from './bucket-owner-table.js'
 import { mergeStates, storeInheritedState } from './group-restart.js'
 import type { RetiredReplicaCleaner } from './retired-replica-cleaner.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
-import type { KvMachine } from './state-machine/kv-machine.js'
 import type { AbsorbCommand, Neighbours, SplitCommand } from './state-machine/slice-changer.js'
-import type { AppliedPosition } from './state-machine/machine.js'
+import type { AppliedPosition, KvMachineCore } from './state-machine/machine.js'
 import type { Replica, StoredKeys } from './replica/replica.js'
 import type { RequestQueue } from './proposals/request-queue.js'
 
@@ -92,7 +91,7 @@ export class SplitMergeHandler implements Neighbours {
     this.#parts = parts
   }
 
-  onSliceChanged({ partition, slice }: KvMachine): void {
+  onSliceChanged({ partition, slice }: KvMachineCore): void {
     this.#parts.buckets.claim(partition, slice.range)
     this.#parts.replicas.onSliceChanged()
   }
@@ -168,7 +167,7 @@ export class SplitMergeHandler implements Neighbours {
     }
   }
 
-  takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined {
+  takeOver(command: AbsorbCommand, last: Bucket): KvMachineCore | undefined {
     const { replicas, log } = this.#parts
     const replica = replicas.get(command.right)
     const machine = replicas.queue(command.right)?.machine
@@ -187,7 +186,7 @@ export class SplitMergeHandler implements Neighbours {
     return machine
   }
 
-  forget(machine: KvMachine): void {
+  forget(machine: KvMachineCore): void {
     const { commit, retired, replicas } = this.#parts
     const { partition } = machine
     const replica = this.#absorbed.get(partition)

@@ -53,12 +53,12 @@ import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.
 import type { DatabaseBloomFilters } from '../../persistence/database-filters.js'
 import type { GroupCommit } from '../../persistence/group-commit.js'
 import type { ChangeListener } from './change-listener.js'
-import type { AppliedPosition, Machine } from './machine.js'
+import type { AppliedPosition, KvMachineCore } from './machine.js'
 import { applyRecoverable } from './recoverable-part.js'
 import type { RecoveringMachine } from './recoverable-part.js'
 import { KvSnapshotInstaller } from './kv-snapshot-installer.js'
 import { SliceChanger } from './slice-changer.js'
-import type { Neighbours } from './slice-changer.js'
+import type { SliceParts } from './slice-changer.js'
 import { peekStored, readOrPeekStored, readStored } from './stored-values.js'
 import { decodeEntry } from './undecodable-entry.js'
 import { DIRTY_OVERHEAD_BYTES, encodeWrite, WriteBack } from './write-back.js'
@@ -77,21 +77,19 @@ export interface ResultListener {
 }
 
 /** The parts of the node that a partition's key-value state machine works with. */
-export interface KvMachineParts {
+export interface KvMachineParts extends SliceParts {
   readonly commit: GroupCommit
   readonly sides: BucketDoubleBuffer
   readonly disk: DiskReader
-  readonly writeBuffer: WriteBuffer
   readonly filters: DatabaseBloomFilters
   readonly results: ResultListener
-  readonly neighbours: Neighbours
 }
 
 /**
  * The state machine of a partition with keys. Values are read from the write buffer, which holds applied values that
  * are not on the disk yet, and then from the disk.
  */
-export class KvMachine implements Machine {
+export class KvMachine implements KvMachineCore {
   readonly partition: PartitionId
   readonly sliceChanger: SliceChanger
   readonly installer: KvSnapshotInstaller

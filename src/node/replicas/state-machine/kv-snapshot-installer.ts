@@ -10,8 +10,10 @@ import {
 } from '../../../core/disk-format/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import type { SnapshotHeader } from '../../../../protocols/snapshot/index.js'
-import type { SnapshotInstaller } from './machine.js'
-import type { KvMachine } from './kv-machine.js'
+import type { KvMachineCore, SnapshotInstaller } from './machine.js'
+import type { SliceChanger } from './slice-changer.js'
+
+type KvMachine = KvMachineCore & { readonly sliceChanger: SliceChanger; shouldSkip: unknown }
 
 /** The part of a snapshot that has arrived so far. */
 interface IncomingSnapshot {
@@ -67,7 +69,7 @@ export class KvSnapshotInstaller implements SnapshotInstaller {
     assert(arriving !== undefined, 'the records of a snapshot follow its header')
     if (isDataKey(key)) {
       const { bucket, key: record } = parseDataKey(key)
-      const at = bucket - this.#machine.counts.first
+      const at = bucket - this.#machine.state.counts.first
       const count = arriving.keyCounts[at]
       if (count === undefined) throw this.#foreign()
       decodeRecordHeader(key, value) // verifies the checksum, and accepts a hole

@@ -1,6 +1,7 @@
-import type { LogIndex, PartitionId, Revision, Slice, Term } from '../../../base/index.js'
+import type { Bucket, LogIndex, PartitionId, PeerId, Revision, Slice, Term } from '../../../base/index.js'
 import type { LogEntry } from '../../../../protocols/replication/index.js'
 import type { ReplicaStateRecord } from '../../../core/disk-format/index.js'
+import type { KvState } from '../../../core/kv/index.js'
 import type { SnapshotHeader } from '../../../../protocols/snapshot/index.js'
 import type { WriteBack } from './write-back.js'
 
@@ -73,6 +74,16 @@ export interface Machine {
    * @throws {DiskError | DecodeError}
    */
   reread(): LogIndex
+}
+
+/** The members of `KvMachine` that its slice changer and its installer use. They are documented there. */
+export interface KvMachineCore extends Machine {
+  readonly slice: Slice
+  readonly origins: PeerId[]
+  readonly changedSessions: Set<PeerId>
+  readonly skippedBuckets: Set<Bucket>
+  state: KvState
+  onSliceChanged(): void
 }
 
 /** Replaces the state of a `Machine` with a snapshot from the master. */

@@ -1,10 +1,11 @@
 import { toBucket, unreachable } from '../../../base/index.js'
 import type { Bucket, BucketRange, PartitionId } from '../../../base/index.js'
 import { KvState } from '../../../core/kv/index.js'
+import type { WriteBuffer } from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import type { SliceCommand } from '../../../../protocols/kv/index.js'
-import type { AppliedPosition } from './machine.js'
-import type { KvMachine, KvMachineParts } from './kv-machine.js'
+import type { ChangeListener } from './change-listener.js'
+import type { AppliedPosition, KvMachineCore } from './machine.js'
 
 export type SplitCommand = SliceCommand & { readonly kind: 'split' }
 export type AbsorbCommand = SliceCommand & { readonly kind: 'absorb' }
@@ -15,7 +16,7 @@ export type AbsorbCommand = SliceCommand & { readonly kind: 'absorb' }
  */
 export interface Neighbours {
   /** Called when a partition's hash buckets have changed, or when it was sealed or unsealed. */
-  onSliceChanged(machine: KvMachine): void
+  onSliceChanged(machine: KvMachineCore): void
   /**
    * The log entry at `position` has split a new partition off from `left`. Creates this node's replica of that
    * partition in the next disk batch.
@@ -38,15 +39,22 @@ export interface Neighbours {
    * state, or if `command` names a partition that is not the neighbour.
    * @param last the last bucket of the absorbing partition
    */
-  takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined
+  takeOver(command: AbsorbCommand, last: Bucket): KvMachineCore | undefined
   /** Deletes, in the next disk batch, the records of a partition that has been merged into its neighbour. */
-  forget(machine: KvMachine): void
+  forget(machine: KvMachineCore): void
+}
+
+/** The parts of the node that `SliceChanger` works with. */
+export interface SliceParts {
+  readonly writeBuffer: WriteBuffer
+  readonly results: { readonly changes: ChangeListener | undefined }
+  readonly neighbours: Neighbours
 }
 
 /** Changes the bucket range of a partition's state machine: in splits, merges, and recoveries from quorum loss. */
 export class SliceChanger {
-  readonly #machine: KvMachine
-  readonly #parts: KvMachineParts
+  readonly #machine: KvMachineCore
+  readonly #parts: SliceParts
   /**
    * Set while the rest of this replica's log is applied in a recovery, which restores a lost partition from a surviving
    * replica. A split or merge that cannot be executed on this node is then skipped. Without this flag, the replica
@@ -59,9 +67,9 @@ export class SliceChanger {
    */
   #splitOffs: Array<() => void> = []
   /** The state machines of partitions that were merged into this one. `store` deletes their records. */
-  #absorbed: KvMachine[] = []
+  #absorbed: KvMachineCore[] = []
 
-  constructor(machine: KvMachine, parts: KvMachineParts) {
+  constructor(machine: KvMachineCore, parts: SliceParts) {
     this.#machine = machine
     this.#parts = parts
   }
@@ -84,7 +92,7 @@ export class SliceChanger {
     } = state.slice
     const { neighbours } = this.#parts
     const isOpen = (mapEpoch === undefined || command.mapEpoch >= mapEpoch) && sealed === undefined
-    let right: KvMachine | undefined
+    let right: KvMachineCore | undefined
     if (isOpen && command.kind === 'absorb' && command.last > last) {
       right = neighbours.takeOver(command, last)
       if (right === undefined && !this.isLastReplica) return false
@@ -136,11 +144,11 @@ export class SliceChanger {
    * A merged partition continues from the higher revision of its two halves. This tells the watches of the half with
    * the lower revision that the skipped revisions contain no changes.
    */
-  #skipRevisions(right: KvMachine): void {
+  #skipRevisions(right: KvMachineCore): void {
     const machine = this.#machine
     const [behind, ahead] = machine.revision < right.revision ? [machine, right] : [right, machine]
     const listener = this.#parts.results.changes
-    if (behind.revision === ahead.revision || listener?.wantsChanges(behind.counts) !== true) return
+    if (behind.revision === ahead.revision || listener?.wantsChanges(behind.state.counts) !== true) return
     listener.changed(machine.partition, {
       range: behind.slice.range,
       after: behind.revision,
