@@ -66,13 +66,13 @@ export const commitMutants: readonly Mutant[] = [
       {
         file: 'src/node/replicas/proposals/request-queue.ts',
         find: lines(
-          'this.#writes.settleProposed(',
+          'this.writes.settleProposed(',
           "      failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master)",
           '    )'
         ),
         replace: lines(
           'if (this.#replica?.failure !== undefined)',
-          '      this.#writes.settleProposed(',
+          '      this.writes.settleProposed(',
           "        failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master)",
           '      )'
         )

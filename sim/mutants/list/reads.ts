@@ -58,7 +58,7 @@ export const readMutants: readonly Mutant[] = [
     about: "Many keys at once are read from a replica's applied state, without waiting for a read index.",
     breaks: 'linearizable reads',
     file: 'src/node/requests/local-read-batch.ts',
-    find: 'queue.read(group)',
+    find: 'queue.reads.add(group)',
     replace: 'group.readKeys(queue)',
     seedsMax: 20
   },
@@ -176,7 +176,7 @@ export const readMutants: readonly Mutant[] = [
       '    for (const id of effects.readsReady) {'
     ),
     replace: lines(
-      'for (const id of effects.readsReady) this.#listener.readReady(id)',
+      'for (const id of effects.readsReady) this.#listener.reads.readReady(id)',
       '    this.#apply(effects.committed)',
       '    for (const id of effects.readsReady.slice(0, 0)) {'
     ),

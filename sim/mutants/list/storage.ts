@@ -134,11 +134,11 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'A key that cannot be read is reported as missing.',
     breaks: 'a failed read never means "missing"',
-    file: 'src/node/replicas/proposals/request-queue.ts',
-    find: 'awaitRepair(work, error, this.replica, () => {',
+    file: 'src/node/replicas/proposals/read-queue.ts',
+    find: 'awaitRepair(work, error, this.#queue.replica, () => {',
     replace: lines(
-      "work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax: moment.ageMsMax })",
-      '      if (work.deadlineMs < 0) awaitRepair(work, error, this.replica, () => {'
+      "work.settle({ kind: 'missing', revision: this.#queue.machine.revision, ageMsMax: moment.ageMsMax })",
+      '      if (work.deadlineMs < 0) awaitRepair(work, error, this.#queue.replica, () => {'
     ),
     scenario: 'read-error',
     seedsMax: 50

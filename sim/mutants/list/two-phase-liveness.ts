@@ -33,8 +33,8 @@ export const twoPhaseLivenessMutants: readonly Mutant[] = [
     breaks: 'constant locks starve no write',
     liveness: true,
     file: `${FOLDER}/transaction-participant.ts`,
-    find: 'this.#queue.writesWaiting > 0',
-    replace: 'this.#queue.writesWaiting < 0'
+    find: 'this.#queue.writes.waitingCount > 0',
+    replace: 'this.#queue.writes.waitingCount < 0'
   },
   {
     ...DIRECTED,

@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.js'
 const KIND = { area: 'untagged', scenarioKind: 'two-phase', seedsMax: 40 } as const
 const COORDINATOR = 'src/node/transactions/transaction-coordinator.ts'
 const PARTICIPANT = 'src/node/transactions/transaction-participant.ts'
-const REQUESTS = 'src/node/replicas/proposals/request-queue.ts'
+const REQUESTS = 'src/node/replicas/proposals/read-queue.ts'
 const STATE = 'src/core/kv/state.ts'
 
 /** Without this edit, the replicas stop at such a commit, and the run only fails after its time limits. */
@@ -48,7 +48,7 @@ export const twoPhaseMutants: readonly Mutant[] = [
     about: 'A master serves linearizable reads of locked keys.',
     file: REQUESTS,
     find: '!moment.isLocal && this.#waitsForLock(work)',
-    replace: '!moment.isLocal && !this.replica.isMaster && this.#waitsForLock(work)'
+    replace: '!moment.isLocal && !this.#queue.replica.isMaster && this.#waitsForLock(work)'
   },
   {
     ...LOCKED,
@@ -181,7 +181,7 @@ export const twoPhaseMutants: readonly Mutant[] = [
     id: 'slave-read-bypasses-lock',
     about: 'A slave serves reads of locked keys instead of redirecting them to its master.',
     file: REQUESTS,
-    find: "else work.settle(failed('not_master', LOCKED, this.replica.master))",
+    find: "else work.settle(failed('not_master', LOCKED, this.#queue.replica.master))",
     replace: 'else return LOCKED.length === 0'
   },
   {

@@ -95,7 +95,7 @@ export class QueryExecutor {
     const { result, keys } = queue.machine.evaluate(transaction, work.bucket, isLocal ? queue.timeMs : undefined)
     let readBytes = 0
     for (const { stored } of keys) {
-      if (!isLocal && queue.waitsForTime(work, stored?.expiresAtMs)) return
+      if (!isLocal && queue.reads.waitsForTime(work, stored?.expiresAtMs)) return
       readBytes += valueBytesOf(stored)
     }
     queue.countRead(readBytes)

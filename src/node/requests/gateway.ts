@@ -481,22 +481,22 @@ export class Gateway implements RequestOwner {
       queue !== undefined &&
       queue.replica.serves &&
       queue.replica.group.isMember &&
-      !(request.consistency === 'local' && queue.isNew(nowMs))
+      !(request.consistency === 'local' && queue.reads.isNew(nowMs))
     ) {
       if (request.write === undefined) {
         if (request.consistency === 'local' && !request.needsMaster) {
           request.stage = 'local'
-          queue.readLocal(request, nowMs)
+          queue.reads.serveLocal(request, nowMs)
           return true
         }
         if (queue.replica.master === undefined) return false
         const needsMaster =
-          ((request.isWait || request.needsMaster) && !queue.replica.isMaster) || queue.sendsReadsToMaster(nowMs)
+          ((request.isWait || request.needsMaster) && !queue.replica.isMaster) || queue.reads.sendsReadsToMaster(nowMs)
         const elsewhere = needsMaster ? this.#node.cluster.peerOf(queue.replica.master) : undefined
         if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
         request.stage = 'local'
         request.readMaster = queue.replica.master
-        queue.read(request)
+        queue.reads.add(request)
         return true
       }
       if (queue.replica.isMaster) {

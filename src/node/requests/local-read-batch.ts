@@ -42,7 +42,7 @@ export class LocalReadBatch {
     }
     this.#openCount = groups.size
     if (groups.size === 0) this.#callback(this.values)
-    for (const [queue, group] of groups) queue.read(group)
+    for (const [queue, group] of groups) queue.reads.add(group)
   }
 
   ended(readCount: number): void {
@@ -59,7 +59,9 @@ export class LocalReadBatch {
  */
 function isReadable(queue: RequestQueue, nowMs: number): boolean {
   const { replica } = queue
-  return replica.serves && replica.group.isMember && replica.master !== undefined && !queue.sendsReadsToMaster(nowMs)
+  return (
+    replica.serves && replica.group.isMember && replica.master !== undefined && !queue.reads.sendsReadsToMaster(nowMs)
+  )
 }
 
 class PartitionRead implements PendingRead {

@@ -155,10 +155,10 @@ export class PeerRequestHandler {
         ? { bucket, key: request.key, query: undefined, deadlineMs, settle }
         : { bucket, key: NO_KEY, query: request.query, deadlineMs, settle }
     if (work.query?.kind === 'program') this.#waiting.attach(slot, work)
-    if (request.consistency === 'local') queue.readLocal(work, nowMs)
-    else if (queue.sendsReadsToMaster(nowMs))
+    if (request.consistency === 'local') queue.reads.serveLocal(work, nowMs)
+    else if (queue.reads.sendsReadsToMaster(nowMs))
       settle(failed('not_master', 'this replica does not keep up', queue.replica.master))
-    else queue.read(work)
+    else queue.reads.add(work)
   }
 
   /** Builds the response to a traced request, with this replica's trace. */

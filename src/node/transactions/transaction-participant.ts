@@ -146,7 +146,7 @@ export class TransactionParticipant {
     // A release of another lock is logged too: only its commit proves that this master knows of every lock.
     if (this.#releases.length > 0) return this.#proposeRelease(0)
     if (this.#prepares.length === 0 || this.#lock !== undefined) return
-    const yields = locks.releasedIndex === replica.group.lastIndex && this.#queue.writesWaiting > 0
+    const yields = locks.releasedIndex === replica.group.lastIndex && this.#queue.writes.waitingCount > 0
     if (!yields) this.#proposePrepare(nowMs)
   }
 

@@ -169,7 +169,7 @@ export class ChangeHistoryServer {
     if (map === undefined || recoveryCountOf(map) !== recoveryCount) return 'elsewhere'
     const queue = replicas.queueAt(bucket)
     const machine = queue?.replica.serves === true ? queue.machine : undefined
-    const hasMaster = queue !== undefined && queue.ageMsMax(nowMs) <= this.#masterlessMs
+    const hasMaster = queue !== undefined && queue.reads.ageMsMax(nowMs) <= this.#masterlessMs
     if (machine === undefined || machine.revision > after || !hasMaster) {
       const span = this.#history.read(bucket, after)
       if (span !== undefined) return this.#canSend(from, span) ? span : 'forgotten'

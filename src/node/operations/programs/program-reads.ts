@@ -50,7 +50,8 @@ export function readProgram(
   queue.countRead(BYTES_PER_WORK * keys.work.spent)
   if (output !== undefined) respond(queue, work, moment, output, clock.firstExpiryMs)
   else if (!queue.replica.isMaster) work.settle(failed('not_master', LONG_READ, queue.replica.master))
-  else queue.addLongRead(work, moment, { program, prepare: () => prepareLongRead(queue, work, moment, conditions) })
+  else
+    queue.reads.addLongRead(work, moment, { program, prepare: () => prepareLongRead(queue, work, moment, conditions) })
 }
 
 function prepareLongRead(
@@ -70,7 +71,8 @@ function prepareLongRead(
       // logged since, so `respond` cannot tell.
       const mayBeStale = firstExpiryMs !== undefined && (!isTimeKnown || firstExpiryMs <= timeMs)
       const isKilledOrLate = outcome.replies.length === 1 && counts.limitsExceeded.time > 0
-      if (mayBeStale && !isKilledOrLate && !moment.isLocal && work.isTimeLogged !== true) queue.readAgainAfterTime(work)
+      if (mayBeStale && !isKilledOrLate && !moment.isLocal && work.isTimeLogged !== true)
+        queue.reads.readAgainAfterTime(work)
       else respond(queue, work, moment, outcome, undefined)
     }
   }
@@ -86,7 +88,7 @@ function respond(
 ): void {
   const output = encodeProgramOutput(outcome)
   queue.countRead(output.length)
-  if (!isLocal && queue.waitsForTime(work, firstExpiryMs)) return
+  if (!isLocal && queue.reads.waitsForTime(work, firstExpiryMs)) return
   const result = { kind: 'program', revision: toRevision(queue.machine.revision), output, hasOffers: false } as const
   work.settle({ kind: 'query', result: { kind: 'program', result }, ageMsMax })
 }
@@ -115,7 +117,7 @@ export function readKeyStates(
       states.push({ exists: false, revision, sizeBytes: undefined, text: undefined })
       continue
     }
-    if (!isLocal && queue.waitsForTime(work, record.expiresAtMs)) return
+    if (!isLocal && queue.reads.waitsForTime(work, record.expiresAtMs)) return
     const sizeBytes = record.typeTag === undefined ? record.sizeBytes : undefined
     const text = needsValue && bytes + (sizeBytes ?? Infinity) <= bytesMax ? record.read() : undefined
     bytes += text?.length ?? 0

@@ -86,7 +86,7 @@ export class ReplicaScanServer {
       const reader = new BucketReader(this.#listings, task.queue, task.query)
       new ReplicaScan(this.#node, reader, this.totals, task, sliceVersion, (result) => {
         const respond = (): void => {
-          if (task.moment.isLocal || !task.queue.pageWaitsForTime(task.work, firstExpiryMs(result)))
+          if (task.moment.isLocal || !task.queue.reads.pageWaitsForTime(task.work, firstExpiryMs(result)))
             task.work.settle(result)
           this.#permits.release(1)
         }

@@ -116,32 +116,34 @@ export class RequestQueues implements RequestQueueOwner {
     this.longPrograms.poll()
     this.#releaseBlocks(nowMs)
     for (const queue of this.#busy) {
-      if (queue.locks.count > 0) queue.locks.release()
-      if (queue.hasPrograms) queue.tickPrograms(nowMs)
-      if (queue.hasLongProgram) queue.submitTimestamps(nowMs)
-      if (queue.holdsWrites(nowMs)) this.#holdEndsMs = nowMs + HELD_CHECK_MS
-      else writesWaiting += queue.writesWaiting
+      const { locks, programs, writes } = queue
+      if (locks.count > 0) locks.release()
+      if (programs.count > 0) queue.reads.tickPrograms(nowMs)
+      if (programs.hasLongProgram) writes.submitTimestamps(nowMs)
+      const { waitingCount } = writes
+      if (waitingCount > 0 && writes.holdsWrites(nowMs)) this.#holdEndsMs = nowMs + HELD_CHECK_MS
+      else writesWaiting += waitingCount
     }
     const submitsWrites =
       !this.commitDelay.holds(writesWaiting, this.#commit.flushingSinceMs, nowMs) && writesWaiting > 0
     if (submitsWrites) this.commitDelay.begin()
     for (const queue of this.#busy) {
-      const hasWrites = submitsWrites && queue.writesWaiting > 0
-      if (hasWrites || queue.readsWaiting > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date
+      const hasWrites = submitsWrites && queue.writes.waitingCount > 0
+      if (hasWrites || queue.reads.waitingCount > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date
       if (hasWrites) {
-        queue.submitWrites(nowMs)
+        queue.writes.submit(nowMs)
         this.commitDelay.proposed(queue.replica)
       }
-      if (queue.hasPrograms) this.#followPrograms(queue, nowMs)
-      queue.submitReads(nowMs)
+      if (queue.programs.count > 0) this.#followPrograms(queue, nowMs)
+      queue.reads.submit(nowMs)
       if (!queue.isBusy) this.#busy.delete(queue)
     }
   }
 
   #followPrograms(queue: RequestQueue, nowMs: number): void {
-    this.#holdEndsMs = Math.min(this.#holdEndsMs, queue.programsDeadlineMs)
-    if (queue.isDraining) this.#draining.push(queue)
-    else if (this.commitDelay.nextDeadlineMs === Infinity && queue.writesWaiting > 0)
+    this.#holdEndsMs = Math.min(this.#holdEndsMs, queue.programs.nextDeadlineMs)
+    if (queue.writes.isDraining) this.#draining.push(queue)
+    else if (this.commitDelay.nextDeadlineMs === Infinity && queue.writes.waitingCount > 0)
       this.#holdEndsMs = Math.min(this.#holdEndsMs, nowMs + HELD_CHECK_MS)
   }
 
@@ -152,8 +154,9 @@ export class RequestQueues implements RequestQueueOwner {
   #releaseBlocks(nowMs: number): void {
     let served: RequestQueue[] | undefined
     for (const queue of this.#busy) {
-      if (queue.hasBlocks && queue.releaseBlocks(nowMs)) (served ??= []).push(queue)
-      if (queue.hasBlocks) this.#holdEndsMs = nowMs + HELD_CHECK_MS
+      const { writes } = queue
+      if (writes.heldCount > 0 && writes.releaseBlocks(this.backgroundThrottle, nowMs)) (served ??= []).push(queue)
+      if (writes.heldCount > 0) this.#holdEndsMs = nowMs + HELD_CHECK_MS
     }
     for (const queue of served ?? []) if (this.#busy.delete(queue)) this.#busy.add(queue)
   }
@@ -166,7 +169,7 @@ export class RequestQueues implements RequestQueueOwner {
   beginTurn(nowMs: number): void {
     if (!this.#wasFull) return
     for (const queue of this.#busy) {
-      queue.servePostponed(nowMs)
+      queue.reads.servePostponed(nowMs)
       if (this.readBudgetBytes > 0) continue
       this.#busy.delete(queue)
       this.#busy.add(queue)
@@ -181,7 +184,7 @@ export class RequestQueues implements RequestQueueOwner {
   endTurn(): boolean {
     this.#wasFull = this.readBudgetBytes <= 0
     this.readBudgetBytes = this.#turnReadBytesMax
-    const hasDrained = this.#draining.some((queue) => !queue.isDraining)
+    const hasDrained = this.#draining.some((queue) => !queue.writes.isDraining)
     if (this.#draining.length > 0) this.#draining = []
     const wantsTurn = this.programThrottle.endTurn() || hasDrained || this.#wasFull || this.wantsTurn
     this.wantsTurn = false
@@ -201,7 +204,7 @@ export class RequestQueues implements RequestQueueOwner {
     for (const queue of this.#busy) queue.expire(nowMs)
     if (nowMs < this.#expireProposedAtMs) return
     this.#expireProposedAtMs = nowMs + EXPIRE_PROPOSED_EVERY_MS
-    for (const queue of this.#queues.values()) queue.expireProposed(nowMs)
+    for (const queue of this.#queues.values()) queue.writes.expireProposed(nowMs)
   }
 
   /**

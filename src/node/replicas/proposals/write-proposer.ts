@@ -1,10 +1,9 @@
 import type { Generation, PeerId } from '../../../base/index.js'
 import { toLongLivedBytes } from '../../../base/index.js'
-import type { AppliedCommand } from '../../../core/kv/index.js'
 import { blockKeyCount, createCommand, encodeCommandEntry } from '../../../../protocols/kv/index.js'
 import type { Command, CommandEntry } from '../../../../protocols/kv/index.js'
 import { ProposalTracker } from './proposal-tracker.js'
-import { awaitRepair, failed, MOVED, notMaster } from './pending-request.js'
+import { awaitRepair, failed, notMaster } from './pending-request.js'
 import type { PendingWrite, RequestResult } from './pending-request.js'
 import type { Stamp } from './partition-clock.js'
 import { ProgramQueue } from './programs/program-queue.js'
@@ -78,11 +77,6 @@ export class WriteProposer implements ProgramProposer {
   /** The number of throttled blocks that wait for `releaseBlocks`. */
   get heldCount(): number {
     return this.#blocks.length
-  }
-
-  /** The number of writes that are in the log and have no result yet. */
-  get proposedCount(): number {
-    return this.proposed.count
   }
 
   /**
@@ -285,11 +279,6 @@ export class WriteProposer implements ProgramProposer {
 
   timeLogged(): void {
     this.#timedIndex = this.#queue.replica.group.lastIndex
-  }
-
-  /** Passes the result of an applied command to the write that waits for it, if there is one. */
-  applied(result: AppliedCommand): void {
-    this.proposed.applied(result, MOVED)
   }
 
   /** Fails the writes whose deadline has passed before they got into the log. */

@@ -145,10 +145,10 @@ export class EffectExecutor {
         this.#apply(effects.committed)
       })
     for (const id of effects.readsReady) {
-      if (this.#replica.serves) this.#listener.readReady(id)
-      else this.#listener.readRejected(id) // an entry that was just applied has invalidated the state
+      if (this.#replica.serves) this.#listener.reads.readReady(id)
+      else this.#listener.reads.readRejected(id) // an entry that was just applied has invalidated the state
     }
-    for (const id of effects.readsRejected) this.#listener.readRejected(id)
+    for (const id of effects.readsRejected) this.#listener.reads.readRejected(id)
     if (effects.snapshotsWanted.length > 0) this.#replica.writer.unstored.expedite()
     for (const to of effects.snapshotsWanted) this.#parts.events.requestSnapshot(this.#replica.partition, to)
     this.#replica.warnings.anomaly(effects.anomalies.at(0), this.#replica.nowMs)

@@ -1,9 +1,11 @@
 /** Events of a replica that concern the requests waiting for it. `RequestQueue` implements this interface. */
 export interface ReplicaListener {
-  /** The read index that was requested under `id` has been applied, so its reads may be served now. */
-  readReady(id: number): void
-  /** The read index that was requested under `id` was not confirmed. Its reads have to request a new one. */
-  readRejected(id: number): void
+  readonly reads: {
+    /** The read index that was requested under `id` has been applied, so its reads may be served now. */
+    readReady(id: number): void
+    /** The read index that was requested under `id` was not confirmed. Its reads have to request a new one. */
+    readRejected(id: number): void
+  }
   /**
    * This replica is no longer the master. Any of its proposed writes that are not yet applied may or may
    * not take effect.
@@ -24,8 +26,7 @@ export interface ReplicaListener {
  * effect.
  */
 export const noRequestsListener: ReplicaListener = {
-  readReady() {},
-  readRejected() {},
+  reads: { readReady() {}, readRejected() {} },
   mastershipLost() {},
   stopped() {},
   retired() {}

@@ -74,6 +74,7 @@ export interface ProgramLimits extends WriteLimits {
   readonly programThrottle: ProgramThrottle
   readonly longPrograms: LongProgramRunner
   readonly services: QueueServices
+  /** Requests another turn. Set when work becomes ready after this turn's requests were passed to Raft. */
   wantsTurn: boolean
 }
 
